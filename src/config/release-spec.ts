@@ -28,8 +28,8 @@ export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['comma
   if (command !== 'rollback' && !isFile) requireInput(reading, 'image', LOST);
   const images = command === 'rollback' ? noVersion(reading) : isFile && reading.given('image') === null ? [] : given;
   const ofManifest = command === 'rollback' ? null : onlyDeployment(reading);
-  if (ofManifest === null)
-    requireInput(reading, 'deployment', isFile && reading.given('deployment') === null ? deploymentsHint(reading) : '');
+  const hint = ofManifest === null && isFile && reading.given('deployment') === null ? deploymentsHint(reading) : '';
+  if (ofManifest === null && hint !== null) requireInput(reading, 'deployment', hint);
   const deployment = ofManifest ?? nameOf(reading, 'deployment', 'subdomain');
   const namespace = namespaceOf(reading);
   const imagePlace = reading.given('image')?.tree.place ?? missing('image');

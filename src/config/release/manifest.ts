@@ -2,7 +2,6 @@ import { groupOf } from '../../core/objects/objects.ts';
 import { onlyDeployments, otherWorkload } from '../../core/objects/other-workloads.ts';
 import type { Issue } from '../../core/outcome.ts';
 import type { ImageChange, Manifest, ManifestObject } from '../../core/spec.ts';
-import { someOf } from '../../core/text/nearest.ts';
 import { fieldsOf, isFields, textOf } from '../../core/text/shape.ts';
 import { type Reading, soundOf } from '../text/fields.ts';
 import { isDnsSubdomain } from '../text/names.ts';
@@ -10,6 +9,7 @@ import { missingFile, pathProblem, textForPath } from '../text/path.ts';
 import type { Place } from '../text/tree.ts';
 import { nearest, quote, unfilled } from '../text/words.ts';
 import { type Found, readDocuments } from './manifest-documents.ts';
+import { folderProblem } from './manifest-folder.ts';
 import { jsonOf, templateIssues, unfilledVariables } from './manifest-template.ts';
 
 /** Which Deployment is meant, and what is put into it. */
@@ -47,10 +47,10 @@ export const onlyDeployment = (reading: Reading): string | null => {
   return only !== undefined && others.length === 0 && isDnsSubdomain(only.name) ? only.name : null;
 };
 
-/** For the message that `deployment` is missing: why `manifest` does not tell it. */
-export const deploymentsHint = (reading: Reading): string => {
+/** For the message that `deployment` is missing: why `manifest` does not tell it. null: it may, once it can be read. */
+export const deploymentsHint = (reading: Reading): string | null => {
   const file = readObjects({ ...reading, report: () => undefined });
-  if (file === null) return '';
+  if (file === null) return null;
   const deployments = file.objects.filter(({ kind }) => kind === 'Deployment');
   return `. ${quote(file.path)} does not tell: ${heldIn(file.objects, deployments)}`;
 };
@@ -62,17 +62,6 @@ const heldIn = (objects: readonly Found[], deployments: readonly Found[]): strin
   const kinds = [...new Set(objects.map(({ kind }) => kind))];
   const others = kinds.length === 0 ? '' : `, only ${some(kinds)}; apply other kinds with \`kubectl apply\``;
   return `it has no Deployment at all${others}`;
-};
-
-const MOST_LOOKED_AT = 100;
-
-/** Who ran `kubectl apply -f` on a folder is told which of its files is meant. */
-const withDeployment = (paths: readonly string[], { workspaceFile }: Reading): string => {
-  const found = paths.slice(0, MOST_LOOKED_AT).filter((path) => {
-    const read = workspaceFile(path);
-    return read.kind === 'read' && /^kind: *["']?Deployment\b/m.test(read.text);
-  });
-  return found.length === 0 ? '' : `. A Deployment is in ${someOf(found.map((path) => quote(path)))}`;
 };
 
 const readObjects = (reading: Reading): { readonly path: string; readonly objects: readonly Found[] } | null => {
@@ -99,7 +88,7 @@ const readObjects = (reading: Reading): { readonly path: string; readonly object
     );
     reading.report(
       tree.place,
-      read.kind === 'missing' ? missing : `${read.why}${withDeployment(read.inside ?? [], reading)}`,
+      read.kind === 'missing' ? missing : folderProblem(path, read.inside ?? [], read.why, reading),
     );
     return null;
   }
