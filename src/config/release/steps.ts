@@ -132,9 +132,23 @@ const fromList = (given: Given, reading: Reading): readonly Step[] | null => {
     const step = item.kind === 'map' ? readStep(item, reading) : null;
     return step === null ? [] : [step];
   });
-  const falling = risingProblem(steps.map((step) => step.weight));
+  const falling = repeatProblem(steps) ?? risingProblem(steps.map((step) => step.weight));
   if (falling !== null) reading.report(given.tree.place, falling);
   return falling === null && steps.length === given.tree.items.length ? steps : null;
+};
+
+/** Argo Rollouts has a step for each pause, so that one weight may stand for several. Dropping them would lose their time. */
+const repeatProblem = (steps: readonly Step[]): string | null => {
+  const weights = steps.map(({ weight }) => weight);
+  const repeated = new Set(weights.filter((weight, index) => weight === weights[index - 1]));
+  if (repeated.size === 0 || weights.some((weight, index) => weight < (weights[index - 1] ?? 0))) return null;
+  const joined = [...repeated].map((weight) => {
+    const same = steps.filter((step) => step.weight === weight);
+    const interval = formatDuration(same.reduce((sum, step) => sum + step.intervalMs, 0));
+    const approval = same.some((step) => step.approval) ? ', approval: true' : '';
+    return quote(`{ weight: ${formatPercent(weight)}, interval: ${interval}${approval} }`);
+  });
+  return `${quote(weights.map(formatPercent).join(', '))}: weights must rise; give a weight one step, with all its time: ${joined.join(', ')}`;
 };
 
 const readStep = (tree: MapTree, reading: Reading): Step | null => {
