@@ -7,7 +7,7 @@ import { inputTree, piecesOf } from './config/text/tree.ts';
 import { quote } from './config/text/words.ts';
 import { CATALOGUE, withinWorkspace } from './configure.ts';
 import type { Issue, Outcome } from './core/outcome.ts';
-import { misconfigured, rejection } from './core/rejection.ts';
+import { misconfigured, rejection, unconnected } from './core/rejection.ts';
 import { ok, problem, type Result } from './core/units.ts';
 import { systemClock } from './drive/clock.ts';
 import { annotate } from './github/annotations.ts';
@@ -70,7 +70,7 @@ const fromCluster = async (
   namespace: string | null,
 ): Promise<Result<Found, Outcome>> => {
   const cluster = connectTo(run, settings, token());
-  if (!cluster.ok) return problem(rejection('cluster-unreachable', cluster.problem.message));
+  if (!cluster.ok) return problem(unconnected(cluster.problem));
   const where = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
   const found = await readCluster(
     cluster.value,

@@ -4,7 +4,7 @@ import type { Settings } from './config/settings.ts';
 import { askedIn, configure, configureAgain, isMigration } from './configure.ts';
 import type { Control } from './control.ts';
 import type { Outcome } from './core/outcome.ts';
-import { misconfigured, rejection } from './core/rejection.ts';
+import { misconfigured, rejection, unconnected } from './core/rejection.ts';
 import type { ControlSpec, Spec } from './core/spec.ts';
 import { systemClock } from './drive/clock.ts';
 import { type Released, released } from './drive/to-end.ts';
@@ -67,7 +67,7 @@ const releaseOrReject = async (run: Process, shell: Shell, spec: Spec, settings:
   const ids = newIds();
   const cluster = connectTo(run, settings, ids.holder);
   if (!cluster.ok && spec.followed?.isKindNamed === false) return released(misconfigured(spec.followed.otherwise));
-  if (!cluster.ok) return released(rejection('cluster-unreachable', cluster.problem.message));
+  if (!cluster.ok) return released(unconnected(cluster.problem));
   return releaseOrFollow(run, settings, releaseOf({ ...run, context }, shell, spec, cluster.value, ids));
 };
 
@@ -124,7 +124,7 @@ const commanded = async (
   proven();
   const ids = newIds();
   const cluster = connectTo(run, settings, ids.holder);
-  if (!cluster.ok) return released(rejection('cluster-unreachable', cluster.problem.message));
+  if (!cluster.ok) return released(unconnected(cluster.problem));
   const input = controlOf(run, shell, spec, cluster.value, ids, asker.ok);
   return control(run, settings, input);
 };

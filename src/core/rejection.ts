@@ -10,6 +10,14 @@ export const rejection = (code: ReasonCode, text: string, subject: Subject | nul
   subject,
 });
 
+/** The kubeconfig leads to no cluster. With `advice` the cause is known, and nobody is sent to look at the network. */
+export const unconnected = ({ message, advice }: { readonly message: string; readonly advice?: string }): Outcome => {
+  const code = 'cluster-unreachable';
+  return advice === undefined
+    ? rejection(code, message)
+    : refused([{ severity: 'error', code, message, where: 'kubeconfig', advice }], null);
+};
+
 /** Mistakes in what the user wrote. */
 export const misconfigured = (issues: readonly Issue[]): Outcome => {
   const text =
@@ -24,7 +32,7 @@ export const misconfigured = (issues: readonly Issue[]): Outcome => {
 };
 
 /** What the checks found; the first error gives the reason. */
-export const refused = (findings: readonly Finding[], subject: Subject): Outcome => {
+export const refused = (findings: readonly Finding[], subject: Subject | null): Outcome => {
   const first = findings.find(({ severity }) => severity === 'error');
   const text = first?.message ?? 'refused without a reason';
   return {

@@ -25,7 +25,9 @@ export const chooseContext = (document: KubeconfigDocument, wanted: string | nul
   const entry = name === '' && isNameless(document) ? {} : named(document.contexts, name);
   if (entry === undefined) {
     const asked = wanted === null ? 'the current context that it names' : `context${shown(wanted)}`;
-    return problem({ message: `the kubeconfig does not have ${asked}; it has: ${known}` });
+    const advice = 'Set `context` to the one that is meant; if none is, this is the kubeconfig of another cluster';
+    const message = `the kubeconfig does not have ${asked}; it has: ${known}`;
+    return problem(document.contexts.some(isWhole) ? { message, advice } : { message });
   }
   const context = fields(entry['context']);
   const found = { cluster: textOf(context['cluster']), user: textOf(context['user']) };

@@ -13,6 +13,8 @@ export interface KubeconfigDocument {
 
 export interface Problem {
   readonly message: string;
+  /** Absent: what leads on from a cluster that cannot be reached. */
+  readonly advice?: string;
 }
 
 export const fields = (value: unknown): Fields =>
