@@ -190,6 +190,7 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
   const refuse = (text: string, advice: string | null): Finding =>
     routeFinding('error', 'route-unsupported', main, text, advice);
   const blank = pathsTo(object, service).find(({ path }) => path === '');
+  const root = pathsTo(object, service).find(({ path, fields }) => path === '/' && fields['pathType'] !== 'Exact');
   return [
     ...(isCanary(object)
       ? [
@@ -203,7 +204,9 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
       ? [
           refuse(
             `: its default backend leads to Service ${service}, which no canary Ingress splits`,
-            'Write a rule with the path / in its place.',
+            root === undefined
+              ? 'Write a rule with the path / in its place.'
+              : `Remove \`spec.defaultBackend\`: the rule of ${pathText(root)} leads there already. If other hosts need the Service too, give them a rule with the path / and no host.`,
           ),
         ]
       : []),
