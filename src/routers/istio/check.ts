@@ -1,4 +1,5 @@
 import type { Finding } from '../../core/reason.ts';
+import { someOf } from '../../core/text/nearest.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
 import { routeFinding } from '../shared/findings.ts';
 import { shortened } from '../shared/status.ts';
@@ -95,6 +96,26 @@ const shared = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
       );
 };
 
+/** The Service is named, so that "no rule leads to it" would send people to look for what is there. */
+const passedOver = (route: Route, sides: Sides): readonly Finding[] => {
+  const backends = route.rules.flatMap((rule) => rule.backends);
+  const others = backends.flatMap(({ fields }) => {
+    const { host = '', subset = null } = destinationOf(fields) ?? {};
+    return roleOfHost(host, route.ref.namespace, sides) === 'stable' && isOfOthers(subset, sides) ? [subset ?? ''] : [];
+  });
+  const [own] = sides.subsets?.own ?? [];
+  if (own === undefined || others.length === 0 || backends.some(({ role }) => role !== 'foreign')) return [];
+  return [
+    routeFinding(
+      'error',
+      'route-not-found',
+      route,
+      ` sends stable nothing: its pods are the subset ${bounded(own)} of Service ${sides.service}, and the rules lead only to ${someOf([...new Set(others)].map(bounded))}`,
+      `Name the Deployment that has these requests with \`deployment\`, or first let a rule lead to \`subset: ${bounded(own)}\`.`,
+    ),
+  ];
+};
+
 /** Copies of requests are counted by the version that gets them. */
 const mirrored = (route: Route, rule: Rule, sides: Sides, says: Says): readonly Finding[] => {
   const roles = mirrorsOf(fieldsAt(route, rule)).map(({ host }) => roleOfHost(host, route.ref.namespace, sides));
@@ -181,5 +202,6 @@ export const checkVirtualService: NonNullable<Dialect['check']> = (route, sides,
     ...route.rules
       .filter(leadsToStable)
       .flatMap((rule) => [...ambiguous(rule, sides, says), ...surprising(route, rule, says)]),
+    ...passedOver(route, sides),
   ];
 };
