@@ -1,3 +1,4 @@
+import { classOf, isCanary } from '../core/objects/nginx-ingress.ts';
 import {
   type KubeObject,
   type ListRef,
@@ -23,12 +24,6 @@ export const ELSEWHERE_ROW: CheckRow = {
 /** Those of the whole cluster, which few may read. */
 export const ingressesEverywhere = ({ router, routes }: Target): readonly ListRef[] =>
   router === 'nginx' ? routes.slice(0, 1).map((ref) => listRef(ref, '')) : [];
-
-const classOf = (object: KubeObject): string | undefined =>
-  textOf(fieldsOf(object['spec'])['ingressClassName']) ?? object.metadata.annotations?.['kubernetes.io/ingress.class'];
-
-const isCanary = ({ metadata }: KubeObject): boolean =>
-  /^(1|t|true)$/i.test(metadata.annotations?.['nginx.ingress.kubernetes.io/canary'] ?? '');
 
 const placesOf = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
   items(fieldsOf(object['spec'])['rules']).flatMap(({ host, http }) =>

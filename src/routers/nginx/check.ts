@@ -1,22 +1,10 @@
+import { annotationsOf, classOf, isCanary, isOn, PREFIX } from '../../core/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../core/objects/objects.ts';
 import type { Finding } from '../../core/reason.ts';
 import { cameLater } from '../beside/check.ts';
 import type { BesideDialect, Main, Named } from '../beside/dialect.ts';
 import { routeFinding } from '../shared/findings.ts';
-import {
-  annotationsOf,
-  classOf,
-  defaultService,
-  isCanary,
-  isOn,
-  locationOf,
-  type Path,
-  PREFIX,
-  pathsTo,
-  pathText,
-  quoted,
-  rulesOf,
-} from './ingress.ts';
+import { defaultService, locationOf, type Path, pathsTo, pathText, quoted, rulesOf } from './ingress.ts';
 import { secondBackend } from './second-backend.ts';
 import { isOfIngressNginx, isOfTraefik } from './version.ts';
 

@@ -1,31 +1,13 @@
 import { annotationPath } from '../../core/objects/json-patch.ts';
+import { annotationsOf, CLASS } from '../../core/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../core/objects/objects.ts';
 import { canonical, type Fields, fieldsOf, isFields, textOf } from '../../core/text/shape.ts';
 import { type Json, ok, problem, type Result } from '../../core/units.ts';
 import type { Place, Tie } from '../beside/dialect.ts';
 import { shortened } from '../shared/status.ts';
 
-export const PREFIX = 'nginx.ingress.kubernetes.io/';
-const CLASS = 'kubernetes.io/ingress.class';
 /** Paths and classes come from users, and messages are read by people. */
 const LONGEST_TEXT = 80;
-
-export const annotationsOf = ({ metadata }: KubeObject): Readonly<Record<string, string>> => metadata.annotations ?? {};
-
-export const nginxValue = (object: KubeObject, key: string): string | null => {
-  const annotations = annotationsOf(object);
-  return Object.hasOwn(annotations, `${PREFIX}${key}`) ? textOf(annotations[`${PREFIX}${key}`]) : null;
-};
-
-/** `true` as the controller reads it (strconv.ParseBool). */
-export const isOn = (object: KubeObject, key: string): boolean =>
-  ['1', 't', 'T', 'TRUE', 'true', 'True'].includes(nginxValue(object, key) ?? '');
-
-export const isCanary = (object: KubeObject): boolean => isOn(object, 'canary');
-
-/** The field counts before the annotation (store.GetIngressClass). null: the default class, whichever that is. */
-export const classOf = (object: KubeObject): string | null =>
-  textOf(fieldsOf(object['spec'])['ingressClassName']) ?? textOf(annotationsOf(object)[CLASS]);
 
 /** The class as the copy has it: an API server refuses a new Ingress that has both. */
 export const classFields = (

@@ -1,4 +1,5 @@
 import { pointerPart } from '../../core/objects/json-patch.ts';
+import { annotationsOf, classOf, isOn, nginxValue, PREFIX } from '../../core/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../core/objects/objects.ts';
 import { copiedLabels } from '../../core/objects/tracking.ts';
 import { canonical } from '../../core/text/shape.ts';
@@ -7,21 +8,7 @@ import type { BesideDialect, Held } from '../beside/dialect.ts';
 import { besideRouter } from '../beside/router.ts';
 import { withPreviewFields } from '../preview/fields.ts';
 import { checkIngress, hintedBy, isOfF5, isOfNginx, othersOf } from './check.ts';
-import {
-  annotationsOf,
-  classFields,
-  classOf,
-  classTies,
-  defaultService,
-  isOn,
-  nginxValue,
-  PREFIX,
-  pathsTo,
-  placesOf,
-  quoted,
-  rulesFor,
-  servicesOf,
-} from './ingress.ts';
+import { classFields, classTies, defaultService, pathsTo, placesOf, quoted, rulesFor, servicesOf } from './ingress.ts';
 import { previewFields } from './preview.ts';
 import { ingressClasses, wholePercents } from './version.ts';
 

@@ -1,6 +1,7 @@
 import { annotationPath } from '../../core/objects/json-patch.ts';
+import { PREFIX } from '../../core/objects/nginx-ingress.ts';
 import type { PreviewFields } from '../preview/fields.ts';
-import { PREFIX, pathsTo } from './ingress.ts';
+import { pathsTo } from './ingress.ts';
 
 const at = (key: string): string => annotationPath(`${PREFIX}${key}`);
 

@@ -1,9 +1,10 @@
+import { classOf, isCanary, isOn, nginxValue } from '../../core/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../core/objects/objects.ts';
 import type { Finding } from '../../core/reason.ts';
 import { canonical } from '../../core/text/shape.ts';
 import type { Main, Named } from '../beside/dialect.ts';
 import { routeFinding } from '../shared/findings.ts';
-import { classOf, isCanary, isOn, nginxValue, type Path, pathsTo, pathText, rulesOf } from './ingress.ts';
+import { type Path, pathsTo, pathText, rulesOf } from './ingress.ts';
 import { isOfTraefik } from './version.ts';
 
 // What ingress-nginx does otherwise once an upstream has a canary. Files are those of its v1.15.1.

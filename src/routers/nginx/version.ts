@@ -1,4 +1,5 @@
 import { entriesOf } from '../../core/objects/field-managers.ts';
+import { classOf } from '../../core/objects/nginx-ingress.ts';
 import {
   type KubeObject,
   type ObjectRef,
@@ -9,7 +10,7 @@ import {
 } from '../../core/objects/objects.ts';
 import { fieldsOf, textOf } from '../../core/text/shape.ts';
 import type { Coarser, TrafficRouter } from '../../ports/traffic-router.ts';
-import { classOf, quoted } from './ingress.ts';
+import { quoted } from './ingress.ts';
 
 const INGRESS_CLASS: ResourceKind = {
   apiVersion: 'networking.k8s.io/v1',
