@@ -6,6 +6,7 @@ import { PODS } from './cluster/context.ts';
 import type { Cluster } from './cluster/index.ts';
 import { startCluster } from './cluster/index.ts';
 import { restartContainers } from './cluster/kubelet.ts';
+import type { KubeObject } from './cluster/objects.ts';
 import { find, list } from './cluster/store.ts';
 import type { Exposed } from './counters.ts';
 import { expose } from './counters.ts';
@@ -28,6 +29,8 @@ export interface SandboxOptions {
   readonly namespace?: string;
   readonly seed?: number;
   readonly prometheus?: PrometheusOptions;
+  /** Whether the metrics store finds a pod; without it, it finds all. */
+  readonly isScraped?: (cluster: Cluster, pod: KubeObject) => boolean;
   readonly github?: GitHubOptions;
 }
 
@@ -79,12 +82,18 @@ const isReady = (cluster: Cluster, namespace: string, name: string): boolean => 
 const scrapesOf = ({ samples }: Prometheus): number =>
   Math.max(0, ...[...samples.values()].map(({ points }) => points.length));
 
-const targetsOf = (cluster: Cluster, traffic: Traffic): ReadonlyMap<string, readonly Exposed[]> =>
+const targetsOf = (
+  cluster: Cluster,
+  traffic: Traffic,
+  { isScraped }: SandboxOptions,
+): ReadonlyMap<string, readonly Exposed[]> =>
   new Map(
-    list(cluster.context.store, PODS, '').map(({ metadata }) => {
-      const uid = metadata.uid ?? '';
-      return [uid, expose(traffic.counters, uid)] as const;
-    }),
+    list(cluster.context.store, PODS, '')
+      .filter((pod) => isScraped?.(cluster, pod) ?? true)
+      .map(({ metadata }) => {
+        const uid = metadata.uid ?? '';
+        return [uid, expose(traffic.counters, uid)] as const;
+      }),
   );
 
 /** Cluster, metrics store, GitHub and user traffic in this process, on random ports of 127.0.0.1. */
@@ -92,7 +101,7 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
   const { namespace = 'shop', namespaces = ['shop'], pace = {}, seed = 1 } = options;
   const cluster = await startCluster({ pace, namespaces, namespace });
   const traffic = createTraffic(cluster, seed);
-  const prometheus = await startPrometheus(() => targetsOf(cluster, traffic), options.prometheus);
+  const prometheus = await startPrometheus(() => targetsOf(cluster, traffic, options), options.prometheus);
   cluster.proxied.set('monitoring/prometheus:9090', prometheus.url);
   cluster.proxied.set('monitoring/prometheus:web', prometheus.url);
   cluster.podPages.push(metricsPage(traffic.counters));

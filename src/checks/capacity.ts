@@ -3,7 +3,7 @@ import {
   type ListRef,
   listIn,
   listRef,
-  type ResourceKind,
+  RESOURCE_QUOTA,
   refKey,
   type Seen,
 } from '../core/objects/objects.ts';
@@ -19,9 +19,7 @@ import type { Amounts } from '../workloads/read/pod-resources.ts';
 import { plain } from '../workloads/read/shape.ts';
 import { NODES, PODS_OF_ALL, roomFor, usableNodes } from './nodes.ts';
 
-const QUOTA: ResourceKind = { apiVersion: 'v1', kind: 'ResourceQuota', plural: 'resourcequotas' };
-
-const quotas = ({ namespace }: Target): ListRef => listRef(QUOTA, namespace);
+const quotas = ({ namespace }: Target): ListRef => listRef(RESOURCE_QUOTA, namespace);
 
 /** What the plan adds to the namespace, by the names that quotas use. Objects that are written dry are counted by admission. */
 const addedBy = ({ added }: Demand): Amounts =>

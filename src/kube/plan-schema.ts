@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { COPIED } from '../core/objects/copied-kinds.ts';
-import { HORIZONTAL_POD_AUTOSCALER, type ResourceKind, SCALED_OBJECT } from '../core/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type ResourceKind, SCALED_OBJECT, SERVICE } from '../core/objects/objects.ts';
 import { COPIED_KINDS } from '../core/spec.ts';
 import { PLAIN_ADDRESS } from '../core/text/cohort.ts';
 
@@ -21,11 +21,11 @@ import {
 const refOf = <Kind extends string>(kinds: readonly Kind[]) =>
   z.object({ apiVersion: text, kind: z.enum(kinds), plural: text, namespace: name, name });
 
-const COMPANIONS: readonly ResourceKind[] = [...Object.values(COPIED), HORIZONTAL_POD_AUTOSCALER];
+const COMPANIONS: readonly ResourceKind[] = [...Object.values(COPIED), HORIZONTAL_POD_AUTOSCALER, SERVICE];
 
 /** What is read back is created or patched: only kinds that are ever copied or held, and of those only the fields held. */
 const companion = z.object({
-  ref: refOf([...COPIED_KINDS, 'HorizontalPodAutoscaler']).refine(
+  ref: refOf([...COPIED_KINDS, 'HorizontalPodAutoscaler', 'Service']).refine(
     ({ apiVersion, kind, plural }) =>
       COMPANIONS.some((one) => one.kind === kind && one.apiVersion === apiVersion && one.plural === plural),
     'is none of the resources that are copied',

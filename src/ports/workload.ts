@@ -1,7 +1,7 @@
 import type { Guard } from '../core/objects/marks.ts';
 import type { KubeObject, ListRef, ObjectRef, Permission, ReadRef, Request, Seen } from '../core/objects/objects.ts';
 import type { Peak } from '../core/outcome.ts';
-import type { Plan, Target } from '../core/plan.ts';
+import type { Companion, Plan, Target } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
 import type { ArmSeen, Progress, WorkloadStage } from '../core/rollout.ts';
 import type { CopiedKind, ImageChange, Manifest } from '../core/spec.ts';
@@ -61,6 +61,11 @@ export interface Workload {
     seen: Seen,
     request: WorkloadRequest,
   ): { readonly target: Omit<Target, 'router' | 'routes'> | null; readonly findings: readonly Finding[] };
+  /**
+   * Further companions, where stable is scraped only through other Services than the route's; none where they are not needed or
+   * cannot all be made. `seen`: the survey, with the monitors that could be listed.
+   */
+  scrapedCopies?(seen: Seen, request: WorkloadRequest, target: Target): readonly Companion[];
   /** Whether stable already runs these images, or this template, and is ready; never so for the previous version. */
   isUnchanged(seen: Seen, request: WorkloadRequest): boolean;
   /** Everything the methods below need to have been read. `pods`: also the pods, for their problems and imageIDs. */

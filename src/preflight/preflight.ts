@@ -42,6 +42,7 @@ import { firstSeen, withAddress } from './preview.ts';
 import { routePermissions } from './route-rights.ts';
 import { checkPermissions, runChecks } from './run-checks.ts';
 import { withSamplePod } from './sample-pod.ts';
+import { withScrapedCopies } from './scraped-copies.ts';
 import { rememberServed } from './served.ts';
 import { smokePermissions, tryChecks } from './smoke.ts';
 import { withUnaskedCopies } from './unasked-copies.ts';
@@ -148,10 +149,15 @@ const withRoute = async (
     const ofRoute = await routeToTakenName(input, previewed.target, chosen.value, survey);
     return { kind: 'rejected', findings: [...ofRoute, ...early] };
   }
-  const target = withRoutes(previewed.target, chosen.value);
+  const { target, findings } = await withScrapedCopies(
+    input,
+    request,
+    survey,
+    withRoutes(previewed.target, chosen.value),
+  );
   const { found: missing, needed } = await checkLateRights(input, target, permissions, chosen.value);
   if (missing.length > 0) return { kind: 'rejected', findings: [...early, ...missing] };
-  return withTarget(input, target, chosen.value, survey, early, needed);
+  return withTarget(input, target, chosen.value, survey, [...early, ...findings], needed);
 };
 
 /** Where there is no such Deployment, the name may be that of something else. */

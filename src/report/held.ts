@@ -60,4 +60,4 @@ export const madeWords = ({ made = [] }: Target): readonly string[] =>
 
 /** The canary's copies as words of `kubectl delete`. */
 export const copyWords = ({ companions }: Target): readonly string[] =>
-  companions.map(({ ref }) => `${ref.plural}.${groupOf(ref)}/${ref.name}`);
+  companions.map(({ ref }) => `${ref.plural}${groupOf(ref) === '' ? '' : `.${groupOf(ref)}`}/${ref.name}`);

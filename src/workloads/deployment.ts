@@ -2,6 +2,7 @@ import { DEPLOYMENT, objectRef, type Permission } from '../core/objects/objects.
 import type { Workload } from '../ports/workload.ts';
 import { deploymentIn, deploymentRef, podsIn, reads } from './canary/arms.ts';
 import { createSamplePod } from './canary/copy.ts';
+import { scrapedCopies } from './canary/scraped-copies.ts';
 import { peakOf } from './capacity.ts';
 import { namesakes } from './checks.ts';
 import { services } from './find-service.ts';
@@ -69,6 +70,7 @@ export const deploymentWorkload: Workload = {
   offer,
   services,
   resolve,
+  scrapedCopies,
   isUnchanged,
   reads,
   plan,

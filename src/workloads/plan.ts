@@ -140,12 +140,12 @@ export const plan = (seen: Seen, target: Target, stage: WorkloadStage, guard: Gu
       return planUpdate(seen, target, guard);
     case 'remove-canary':
       // Its pods have no users any more, and what is left of their grace period is the cluster's to wait for. Only what was
-      // made for them, such as a NetworkPolicy, has to outlive them.
+      // made for them, such as a NetworkPolicy, has to outlive them; a Service does not.
       return planRemoval(
         seen,
         deploymentRef(target, 'canary'),
         guard,
-        target.companions.length === 0 ? 'Background' : 'Foreground',
+        target.companions.every(({ ref }) => ref.kind === 'Service') ? 'Background' : 'Foreground',
       );
     case 'give-back':
       return giveBack(seen, target, stage.images, guard);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, objectRef, SCALED_OBJECT } from '../../src/core/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, objectRef, SCALED_OBJECT, SERVICE } from '../../src/core/objects/objects.ts';
 import type { Autoscaler, Companion, Target } from '../../src/core/plan.ts';
 import { deserialise, serialise } from '../../src/kube/saved-rollout.ts';
 import { aPlan, aRollout } from '../fakes/rollout.ts';
@@ -49,4 +49,11 @@ test('what a router made is read back, where it is of a kind and a place that ro
   expect(whyNot({ made: [made] })).toBeNull();
   expect(whyNot({ made: [{ ...made, namespace: 'kube-system' }] })).toContain('another namespace');
   expect(whyNot({ made: [secret] })).toContain('made by a router');
+});
+
+test('the copy of a Service is read back, and that of no other resource of its group', () => {
+  const ref = objectRef(SERVICE, 'shop', 'checkout-metrics-canary');
+
+  expect(whyNot({ companions: [{ ...COPY, ref }] })).toBeNull();
+  expect(whyNot({ companions: [{ ...COPY, ref: { ...ref, plural: 'secrets' } }] })).not.toBeNull();
 });

@@ -49,6 +49,12 @@ test('who undoes by hand gives the autoscaler its bounds back and removes the co
   expect(comment.indexOf('delete configmap/')).toBeGreaterThan(back);
 });
 
+test('the copy of a Service is removed by a name that kubectl knows', () => {
+  const ref = { ...HPA, apiVersion: 'v1', kind: 'Service', plural: 'services', name: 'checkout-metrics-canary' };
+
+  expect(commentWith({ companions: [{ ref, body: {} }] })).toMatch(/delete [^\n]* services\/checkout-metrics-canary/);
+});
+
 test('a paused ScaledObject gets its annotation back', () => {
   const withWas = (was: string | null): string =>
     commentWith({ autoscaler: { ref: KEDA, fields: [{ path: PAUSED, was, held: 'true' }] } });

@@ -1,4 +1,4 @@
-situation: a server that is scraped through a second Service is released, and told of that and of its worker
+situation: a server that is scraped through a second Service is released with a copy of that, and told of its worker
 source: goauthentik/helm, charts/authentik
 with:
   image: ghcr.io/acme/web:2
@@ -8,7 +8,8 @@ with:
     - preset: auto
 users: ingress/web-server
 ends: promoted completed
-shows: [ServiceMonitor shop/web-server, web-server-metrics, PodMonitor, web-worker]
+shows: [Service shop/web-server-metrics-canary, web-worker]
+hides: [PodMonitor]
 ---
 apiVersion: v1
 kind: Secret

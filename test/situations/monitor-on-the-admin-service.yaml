@@ -1,4 +1,4 @@
-situation: the public side is released where only the Service for admins is scraped, and it is said that the canary is not
+situation: the public side is released where only the Service for admins is scraped, and the canary gets a copy of that and of its monitor
 source: ory/k8s, helm/charts/hydra/templates/service-admin.yaml
 with:
   image: ghcr.io/acme/web:2
@@ -8,8 +8,8 @@ with:
     - preset: auto
 users: ingress/web-public
 ends: promoted completed
-shows: [ServiceMonitor shop/web, through Service web-admin, PodMonitor, Ingress web-admin leads]
-hides: [meet the canary too]
+shows: [Service shop/web-admin-canary, ServiceMonitor shop/web-web-admin-canary, Ingress web-admin leads]
+hides: [meet the canary too, through Service web-admin]
 ---
 apiVersion: v1
 kind: ServiceAccount

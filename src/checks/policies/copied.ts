@@ -1,4 +1,4 @@
-import { COPIED } from '../../core/objects/copied-kinds.ts';
+import { COPIED, MONITOR_KINDS } from '../../core/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, SERVICE, type Seen } from '../../core/objects/objects.ts';
 import type { Target } from '../../core/plan.ts';
 import type { Finding } from '../../core/reason.ts';
@@ -123,13 +123,12 @@ export const disruptionBudgets = check(
 );
 
 const WARNED: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPodScrape'];
-const MONITORS: readonly CopiedKind[] = ['ServiceMonitor', 'PodMonitor', ...WARNED];
 
 /** Releases that are judged by their router, or by the pods' own pages, have always gone without a copy of these. */
 const asWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
 
 export const monitors: Check = {
-  ...check('monitors', MONITORS, 'tell monitors that miss the canary', [
+  ...check('monitors', MONITOR_KINDS, 'tell monitors that miss the canary', [
     rowOf('ServiceMonitor', 'a ServiceMonitor for stable only'),
     rowOf('PodMonitor', 'a PodMonitor for stable only'),
     {
@@ -142,12 +141,12 @@ export const monitors: Check = {
     BESIDE_ROW,
   ]),
   reads: ({ target }) =>
-    [...MONITORS.map((kind) => COPIED[kind]), SERVICE].map((type) => listRef(type, target.namespace)),
+    [...MONITOR_KINDS.map((kind) => COPIED[kind]), SERVICE].map((type) => listRef(type, target.namespace)),
   find: (situation, seen) => [
-    ...MONITORS.flatMap((kind) =>
+    ...MONITOR_KINDS.flatMap((kind) =>
       findOneSided(kind, situation.target, seen).map((one) => (WARNED.includes(kind) ? asWarning(one) : one)),
     ),
-    ...findScrapedBeside(situation, seen, MONITORS),
+    ...findScrapedBeside(situation, seen),
     ...findLabelsOfStable(situation, seen),
   ],
 };

@@ -32,6 +32,15 @@ export const COPIED: Readonly<Record<CopiedKind, ResourceKind>> = {
   AzureBackendTLSPolicy: type('alb.networking.azure.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
 };
 
+/** Those that have pods scraped. */
+export const MONITOR_KINDS: readonly CopiedKind[] = [
+  'ServiceMonitor',
+  'PodMonitor',
+  'PodMonitoring',
+  'VMServiceScrape',
+  'VMPodScrape',
+];
+
 /** Which of them a resource is; its version does not matter. null: none is copied. */
 export const copiedKindOf = (of: Pick<ResourceKind, 'apiVersion' | 'kind'>): CopiedKind | null =>
   COPIED_KINDS.find((one) => COPIED[one].kind === of.kind && groupOf(COPIED[one]) === groupOf(of)) ?? null;

@@ -101,6 +101,7 @@ export const REPLICA_SET: ResourceKind = { apiVersion: 'apps/v1', kind: 'Replica
 export const POD: ResourceKind = { apiVersion: 'v1', kind: 'Pod', plural: 'pods' };
 export const JOB: ResourceKind = { apiVersion: 'batch/v1', kind: 'Job', plural: 'jobs' };
 export const NODE: ResourceKind = { apiVersion: 'v1', kind: 'Node', plural: 'nodes' };
+export const RESOURCE_QUOTA: ResourceKind = { apiVersion: 'v1', kind: 'ResourceQuota', plural: 'resourcequotas' };
 export const SERVICE: ResourceKind = { apiVersion: 'v1', kind: 'Service', plural: 'services' };
 export const CONFIG_MAP: ResourceKind = { apiVersion: 'v1', kind: 'ConfigMap', plural: 'configmaps' };
 export const SECRET: ResourceKind = { apiVersion: 'v1', kind: 'Secret', plural: 'secrets' };

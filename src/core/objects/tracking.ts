@@ -84,3 +84,10 @@ export const copiedLabels = (object: KubeObject): Strings => ({
 });
 
 export const copiedAnnotations = (object: KubeObject): Strings => untracked(object.metadata.annotations ?? {});
+
+/**
+ * Of the annotations of a Service, those for a copy that is there to be scraped and for nothing else: no other can then give it
+ * a name in DNS, a balancer or an entry in a catalogue, whoever reads it. A probe would fail for as long as it has no pods.
+ */
+export const ofScraping = (annotations: Strings): Strings =>
+  dropped(annotations, (key) => !key.startsWith('prometheus.io/') || key === 'prometheus.io/probe');

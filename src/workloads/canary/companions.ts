@@ -6,14 +6,16 @@ import {
   type ReadRef,
   type Request,
   refText,
+  SERVICE,
   type Seen,
 } from '../../core/objects/objects.ts';
-import { untracked } from '../../core/objects/tracking.ts';
+import { ofScraping, untracked } from '../../core/objects/tracking.ts';
 import type { Companion, Target } from '../../core/plan.ts';
 import type { Progress } from '../../core/rollout.ts';
 import { fieldsOf } from '../../core/text/shape.ts';
 import { ok, problem } from '../../core/units.ts';
 import { texts, toJson, without } from '../read/shape.ts';
+import { innerSpec } from './copy.ts';
 import { notOurs, planRemoval, type Requests } from './ours.ts';
 
 /** All bodies together: they are saved in the rollout's state. */
@@ -23,7 +25,10 @@ export const LARGEST_COMPANIONS_BYTES = 128 * 1024;
 export const companionReads = (target: Target): readonly ReadRef[] =>
   target.companions.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
 
-/** The bodies come back from the saved state, which others may have written: of their metadata only labels and annotations are taken. */
+/**
+ * The bodies come back from the saved state, which others may have written: of their metadata only labels and annotations are
+ * taken, and no Service can be reached from outside.
+ */
 const creation = ({ ref, body }: Companion, target: Target, guard: Guard): Request => {
   const metadata = fieldsOf(fieldsOf(body)['metadata']);
   const content = Object.entries(without(fieldsOf(body), new Set(['status'])));
@@ -32,7 +37,10 @@ const creation = ({ ref, body }: Companion, target: Target, guard: Guard): Reque
     annotations: untracked(texts(metadata['annotations'])),
     fields: Object.fromEntries(content.map(([name, value]) => [name, toJson(value)])),
   };
-  return makeRequest(ref, made, target, guard);
+  if (ref.kind !== SERVICE.kind) return makeRequest(ref, made, target, guard);
+  const spec = fieldsOf(made.fields['spec']);
+  const fields = { spec: innerSpec(spec, texts(spec['selector'])) };
+  return makeRequest(ref, { labels: made.labels, annotations: ofScraping(made.annotations), fields }, target, guard);
 };
 
 const planOne = (companion: Companion, seen: Seen, target: Target, guard: Guard): Requests => {

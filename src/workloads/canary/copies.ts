@@ -32,7 +32,7 @@ export interface Copies {
 }
 
 const MOST_COPIES = 50;
-const LONGEST_NAME = 253;
+export const LONGEST_NAME = 253;
 
 type Named = Omit<Target, 'router' | 'routes'>;
 
@@ -63,7 +63,7 @@ const coveredOf = ({ target, stable, canary, service }: CopySources): Covered =>
 });
 
 /** `content`: what there is beside its metadata. */
-const companion = (ref: ObjectRef, of: KubeObject, content: Fields): Companion => ({
+export const companion = (ref: ObjectRef, of: KubeObject, content: Fields): Companion => ({
   ref,
   body: toJson({
     apiVersion: ref.apiVersion,
@@ -176,9 +176,14 @@ const previewCopies = (sources: CopySources, ofCanary: readonly Companion[]): re
     .map(({ ref, body }) => ({ ref: previewCopyRef(ref), body }));
 };
 
+const bytesOf = (companions: readonly Companion[]): number => Buffer.byteLength(JSON.stringify(companions));
+
+export const fitsTheState = (companions: readonly Companion[]): boolean =>
+  companions.length <= MOST_COPIES && bytesOf(companions) <= LARGEST_COMPANIONS_BYTES;
+
 const tooLarge = (companions: readonly Companion[], namespace: string): readonly Finding[] => {
-  const bytes = Buffer.byteLength(JSON.stringify(companions));
-  if (companions.length <= MOST_COPIES && bytes <= LARGEST_COMPANIONS_BYTES) return [];
+  if (fitsTheState(companions)) return [];
+  const bytes = bytesOf(companions);
   const message = `The copies for the canary would be ${companions.length} objects of ${Math.ceil(bytes / 1024)} KiB; ${MOST_COPIES} objects and ${LARGEST_COMPANIONS_BYTES / 1024} KiB can be kept in the state.`;
   const advice = 'Copy fewer kinds, or let the large policies select the canary too.';
   return [{ severity: 'error', code: 'policy-mismatch', where: `namespace ${namespace}`, message, advice }];

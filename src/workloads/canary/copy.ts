@@ -2,7 +2,7 @@ import { fitName, type Guard, markField } from '../../core/objects/marks.ts';
 import { DEPLOYMENT, type KubeObject, objectRef, POD, type Request, SERVICE } from '../../core/objects/objects.ts';
 import { copiedAnnotations, copiedLabels, untracked } from '../../core/objects/tracking.ts';
 import type { Target } from '../../core/plan.ts';
-import { type Fields, fieldsOf } from '../../core/text/shape.ts';
+import { type Fields, fieldsOf, listOf } from '../../core/text/shape.ts';
 import type { Json } from '../../core/units.ts';
 import { canarySelector } from '../read/labels.ts';
 import { type Deployment, type LabelSelector, texts, toJson, without } from '../read/shape.ts';
@@ -128,33 +128,33 @@ const NOT_OF_A_COPY = new Set([
   'allocateLoadBalancerNodePorts',
 ]);
 
-/** The canary Service: stable's ports and behaviour, of type ClusterIP; headless stays headless. */
+/** The ports and behaviour of a Service, of type ClusterIP; headless stays headless. */
+export const innerSpec = (spec: Fields, selector: Strings): Json =>
+  toJson({
+    ...without(spec, NOT_OF_A_COPY),
+    type: 'ClusterIP',
+    ...(spec['clusterIP'] === 'None' ? { clusterIP: 'None' } : {}),
+    selector,
+    ports: listOf(spec['ports']).map((port) => without(fieldsOf(port), new Set(['nodePort']))),
+  });
+
+/** The canary Service: stable's, from inside only. */
 export const createCanaryService = (
   service: KubeObject,
   { name, selector }: { readonly name: string; readonly selector: Strings },
   target: Target,
   guard: Guard,
-): Request => {
-  const spec = fieldsOf(service['spec']);
-  const ports = Array.isArray(spec['ports']) ? spec['ports'] : [];
-  return {
-    verb: 'create',
-    ref: objectRef(SERVICE, target.namespace, name),
-    contentType: 'application/json',
-    body: {
-      apiVersion: SERVICE.apiVersion,
-      kind: SERVICE.kind,
-      metadata: createdMetadata(service, name, target, guard),
-      spec: toJson({
-        ...without(spec, NOT_OF_A_COPY),
-        type: 'ClusterIP',
-        ...(spec['clusterIP'] === 'None' ? { clusterIP: 'None' } : {}),
-        selector,
-        ports: ports.map((port: unknown) => without(fieldsOf(port), new Set(['nodePort']))),
-      }),
-    },
-  };
-};
+): Request => ({
+  verb: 'create',
+  ref: objectRef(SERVICE, target.namespace, name),
+  contentType: 'application/json',
+  body: {
+    apiVersion: SERVICE.apiVersion,
+    kind: SERVICE.kind,
+    metadata: createdMetadata(service, name, target, guard),
+    spec: innerSpec(fieldsOf(service['spec']), selector),
+  },
+});
 
 /** A Pod of the canary's template. Only for a dry run: it has no owner that would ever remove it. */
 export const createSamplePod = (stable: Deployment, target: Target): Request => {

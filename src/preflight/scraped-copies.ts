@@ -1,0 +1,93 @@
+import { COPIED, MONITOR_KINDS } from '../core/objects/copied-kinds.ts';
+import { guardOf } from '../core/objects/marks.ts';
+import {
+  type KubeObject,
+  listIn,
+  listRef,
+  RESOURCE_QUOTA,
+  refText,
+  SERVICE,
+  type Seen,
+} from '../core/objects/objects.ts';
+import { quantityOf } from '../core/objects/quantity.ts';
+import type { Companion, Target } from '../core/plan.ts';
+import type { Finding } from '../core/reason.ts';
+import type { Spec } from '../core/spec.ts';
+import { fieldsOf } from '../core/text/shape.ts';
+import { problemFinding } from '../drive/findings.ts';
+import { mergeSeen, readAll } from '../drive/read.ts';
+import type { CallResult, Cluster } from '../ports/cluster.ts';
+import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import { DRY_TOKEN } from './dry-run.ts';
+
+interface Asking {
+  readonly spec: Pick<Spec, 'metrics'>;
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly signal: AbortSignal;
+}
+
+/** The rights to list these are optional: what cannot be read is left out, and the checks say so. */
+const withSurroundings = async ({ cluster, signal }: Asking, survey: Seen, namespace: string): Promise<Seen> => {
+  const refs = [...MONITOR_KINDS.map((kind) => COPIED[kind]), RESOURCE_QUOTA].map((type) => listRef(type, namespace));
+  const read = await Promise.all(refs.map((ref) => readAll(cluster, [ref], signal)));
+  return read.reduce((all, one) => (one.kind === 'read' ? mergeSeen(one.seen, all) : all), survey);
+};
+
+const roomIn = (quota: KubeObject, existing: number): number => {
+  const { hard, used } = fieldsOf(quota['status']);
+  const limits = fieldsOf(hard ?? fieldsOf(quota['spec'])['hard']);
+  const left = (name: string): number =>
+    (quantityOf(limits[name]) ?? Number.POSITIVE_INFINITY) - Math.max(quantityOf(fieldsOf(used)[name]) ?? 0, existing);
+  return Math.min(left('services'), left('count/services'));
+};
+
+/** Each dry run is counted by itself: with room for one more Service, both the canary's and the copy would pass it. */
+const withoutRoom = (seen: Seen, target: Target, copies: readonly Companion[]): string | null => {
+  const { namespace, canaryService, preview } = target;
+  const others = [canaryService, preview?.own ?? null].filter((one) => one !== null).length;
+  const needed = others + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
+  const existing = listIn(seen, listRef(SERVICE, namespace)).length;
+  const full = listIn(seen, listRef(RESOURCE_QUOTA, namespace)).find((quota) => roomIn(quota, existing) < needed);
+  return full === undefined ? null : `ResourceQuota ${full.metadata.name} has no room for ${needed} more Services`;
+};
+
+/** No answer is no refusal: the dry run of the whole plan asks again, more than once. */
+const isRefusal = ({ kind }: CallResult<unknown>): boolean => kind !== 'unreachable' && kind !== 'throttled';
+
+const refusalOf = async (
+  { cluster, workload, signal }: Asking,
+  seen: Seen,
+  target: Target,
+  companions: readonly Companion[],
+): Promise<string | null> => {
+  const guard = guardOf(target.namespace, target.deployment, DRY_TOKEN, target.rolloutId);
+  const planned = workload.plan(seen, { ...target, companions }, { kind: 'companions' }, guard);
+  if (!planned.ok) return planned.problem;
+  const answers = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
+  const [refused] = answers.flatMap((answer) => (answer.kind !== 'ok' && isRefusal(answer) ? [answer] : []));
+  return refused === undefined ? null : problemFinding(refused, '', cluster.server).message;
+};
+
+/**
+ * The target with the copies that have the canary scraped as stable is. A release that is judged by its router does without
+ * them, so that whatever is in their way refuses nothing: they are left out, and the check of monitors warns.
+ */
+export const withScrapedCopies = async (
+  input: Asking,
+  request: WorkloadRequest,
+  survey: Seen,
+  target: Target,
+): Promise<{ readonly target: Target; readonly findings: readonly Finding[] }> => {
+  const { spec, workload } = input;
+  const hasSecond = workload.services(survey, request).some((name) => name !== target.service);
+  if (spec.metrics.length === 0 || !hasSecond) return { target, findings: [] };
+  const seen = await withSurroundings(input, survey, target.namespace);
+  const copies = workload.scrapedCopies?.(seen, request, target) ?? [];
+  if (copies.length === 0) return { target, findings: [] };
+  const why = withoutRoom(seen, target, copies) ?? (await refusalOf(input, seen, target, copies));
+  if (why === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
+  const where = copies.map(({ ref }) => refText(ref)).join(', ');
+  const message = `${where}, through which the canary would be scraped, cannot be made: ${why}`;
+  return { target, findings: [{ severity: 'warning', code: 'policy-mismatch', where, message, advice: null }] };
+};
