@@ -8,9 +8,11 @@ import { cases as autoscaling } from './autoscaling.ts';
 import { cases as beside } from './beside.ts';
 import type { CheckCase, CheckContext, Outcome } from './case.ts';
 import { cases as consul } from './consul.ts';
+import { cases as controllers } from './controllers.ts';
 import { DEFINED_HERE, defineKinds } from './crds.ts';
 import { cases as gitops } from './gitops.ts';
 import { cases as manifest } from './manifest.ts';
+import { cases as monitors } from './monitors.ts';
 import { cases as pair } from './pair.ts';
 import { cases as paths } from './paths.ts';
 import { cases as policies } from './policies.ts';
@@ -23,9 +25,11 @@ const CASES: readonly CheckCase[] = [
   ...manifest,
   ...autoscaling,
   ...policies,
+  ...monitors,
   ...consul,
   ...workload,
   ...gitops,
+  ...controllers,
   ...pair,
   ...paths,
   ...beside,

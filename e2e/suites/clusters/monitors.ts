@@ -1,0 +1,92 @@
+import type { RunningAction } from '../../harness/action.ts';
+import { at, type KubeObject, listAt, textAt } from '../../harness/json.ts';
+import { paths } from '../../harness/kube.ts';
+import { type CheckCase, type CheckContext, type Outcome, released } from './case.ts';
+import { foreignObject, shopObjects } from './surroundings.ts';
+
+const COPY = 'checkout-metrics-canary';
+const LABELS = { app: 'checkout', component: 'metrics' };
+
+/** With all that the API server would refuse a second time, or hand out anew. */
+const forMetrics = (namespace: string): readonly KubeObject[] => [
+  foreignObject(
+    'v1',
+    'Service',
+    { name: 'checkout-metrics', namespace, labels: LABELS },
+    {
+      spec: {
+        type: 'NodePort',
+        externalTrafficPolicy: 'Local',
+        selector: { app: 'checkout' },
+        ports: [{ name: 'metrics', port: 9090, targetPort: 'http' }],
+      },
+    },
+  ),
+  foreignObject(
+    'monitoring.coreos.com/v1',
+    'ServiceMonitor',
+    { name: 'checkout', namespace },
+    { spec: { selector: { matchLabels: LABELS }, endpoints: [{ port: 'metrics' }] } },
+  ),
+];
+
+/** The stack's Prometheus does not read monitors: what one would find is told by the endpoints. */
+const claimCopy = async ({ kube, namespace, claims }: CheckContext, action: RunningAction): Promise<void> => {
+  const [types, pods] = [new Set<unknown>(), new Set<string>()];
+  const stops = await Promise.all([
+    kube.watch(paths.services(namespace), COPY, (copy) => types.add(at(copy, 'spec', 'type'))),
+    kube.watch(paths.endpointSlices(namespace), null, (slice) => {
+      if (slice.metadata.labels?.['kubernetes.io/service-name'] !== COPY) return;
+      for (const endpoint of listAt(slice, 'endpoints')) pods.add(textAt(endpoint, 'targetRef', 'name'));
+    }),
+  ]);
+  await action.done;
+  for (const stop of stops) stop();
+  claims.claim('the copy is of the type ClusterIP', [...types].join() === 'ClusterIP', [...types].join());
+  const isCanarys = pods.size > 0 && [...pods].every((name) => name.startsWith('checkout-canary-'));
+  claims.claim("its endpoints are the canary's pods, and no others", isCanarys, [...pods].join(', '));
+};
+
+const copied = (context: CheckContext): Promise<Outcome> =>
+  released(context, {
+    foreign: forMetrics(context.namespace),
+    version: '2.0',
+    expect: 'promoted',
+    does: 'copies the Service for the canary, removed at the end',
+    text: `copying for the canary: Service ${context.namespace}/${COPY}`,
+    meanwhile: (_opened, action) => claimCopy(context, action),
+  });
+
+const withoutRoom = (context: CheckContext): Promise<Outcome> => {
+  const { namespace } = context;
+  const quota = foreignObject(
+    'v1',
+    'ResourceQuota',
+    { name: 'team', namespace },
+    { spec: { hard: { services: '3' } } },
+  );
+  return released(context, {
+    foreign: forMetrics(namespace),
+    // Last: until a new quota has been counted, the API server refuses all that it limits.
+    objects: [...shopObjects(namespace), quota],
+    version: '2.0',
+    expect: 'promoted',
+    does: 'warns that the canary is not scraped',
+    text: ['ResourceQuota team has no room', "finds stable's pods through Service checkout-metrics"],
+  });
+};
+
+export const cases: readonly CheckCase[] = [
+  {
+    check: 'monitors',
+    name: 'scraped-service-copied',
+    what: 'a second Service of the type NodePort, and a ServiceMonitor of that alone',
+    run: copied,
+  },
+  {
+    check: 'monitors',
+    name: 'scraped-service-no-room',
+    what: "a second Service that is scraped, and a quota with room for the canary's Service alone",
+    run: withoutRoom,
+  },
+];
