@@ -55,7 +55,9 @@ export type WorkloadStage =
   /** The user's own canary Deployment gets its replicas back, and its images as they were `found`, or it keeps those released. */
   | { readonly kind: 'give-back'; readonly images: 'found' | 'released' }
   | { readonly kind: 'remove-service' }
-  | { readonly kind: 'companions' | 'remove-companions' }
+  /** `services`: only the copies of Services, or only the others; absent: all. */
+  | { readonly kind: 'companions'; readonly services?: boolean }
+  | { readonly kind: 'remove-companions' }
   | { readonly kind: 'hold-autoscaler' | 'release-autoscaler' };
 
 /** What a write is for. `drive` turns it into requests with the adapters, from a fresh read. */

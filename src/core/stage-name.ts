@@ -5,6 +5,7 @@ export const STAGE_NAMES = [
   'hold-autoscaler',
   'canary-service',
   'companions',
+  'scraped-services',
   'pin',
   'preview',
   'canary',

@@ -1,6 +1,6 @@
 import { isSameImage } from '../core/objects/image-name.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../core/objects/json-patch.ts';
-import { isHeld } from '../core/objects/made.ts';
+import { companionsOf, isHeld } from '../core/objects/made.ts';
 import { type Guard, markPath } from '../core/objects/marks.ts';
 import {
   type KubeObject,
@@ -145,12 +145,16 @@ export const plan = (seen: Seen, target: Target, stage: WorkloadStage, guard: Gu
         seen,
         deploymentRef(target, 'canary'),
         guard,
-        target.companions.every(({ ref }) => ref.kind === 'Service') ? 'Background' : 'Foreground',
+        companionsOf(target, false).length === 0 ? 'Background' : 'Foreground',
       );
     case 'give-back':
       return giveBack(seen, target, stage.images, guard);
     case 'companions':
-      return planCompanions(seen, target, guard);
+      return planCompanions(
+        seen,
+        stage.services === undefined ? target : { ...target, companions: companionsOf(target, stage.services) },
+        guard,
+      );
     case 'remove-companions':
       return removeCompanions(seen, target, guard);
     case 'preview':

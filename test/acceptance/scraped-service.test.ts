@@ -189,6 +189,22 @@ describe.concurrent('what is in the way of that copy is warned of, and refuses n
   );
 
   test(
+    'an API server that takes its dry run and refuses the copy itself',
+    charted(async (shop) => {
+      const answer = { kind: 'status', code: 403, reason: 'Forbidden', message: 'exceeded quota: team' } as const;
+      const matches = (call: Call): boolean => call.verb === 'create' && !call.dryRun && nameOf(call) === COPY;
+      shop.cluster.faults.push({ matches, answer });
+      const release = await shop.release({ ...JUDGED, scrape: '' });
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.result.warnings.join('\n')).toMatch(
+        /create Service shop\/checkout-metrics-canary.*exceeded quota/,
+      );
+      await expectClean(shop);
+    }),
+  );
+
+  test(
     'a quota with room for the canary’s Service alone',
     charted(async (shop) => {
       shop.cluster.apply([quota(3)]);

@@ -1,5 +1,6 @@
 import { hasMatch } from '../cohort.ts';
 import { startingText } from '../objects/deployed.ts';
+import { companionsOf } from '../objects/made.ts';
 import { refText } from '../objects/objects.ts';
 import type { Plan } from '../plan.ts';
 import type { Rollout, StageName } from '../rollout.ts';
@@ -25,7 +26,9 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
     isPaused(plan)
       ? `pausing ${autoscalerText(plan)}`
       : `holding ${autoscalerText(plan)} at ${plan.stableReplicas} pods or more`,
-  companions: ({ plan }) => `copying for the canary: ${companionsText(plan)}`,
+  companions: ({ plan }) => `copying for the canary: ${companionsText(companionsOf(plan.target, false))}`,
+  'scraped-services': ({ plan }) =>
+    `copying for the canary, to have it scraped: ${companionsText(companionsOf(plan.target, true))}`,
   'read-stable': ({ plan }) => `looking which version the Deployment ${plan.target.deployment} runs`,
   'await-stable': ({ plan }) => `waiting for the Deployment ${plan.target.deployment} to run the judged version`,
   'route-entry': () => 'the canary is ready; adding it to the route with weight 0',
@@ -71,7 +74,7 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   'remove-canary': ({ plan }) => `removing the Deployment ${plan.target.canaryDeployment}`,
   'give-back': ({ plan }) => `giving the Deployment ${plan.target.canaryDeployment} back`,
   'remove-service': ({ plan }) => `removing the Service ${plan.target.canaryService}`,
-  'remove-companions': ({ plan }) => `removing the canary's copies: ${companionsText(plan)}`,
+  'remove-companions': ({ plan }) => `removing the canary's copies: ${companionsText(plan.target.companions)}`,
   'release-autoscaler': ({ plan }) =>
     isPaused(plan)
       ? `letting ${autoscalerText(plan)} scale again`
@@ -84,7 +87,8 @@ const isPaused = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 
 const autoscalerText = ({ target }: Plan): string =>
   target.autoscaler === null ? 'the autoscaler' : refText(target.autoscaler.ref);
 
-const companionsText = ({ target }: Plan): string => target.companions.map(({ ref }) => refText(ref)).join(', ');
+const companionsText = (companions: Plan['target']['companions']): string =>
+  companions.map(({ ref }) => refText(ref)).join(', ');
 
 /** What a stage does, as it begins; null: there is nothing to say. */
 export const stageText = (rollout: Rollout): string | null => STAGE_TEXT[rollout.stage.name]?.(rollout) ?? null;

@@ -1,4 +1,4 @@
-import type { Target } from '../plan.ts';
+import type { Companion, Target } from '../plan.ts';
 import type { Json } from '../units.ts';
 import { type Guard, markField, markOn } from './marks.ts';
 import { type KubeObject, type ObjectRef, objectIn, type Request, type Seen } from './objects.ts';
@@ -64,3 +64,7 @@ export const unmakeRequest = (seen: Seen, ref: ObjectRef, guard: Guard): Request
   const isLeft = object === null || object.metadata.deletionTimestamp !== undefined || !isHeld(object, guard);
   return isLeft ? null : deleteRequest(ref, object, 'Background');
 };
+
+/** The copies of Services, or the others. */
+export const companionsOf = ({ companions }: Target, services: boolean): readonly Companion[] =>
+  companions.filter(({ ref }) => (ref.kind === 'Service') === services);

@@ -1,4 +1,5 @@
 import { hasMatch } from '../../cohort.ts';
+import { companionsOf } from '../../objects/made.ts';
 import type { Rollout } from '../../rollout.ts';
 import { weightOnly } from '../../traffic.ts';
 import {
@@ -52,8 +53,14 @@ export const preparing: readonly StageRule[] = [
   }),
   // Before the pods that they are for.
   stage('companions', 'refused-by-cluster', {
-    applies: ({ plan }) => plan.target.companions.length > 0,
-    intent: () => ({ kind: 'workload', stage: { kind: 'companions' } }),
+    applies: ({ plan }) => companionsOf(plan.target, false).length > 0,
+    intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: false } }),
+  }),
+  // A quota that could not be read may have had room for the canary's Service alone. Missing data is never a pass.
+  stage('scraped-services', 'refused-by-cluster', {
+    applies: ({ plan }) => companionsOf(plan.target, true).length > 0,
+    intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: true } }),
+    onFailure: 'go-on',
   }),
   // Before the canary: what is deployed last may get all traffic as soon as it is ready.
   stage('pin', 'refused-by-cluster', {
