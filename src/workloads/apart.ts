@@ -1,3 +1,4 @@
+import { MANAGED_BY, MANAGER } from '../core/objects/made.ts';
 import type { KubeObject } from '../core/objects/objects.ts';
 import { isOfOriginal, untracked } from '../core/objects/tracking.ts';
 import type { Finding } from '../core/reason.ts';
@@ -102,12 +103,21 @@ export const countedTogether = (
     ? scaling.map(({ allow: _allow, ...finding }) => finding)
     : scaling;
 
+const adviceFor = ({ services, request }: Survey, what: string): string => {
+  const own = services.find(
+    ({ metadata }) => what === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY] === MANAGER,
+  );
+  return own === undefined
+    ? `Let ${what} select pods by the value of a label that they have.`
+    : `Another rollout made it. If none is open, remove it with \`kubectl -n ${request.namespace} delete service ${own.metadata.name}\`.`;
+};
+
 /** Says why no labels do. `what` is the selector that nothing gets around. */
 export const noLabels = (survey: Survey, stable: Deployment, what: string): Finding =>
   unsafe(
     `Deployment ${survey.request.namespace}/${stable.name}`,
     `No change of label values keeps the canary's pods apart from ${what}.`,
-    `Let ${what} select pods by the value of a label that they have.`,
+    adviceFor(survey, what),
   );
 
 /** Existing pods and Deployments that the canary's selectors would take for the canary's. */

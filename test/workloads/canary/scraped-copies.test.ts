@@ -4,7 +4,7 @@ import { type KubeObject, listRef, objectRef, SERVICE } from '../../../src/core/
 import type { Companion } from '../../../src/core/plan.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { CHECKOUT, policy, selecting } from '../policies.ts';
-import { deployment, guard, NAMESPACE, request, see, seeFor, service, targetIn } from '../world.ts';
+import { deployment, guard, NAMESPACE, request, resolveIn, see, seeFor, service, targetIn } from '../world.ts';
 
 type Strings = Record<string, string>;
 type Changes = Parameters<typeof request>[0];
@@ -189,6 +189,15 @@ describe('the copy', () => {
         metadata: { labels: { ...OF_METRICS, 'app.kubernetes.io/managed-by': 'canary-rollout' }, annotations: ASKS },
         spec: INSIDE,
       },
+    ]);
+  });
+
+  test('that another rollout left is named, with the command that removes it', () => {
+    const labels = { 'app.kubernetes.io/managed-by': 'canary-rollout' };
+    const left = second({ name: 'checkout-metrics-canary', labels }, INSIDE);
+
+    expect(resolveIn([...APP_AND_ROUTED, left]).findings).toMatchObject([
+      { advice: expect.stringContaining('`kubectl -n shop delete service checkout-metrics-canary`') },
     ]);
   });
 
