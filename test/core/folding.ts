@@ -84,6 +84,22 @@ export const fold = (
   return foldSamples(rollout, [metric], samples, now);
 };
 
+/** The same for the metric `latency`: of the totals, those that took longer than 100 ms. */
+export const foldSlow = (rollout: Rollout, seconds: number, totals: Readonly<Record<Arm, Totals>>): Rollout => {
+  const now = START + seconds * 1_000;
+  const samples = (['canary', 'stable'] as const).map((arm): Sample => {
+    const [slow, requests] = totals[arm];
+    const bucket = (bound: number, value: number) => ({
+      ...shows(`${arm}-1`, now, value),
+      id: `${arm} ${bound}`,
+      bound,
+    });
+    const buckets = [bucket(0.1, requests - slow), bucket(Number.POSITIVE_INFINITY, requests)];
+    return { metric: 'latency', arm, kind: 'buckets', buckets };
+  });
+  return foldSamples(rollout, ['latency'], samples, now);
+};
+
 export const metricOf = ({ metrics: [metric] }: Rollout): MetricState => {
   if (metric === undefined) throw new Error('the plan has no metric');
   return metric;

@@ -62,8 +62,8 @@ export const judge = (cases: readonly Case[], bench: Bench): readonly MetricVerd
     deciding.toSorted((a, b) => b.calibration.part * of(b) - a.calibration.part * of(a))[0];
   const { rollbackOdds, holdOdds } = bench.judgement;
   const failing = together.sure >= rollbackOdds ? loudest(({ sure }) => sure) : undefined;
-  const suspect =
-    together.odds >= holdOdds ? loudest(({ odds }) => odds) : deciding.find((one) => restsOnGuess(one, bench));
+  const restsOnGuess = ({ calibration, gross }: Weighed): boolean => calibration.part * gross >= holdOdds;
+  const suspect = together.odds >= holdOdds ? loudest(({ odds }) => odds) : deciding.find(restsOnGuess);
   return weighed.map((one): MetricVerdict => {
     if (one.streams.length === 0 && one.spec.kind === 'latency') return NOT_JUDGED;
     const others = one.spec.dryRun ? 0 : deciding.length - 1;
@@ -75,13 +75,6 @@ export const judge = (cases: readonly Case[], bench: Bench): readonly MetricVerd
     return isSuspect ? held(one, odds, others, bench) : going(one, others, bench);
   });
 };
-
-/** It would hold the weight, but for the guess that its failures came in clumps. */
-const restsOnGuess = ({ streams, calibration, settings }: Weighed, { judgement }: Bench): boolean =>
-  streams.some((stream) => {
-    const evidence = stream.bound === null ? unexcused(stream, calibration) : null;
-    return evidence !== null && calibration.part * oddsOf(evidence, settings) >= judgement.holdOdds;
-  });
 
 const NOT_JUDGED: MetricVerdict = {
   kind: 'ignored',
@@ -101,6 +94,10 @@ const weigh = (one: Case, bench: Bench): Weighed => {
   const oddsIn = (stream: Stream): number => oddsOf(stream.evidence, settingsFor(stream));
   const sureIn = (stream: Stream): number =>
     stream.evidence.subject.failures >= judgement.minFailures ? oddsIn(stream) : Math.min(1, oddsIn(stream));
+  const grossIn = (stream: Stream): number => {
+    const evidence = unexcused(stream, calibration);
+    return evidence === null ? 0 : oddsOf(evidence, settingsFor(stream));
+  };
   const parts = streamParts(one);
   // What is not counted says nothing, which is 1.
   const mean = (of: (stream: Stream) => number): number =>
@@ -116,6 +113,7 @@ const weigh = (one: Case, bench: Bench): Weighed => {
     telling,
     odds: mean(oddsIn),
     sure: mean(sureIn),
+    gross: mean(grossIn),
     shared,
   };
 };

@@ -18,15 +18,17 @@ export const relearnt = (stream: Stream, calibration: Calibration): Stream => {
 
 /** Of the subject's requests. A clump falls below it with those that follow; a version that fails does not. */
 const GROSS = 0.1;
+/** A quarter of stable's requests may exceed a bound of latency, and all of the canary's are four times that. */
+const TIMES = 3;
 
 /**
  * The evidence without the guess at clumps, where that guess alone excuses a large part of the requests beside a reference
- * that fails a tenth as often at most; else null. Only further requests tell whether it was right, so a step must not end on it.
+ * that fails a third as often at most; else null. Only further requests tell whether it was right, so a step must not end on it.
  */
 export const unexcused = ({ clumps, evidence }: Stream, calibration: Calibration): Evidence | null => {
   const { subject, reference } = evidence;
   const ratio = subject.failures / Math.max(1, subject.requests);
-  const isGross = ratio >= GROSS && reference.failures <= (ratio / 10) * reference.requests;
+  const isGross = ratio >= GROSS && reference.failures <= (ratio / TIMES) * reference.requests;
   // What one clump explains holds nothing: at 10 requests/s that held 4 good releases of 100 (bench/judgement, G5).
   return clumps !== undefined && isGross && subject.failures > LARGEST_GUESS
     ? scaled(evidence, clumps.phi / calibration.phi)

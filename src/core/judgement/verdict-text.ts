@@ -50,6 +50,8 @@ export interface Weighed extends Case {
   readonly telling: Stream;
   readonly odds: number;
   readonly sure: number;
+  /** The odds without the guess at clumps, as far as that guess excuses a large part of the requests. */
+  readonly gross: number;
   /** Where both arms are above the ceiling, or may be: no reason to roll one of them back. */
   readonly shared: Stream | null;
 }
@@ -64,6 +66,9 @@ export const formatOdds = (odds: number): string => {
   if (odds >= 1e6) return 'over a million';
   return odds >= 10 ? formatCount(odds) : String(Number(odds.toPrecision(2)));
 };
+
+/** What a metric counts against a version. */
+const faults = ({ spec }: Weighed): string => (spec.kind === 'latency' ? 'slow requests' : 'failures');
 
 const someOf = ({ requests, failures }: Tally, unit: string): string =>
   `${failures === 0 ? 'none' : formatCount(failures)} of ${formatCount(requests)}${unit}`;
@@ -114,13 +119,14 @@ const ceilingText = ({ spec }: Weighed): string => {
   return `${ceiling}, ${spec.slo.burnRate} times what ${objective} allows`;
 };
 
-const clumps = ({ calibration, loudest }: Weighed): string => {
+const clumps = (one: Weighed): string => {
+  const { calibration, loudest } = one;
   const { phi } = inForce(calibration, loudest);
   const size = Number(phi.toPrecision(2));
   if (phi < 1.05) return '';
   return loudest.clumps !== undefined && shownBy(loudest.clumps, calibration).phi < phi
-    ? `; failures may come in clumps of ${size}, which is allowed for`
-    : `; failures come in clumps of about ${size}, which is allowed for`;
+    ? `; ${faults(one)} may come in clumps of ${size}, which is allowed for`
+    : `; ${faults(one)} come in clumps of about ${size}, which is allowed for`;
 };
 
 /** `others`: how many more metrics decide with it. */
@@ -144,11 +150,11 @@ export const failed = (one: Weighed, odds: number, others: number, bench: Bench)
 export const POD_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
 /** All failures on one of several pods may be that pod's own trouble: who reads it looks there first. */
-const onePod = ({ state }: Weighed, { subject, canaryPods }: Bench): string => {
-  const pods = Object.keys(state.failuresByPod);
+const onePod = (one: Weighed, { subject, canaryPods }: Bench): string => {
+  const pods = Object.keys(one.state.failuresByPod);
   const [only] = pods;
   return subject === 'canary' && pods.length === 1 && only !== undefined && POD_NAME.test(only) && canaryPods > 1
-    ? `; all failures were on ${only}, one of ${canaryPods} pods`
+    ? `; all ${faults(one)} were on ${only}, one of ${canaryPods} pods`
     : '';
 };
 
@@ -157,7 +163,7 @@ export const held = (one: Weighed, odds: number, others: number, bench: Bench): 
   const until =
     odds < rollbackOdds
       ? `; ${stands(one, bench)} until it is ${rollbackOdds} times, or fades`
-      : `, but a rollback needs ${minFailures} failures; ${stands(one, bench)} until there are so many, or it fades`;
+      : `, but a rollback needs ${minFailures} ${faults(one)}; ${stands(one, bench)} until there are so many, or it fades`;
   const explanation = `${accusation(one, bench)}: ${withOthers(others)}${likelier(one, odds, bench)}${until}${clumps(one)}`;
   return { kind: 'held', odds, explanation };
 };
@@ -229,12 +235,12 @@ const lacking = (one: Weighed, { judgement, subject }: Bench): string | null => 
   // How many times worse "none" is cannot be known, but that it stays below what matters can.
   if (hasNone && floor !== null && failuresBelow(evidence, inForce(one.calibration, one.telling).phi) <= floor)
     return null;
-  const known = bound === null ? TOO_FEW : lessThan(one, bound);
+  const known = bound === null ? tooFew(one) : lessThan(one, bound);
   const hint = bound === null && hasNone && floor === null ? '; a `floor` says what does not matter' : '';
   return `${known}, but \`require-evidence\` asks for ${requireEvidence} times${hint}`;
 };
 
-const TOO_FEW = 'too few failures to tell how much worse it could be';
+const tooFew = (one: Weighed): string => `too few ${faults(one)} to tell how much worse it could be`;
 
 const lessThan = ({ spec }: Weighed, bound: number): string =>
   `95 % sure that it ${spec.kind === 'counted' ? 'fails' : 'is that slow'} less than ${bound} times as often`;
@@ -252,7 +258,7 @@ const assurance = (one: Weighed, bench: Bench): string => {
     return `95 % sure that fewer than ${formatRatio(failuresBelow(evidence, inForce(calibration, telling).phi))} ${spec.kind === 'counted' ? 'fail' : 'are slower'}`;
   if (isBetter(evidence)) return `${called(other(subject))} is the worse one`;
   const bound = upperBound(evidence);
-  return bound === null ? TOO_FEW : lessThan(one, bound);
+  return bound === null ? tooFew(one) : lessThan(one, bound);
 };
 
 /** The reference fails twice as often, and not by two or three failures. */

@@ -5,7 +5,8 @@ import { calibrate } from '../../../src/core/judgement/calibration.ts';
 import { noClumps, phiOf, withReference, withSubject } from '../../../src/core/judgement/clumps.ts';
 import type { Rollout } from '../../../src/core/rollout.ts';
 import { deserialise, serialise } from '../../../src/kube/saved-rollout.ts';
-import { baking, fold, metricOf } from '../folding.ts';
+import { SLOW } from '../bench.ts';
+import { baking, fold, foldSlow, metricOf } from '../folding.ts';
 import { ERRORS, JUDGEMENT } from '../plan.ts';
 
 const NO_PAST = { ...calibrate(ERRORS, null, 1), part: 1 };
@@ -59,6 +60,28 @@ describe('without a past', () => {
     const begun = fold(start, 1, { canary: [0, 0], stable: [0, 0] });
 
     expect(metricOf(fold(begun, 2, { canary: [failures, requests], stable: [0, ofStable] })).verdict.kind).toBe('held');
+  });
+
+  test('a canary that fails every request passes no step beside a stable that fails some', () => {
+    const start = baking({ metrics: [ERRORS], judgement: { ...JUDGEMENT, metrics: { errors: NO_PAST } } });
+    const begun = fold(start, 1, { canary: [0, 0], stable: [0, 0] });
+
+    expect(metricOf(fold(begun, 2, { canary: [31, 31], stable: [6, 31] })).verdict.kind).toBe('held');
+  });
+
+  test.each([
+    [12, 0, 'held'],
+    [20, 3, 'held'],
+    [31, 6, 'held'],
+    [5, 0, 'pass'],
+    [9, 7, 'pass'],
+  ])('%i slow requests of 31 in one reading, beside %i of stable: %s', (canary, stable, kind) => {
+    const latency = { ...calibrate(SLOW, null, 1), bounds: [0.1], part: 1 };
+    const start = baking({ metrics: [SLOW], judgement: { ...JUDGEMENT, metrics: { latency } } });
+    const begun = foldSlow(start, 1, { canary: [0, 0], stable: [0, 0] });
+    const { verdict } = metricOf(foldSlow(begun, 2, { canary: [canary, 31], stable: [stable, 31] }));
+
+    expect(verdict).toMatchObject({ kind, explanation: expect.not.stringContaining('failures') });
   });
 
   test('thirty failures at once count in full, unless stable has just failed too', () => {
