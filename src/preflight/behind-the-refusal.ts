@@ -3,7 +3,9 @@ import { type KubeObject, listIn, listRef, SERVICE, type Seen } from '../core/ob
 import { type ServiceHost, serviceOfHost } from '../core/objects/service-host.ts';
 import type { Target } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
+import type { Spec } from '../core/spec.ts';
 import { fieldsOf, textOf } from '../core/text/shape.ts';
+import { ALL_TRAFFIC } from '../core/units.ts';
 import { mergeSeen, readAll } from '../drive/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import { withRoutes } from './choose-route.ts';
@@ -50,3 +52,12 @@ export const withAliases = (finding: Finding, survey: Seen, namespace: string, n
       .join('; '),
   };
 };
+
+/** Who is sent to `route: replicas` with a step that has all traffic would be refused again there. */
+export const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>): Finding =>
+  finding.advice?.includes('`route: replicas`') === true && steps.some(({ weight }) => weight >= ALL_TRAFFIC)
+    ? {
+        ...finding,
+        advice: `${finding.advice.replace(/\.$/, '')}; with \`replicas\` no version gets all requests, so leave out \`strategy: blue-green\` and the weight 100`,
+      }
+    : finding;

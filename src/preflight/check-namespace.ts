@@ -27,13 +27,20 @@ export const missingNamespace = async (
   );
 };
 
-/** Who may do everything is refused nothing in a namespace that is not there: it only looks empty. */
+/**
+ * Who may do everything is refused nothing in a namespace that is not there: it only looks empty. `mayBeFirst`: there is a
+ * manifest that could make the Deployment.
+ */
 export const nothingThere = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
   { lists }: Pick<Seen, 'lists'>,
   namespace: string,
   signal: AbortSignal,
+  mayBeFirst: boolean,
 ): Promise<Finding | null> => {
   const isEmpty = lists.size > 0 && [...lists.values()].every((objects) => objects.length === 0);
-  return isEmpty ? missingNamespace(cluster, namespace, signal) : null;
+  const missing = isEmpty ? await missingNamespace(cluster, namespace, signal) : null;
+  if (missing === null || !mayBeFirst) return missing;
+  const create = `For a first release, make it in a step before: \`kubectl create namespace ${namespace}\`.`;
+  return { ...missing, advice: `${missing.advice} ${create}` };
 };

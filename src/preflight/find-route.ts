@@ -151,6 +151,12 @@ export type Wanted = readonly { readonly kind: string; readonly name: string }[]
 const isWanted = ({ ref }: Candidate, wanted: Wanted | null): boolean =>
   wanted === null || wanted.some(({ kind, name }) => name === ref.name && kind === ref.kind.toLowerCase());
 
+/** Each that was named is one router's, and all are of the same: nothing is left to choose. */
+const areAsNamed = (found: readonly Candidate[], wanted: Wanted | null): boolean =>
+  found.length === wanted?.length &&
+  takenTwice(found).length === 0 &&
+  found.every(({ router }) => router === found[0]?.router);
+
 /**
  * The only object of all routers' kinds that leads to the Service, or several that cannot be split by themselves. `wanted`:
  * those that it may be.
@@ -168,7 +174,8 @@ export const findRoute = async (
   const found = looked.value.found.filter((one) => isWanted(one, wanted));
   const [first, ...others] = found;
   if (first === undefined) return problem(await noRoute(cluster, { routers, refused }, service, looked.value, signal));
-  if (others.length > 0 && !areJoined(found, service)) return problem(severalRoutes(found, service, unlisted));
+  if (others.length > 0 && !areAsNamed(found, wanted) && !areJoined(found, service))
+    return problem(severalRoutes(found, service, unlisted));
   return ok({
     router: first.router,
     routes: found.map(({ ref }) => ref),
@@ -254,6 +261,7 @@ const passedOverText = (passedOver: readonly Candidate[]): readonly string[] => 
 };
 
 const MOST_NAMED = 3;
+const BY_PODS = 'without a router that splits requests, `route: replicas` splits by the number of pods';
 
 const noRoute = async (
   cluster: Cluster,
@@ -266,10 +274,12 @@ const noRoute = async (
     refusedIn(cluster, refused, service, signal),
     unknownVersions(cluster, routers, signal),
   ]);
+  const waysOut = [...new Set(othersOf(passedOver).map(({ wayOut }) => wayOut))];
+  const elsewhere = `one in another namespace has to move to ${service.namespace}, and its Gateway may stay`;
+  // A way out says what to name, and some say `replicas` too.
   const base = [
-    'name it with `route: KIND/NAME`',
-    `one in another namespace has to move to ${service.namespace}, and its Gateway may stay`,
-    'without a router that splits requests, `route: replicas` splits by the number of pods',
+    ...(waysOut.length === 0 ? ['name it with `route: KIND/NAME`', elsewhere] : []),
+    ...(waysOut.some((way) => way.includes('`route: replicas`')) ? [] : [BY_PODS]),
   ];
   const clauses = [
     `no route leads to the Service ${service.name}`,
@@ -278,7 +288,6 @@ const noRoute = async (
     ...unknown,
     ...others.map(({ seen, route }) => `${seen}, but ${route.why}`),
   ];
-  const waysOut = new Set(othersOf(passedOver).map(({ wayOut }) => wayOut));
   const advice = [...waysOut, ...base, ...others.map(({ route }) => `${route.name}: ${route.wayOut}`)].join('; ');
   return errorFinding(unlisted === null ? 'route-not-found' : 'forbidden', 'route', clauses.join('; '), advice);
 };

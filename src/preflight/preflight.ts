@@ -20,7 +20,7 @@ import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import { allowing, unusedAllowances } from './allowances.ts';
 import { surveyed } from './await-stable.ts';
-import { routeToTakenName, withAliases } from './behind-the-refusal.ts';
+import { routeToTakenName, withAliases, withLimitOfReplicas } from './behind-the-refusal.ts';
 import { checkFirst } from './check-first.ts';
 import { checkMetrics } from './check-metrics.ts';
 import { nothingThere } from './check-namespace.ts';
@@ -93,7 +93,7 @@ export const preflight = async (given: PreflightInput): Promise<Preflight> => {
   const survey = await surveyed(input, wanted);
   if (survey.kind === 'failed')
     return { kind: 'rejected', findings: [problemFinding(survey.problem, survey.what, cluster.server)] };
-  const nowhere = await nothingThere(cluster, survey.seen, namespace, signal);
+  const nowhere = await nothingThere(cluster, survey.seen, namespace, signal, spec.manifest !== null);
   if (nowhere !== null) return { kind: 'rejected', findings: [nowhere] };
   const asked = await withMeantService(input, wanted, survey.seen);
   const { request, creation, findings: ofManifest } = await completeManifest(input, asked, survey.seen);
@@ -139,7 +139,9 @@ const withRoute = async (
   const found = [
     ...ofManifest,
     ...resolved.findings,
-    ...(chosen.ok ? chosen.value.findings : [withAliases(chosen.problem, survey, namespace, name)]),
+    ...(chosen.ok
+      ? chosen.value.findings
+      : [withLimitOfReplicas(withAliases(chosen.problem, survey, namespace, name), spec)]),
     ...previewed.findings,
   ];
   const early = allowing(found, spec.surroundings.allow);

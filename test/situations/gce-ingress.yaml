@@ -5,6 +5,7 @@ with:
   deployment: web
 ends: rejected route-not-found
 shows: ['is of class gce', 'name an HTTPRoute']
+hides: ['name it with']
 ---
 apiVersion: apps/v1
 kind: Deployment
