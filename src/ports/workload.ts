@@ -36,6 +36,8 @@ export interface WorkloadRequest {
   readonly preview?: Cohort;
   /** The router sends to subsets of a Service. */
   readonly bySubsets?: true;
+  /** A metric of the user's selects by `{{service}}`, and so counts all pods behind it. */
+  readonly metricsByService?: boolean;
 }
 
 /** Knows one kind of workload: how to copy, watch, promote and remove it. Pure, like a router. */

@@ -1,5 +1,6 @@
 import type { Run } from '../core/plan.ts';
 import type { Spec } from '../core/spec.ts';
+import { placeholdersIn } from '../core/text/placeholders.ts';
 import type { RequestedVersion, WorkloadRequest } from '../ports/workload.ts';
 
 interface Asked {
@@ -20,12 +21,16 @@ export const requestOf = ({ spec, namespace, rolloutId, run }: Asked): WorkloadR
   service: spec.service,
   version: versionOf(spec),
   ...(spec.preview === undefined ? {} : { preview: spec.preview }),
+  ...(selectsByService(spec) ? { metricsByService: true } : {}),
   unit: spec.route?.kind === 'replicas' ? 'pods' : 'requests',
   annotations: {
     ...(run.url === null ? {} : { 'canary-rollout.github.io/run': run.url }),
     ...(run.commit === null ? {} : { 'canary-rollout.github.io/commit': run.commit }),
   },
 });
+
+const selectsByService = ({ metrics }: Spec): boolean =>
+  placeholdersIn(JSON.stringify(metrics)).some(({ name }) => name === 'service');
 
 const versionOf = ({ command, manifest, images }: Spec): RequestedVersion => {
   if (command === 'rollback') return { kind: 'previous' };

@@ -14,18 +14,30 @@ export interface Sharing {
   readonly findings: readonly Finding[];
 }
 
+const BY_PODS =
+  "Select metrics by `{{pods}}` or `{{deployment}}`: by `{{service}}` the others would count as stable's.";
+
+/** Where the versions have subsets, the others are neither workers nor idle: what is missing is the route by them. */
+const withSubset = (refusal: Finding, { request }: Survey, { own }: Subsets): Finding =>
+  request.unit === 'pods'
+    ? refusal
+    : {
+        ...refusal,
+        advice: `Let a VirtualService send the requests by subsets, and name it with \`route\`: then only what goes to \`subset: ${plain(own[0] ?? '')}\` is split. For another router, give these pods a Service of their own.`,
+      };
+
 /** A Service with the pods of others is served where the router sends by subsets, and one of these is stable's alone. */
 export const sharingOf = (seen: Seen, survey: Survey, stable: Deployment, service: KubeObject | null): Sharing => {
   if (service === null) return { findings: [] };
   const refusals = sharedServiceFindings(survey, stable, service);
   const { bySubsets, canaryDeployment, namespace } = survey.request;
-  const mayServe = refusals.length > 0 && bySubsets === true && canaryDeployment === null;
+  const mayServe = refusals.length > 0 && canaryDeployment === null;
   const subsets = mayServe ? subsetsOf(seen, survey, stable, service) : null;
   if (subsets === null) return { findings: refusals };
+  if (bySubsets !== true) return { findings: refusals.map((one) => withSubset(one, survey, subsets)) };
   const where = `Service ${namespace}/${service.metadata.name}`;
   const message = `${where} has the pods of others too: only what is sent to the subset ${plain(subsets.own.join(', '))} is split.`;
-  const advice =
-    "Select metrics by `{{pods}}` or `{{deployment}}`: by `{{service}}` the others would count as stable's.";
+  const advice = survey.request.metricsByService === true ? BY_PODS : null;
   return { subsets, findings: [{ severity: 'warning', code: 'ambiguous-service', where, message, advice }] };
 };
 

@@ -5,6 +5,7 @@ with:
   deployment: web
   route: virtualservice/web
 ends: promoted completed
+hides: ['Select metrics by']
 ---
 apiVersion: apps/v1
 kind: Deployment
