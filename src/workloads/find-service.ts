@@ -113,6 +113,17 @@ const likeliest = (survey: Survey, stable: Deployment, selecting: readonly KubeO
   return chosen === undefined ? [] : [chosen];
 };
 
+/** Without a Service the pods are taken for workers. One of their name that selects nobody was meant for them. */
+const leadsNowhere = (survey: Survey, stable: Deployment): readonly Finding[] => {
+  const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
+  if (service === undefined || lacking(service, stable).length === 0) return [];
+  const others = [...survey.deployments, ...survey.pods.map(({ metadata }) => metadata)];
+  if (others.some(({ labels = {} }) => selects(service, labels))) return [];
+  const where = `Service ${survey.request.namespace}/${stable.name}`;
+  const message = `${where} selects no pods, so neither version gets requests through it.`;
+  return [{ severity: 'warning', code: 'service-not-found', where, message, advice: ofTheSameName(survey, stable) }];
+};
+
 const findByLabels = (survey: Survey, stable: Deployment, selecting: readonly KubeObject[]): ServiceChoice => {
   const where = `Deployment ${survey.request.namespace}/${stable.name}`;
   const [only, ...others] = likeliest(survey, stable, selecting);
@@ -121,7 +132,7 @@ const findByLabels = (survey: Survey, stable: Deployment, selecting: readonly Ku
     const message = `${selecting.length} Services select the pods of ${where}: ${names(selecting)}.`;
     return refused('ambiguous-service', where, message, 'Name the one that the route leads to with `service`.');
   }
-  if (survey.request.unit === 'pods') return { service: null, findings: [] };
+  if (survey.request.unit === 'pods') return { service: null, findings: leadsNowhere(survey, stable) };
   return refused(
     'service-not-found',
     where,
