@@ -16,6 +16,7 @@ import { fieldsOf, listOf } from '../core/text/shape.ts';
 import type { Check, CheckRow, Situation } from '../ports/check.ts';
 import { deploymentIn } from '../workloads/canary/arms.ts';
 import { podLabels } from '../workloads/canary/coverage.ts';
+import { isForMetrics } from '../workloads/read/ports.ts';
 import { selects } from '../workloads/read/selectors.ts';
 import { canariesElsewhere, ELSEWHERE_ROW, ingressesEverywhere } from './canaries-elsewhere.ts';
 import { LOAD_BALANCER_ROW, ofLoadBalancer } from './load-balancer.ts';
@@ -131,7 +132,7 @@ const warning = (
 
 const ofServices = (situation: Situation, services: readonly KubeObject[]): readonly Finding[] => {
   const { target } = situation;
-  const others = services.filter((service) => !isNamed(situation, service));
+  const others = services.filter((service) => !isNamed(situation, service) && !isForMetrics(service));
   if (others.length === 0 || target.service === null) return [];
   const verb = others.length === 1 ? 'selects' : 'select';
   return [
@@ -222,7 +223,7 @@ const ofJoined = (found: readonly KubeObject[]): readonly Finding[] =>
 const rows: readonly CheckRow[] = [
   {
     found: "a second Service that selects stable's pods",
-    handling: 'warns: its callers are not split',
+    handling: 'warns: its callers are not split; not if all its ports have `metrics` in their names',
     code: null,
     override: null,
   },

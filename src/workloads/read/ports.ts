@@ -30,3 +30,11 @@ export const portsLost = (service: KubeObject, now: Fields, next: Fields): reado
   items(fieldsOf(service['spec'])['ports']).flatMap(({ port, targetPort = port, protocol }) =>
     declares(now, targetPort, protocol) && !declares(next, targetPort, protocol) ? [String(targetPort)] : [],
   );
+
+const OF_METRICS = /(?:^|-)metrics(?:-|$)/;
+
+/** By the names of its ports, nobody calls it but a scraper: charts have such a Service beside the one for users. */
+export const isForMetrics = (service: KubeObject): boolean => {
+  const ports = items(fieldsOf(service['spec'])['ports']);
+  return ports.length > 0 && ports.every(({ name }) => typeof name === 'string' && OF_METRICS.test(name));
+};
