@@ -10,6 +10,7 @@ import { plain } from '../../workloads/read/shape.ts';
 import { withNewTemplate } from '../../workloads/read/template.ts';
 import { findOneSided } from './copied.ts';
 import { refuse } from './mismatch.ts';
+import { findUndefinedSubsets } from './undefined-subsets.ts';
 
 /** A template with other labels takes stable's pods out of a subset when it is promoted: what is sent there finds nobody. */
 const findLeftSubsets = (seen: Seen, target: Target): readonly Finding[] => {
@@ -71,4 +72,5 @@ export const findDestinationRules = (seen: Seen, target: Target): readonly Findi
   ...findOneSided('DestinationRule', target, seen),
   ...findLeftSubsets(seen, target),
   ...findHashedCallers(seen, target),
+  ...findUndefinedSubsets(seen, target),
 ];

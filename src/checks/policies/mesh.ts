@@ -15,6 +15,7 @@ import { alone, coveredIn, listing, rowOf, rowsOf } from './mismatch.ts';
 import { findServiceProfiles, SERVICE_PROFILE, SERVICE_PROFILE_ROW, serviceProfileReads } from './service-profiles.ts';
 import { onStableAlone } from './services.ts';
 import { findMiddlewares, MIDDLEWARE, MIDDLEWARE_ROW, middlewareReads } from './traefik-middlewares.ts';
+import { UNDEFINED_SUBSETS_ROW } from './undefined-subsets.ts';
 
 interface MeshPolicy {
   readonly type: ResourceKind;
@@ -98,6 +99,7 @@ export const meshPolicies: Check = {
       override: '`allow: DestinationRule/NAME`',
     },
     HASHED_CALLERS_ROW,
+    UNDEFINED_SUBSETS_ROW,
     ...rowsOf(
       POLICIES.map(({ type }) => type.kind),
       'for one version only, of Istio or Linkerd',
