@@ -83,10 +83,15 @@ const minReady = (asked: Asked): readonly Finding[] => {
     : [finding(asked, 'warning', `leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`, advice)];
 };
 
+/** https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#progress-deadline-seconds */
+const USUAL_DEADLINE_MS = 600_000;
+
 const progressDeadline = (asked: Asked): readonly Finding[] => {
   const ms = 1_000 * seconds(asked.stable, 'progressDeadlineSeconds');
   const limit = asked.spec.readyTimeoutMs;
-  if (ms === 0 || ms >= limit) return [];
+  // With `until: promotion` a long one is for whoever updates stable, and no wish for pods that start slowly.
+  const isForOthers = asked.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
+  if (ms === 0 || ms >= limit || isForOthers) return [];
   const message = `gives up on new pods after ${formatDuration(ms)} (progressDeadlineSeconds), before \`ready-timeout\` (${formatDuration(limit)}) does: pods have the shorter of the two.`;
   return [finding(asked, 'warning', message, 'Raise progressDeadlineSeconds, or lower `ready-timeout` to it.')];
 };
@@ -118,7 +123,7 @@ const rows: readonly CheckRow[] = [
   },
   {
     found: '`progressDeadlineSeconds` below `ready-timeout`',
-    handling: 'warns: the shorter one holds',
+    handling: 'warns: the shorter one holds; with `until: promotion` only below 10 min',
     code: null,
     override: null,
   },

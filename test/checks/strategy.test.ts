@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { strategy } from '../../src/checks/strategy.ts';
+import type { Conduct, Until } from '../../src/core/spec.ts';
 import { PODS } from '../core/plan.ts';
 import { deployment } from '../workloads/world.ts';
 import { type Around, findAround, marksOf } from './around.ts';
@@ -75,6 +76,15 @@ describe('the time that pods have to become available', () => {
     expect(finding?.severity).toBe('warning');
     expect(finding?.message).toContain('gives up on new pods after 45 s (progressDeadlineSeconds)');
     expect(found(seconds({ progressDeadlineSeconds: 60 }))).toEqual([]);
+  });
+
+  test('is not told of the usual deadline where a long `ready-timeout` is for somebody else to update stable', () => {
+    const ending = (until: Until | null) => ({ readyTimeoutMs: 900_000, conduct: { until } as Conduct });
+    const spec = ending({ kind: 'promotion' });
+
+    expect(found(seconds({ progressDeadlineSeconds: 600 }), { spec })).toEqual([]);
+    expect(found(seconds({ progressDeadlineSeconds: 120 }), { spec })).toHaveLength(1);
+    expect(found(seconds({ progressDeadlineSeconds: 600 }), { spec: ending(null) })).toHaveLength(1);
   });
 });
 
