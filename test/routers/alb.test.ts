@@ -31,6 +31,16 @@ describe('a path without an action', () => {
     expect(pasted('http')).toMatchObject({ forwardConfig: { targetGroups: [{ servicePort: 'http' }] } });
   });
 
+  test('paths to one port share their annotation, and another port gets one of its own', () => {
+    const paths = [pathTo('checkout', '/a', 80), pathTo('checkout', '/b', 80), pathTo('checkout', '/c', 9000)];
+    const [first, second, ...others] = findings(worldWith(ingressOf([{ paths }])));
+
+    expect(others).toEqual([]);
+    expect(first?.message).toContain('paths[0], spec.rules[0].http.paths[1] lead to Service checkout');
+    expect(first?.advice).toContain('actions.checkout: ');
+    expect(second?.advice).toContain('actions.checkout-9000: ');
+  });
+
   test('with what was pasted nothing is refused any more', () => {
     const advice = adviceFor(ingressOf([{ paths: [pathTo('checkout')] }]));
     const pasted = /actions\.checkout: '(.*)'/.exec(advice)?.[1] ?? '';

@@ -1,5 +1,6 @@
 import type { KubeObject } from '../../core/objects/objects.ts';
 import type { Finding } from '../../core/reason.ts';
+import { someOf } from '../../core/text/nearest.ts';
 import { countOf, fieldsOf } from '../../core/text/shape.ts';
 import { routeFinding } from '../shared/findings.ts';
 import { shortened } from '../shared/status.ts';
@@ -20,9 +21,11 @@ const inQuotes = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 const BY_NAME = ['conditions', 'transforms'] as const;
 
 /** The lines that give a path a place for weights; the load balancer keeps its target group. */
-const snippet = (route: Route, { service, port }: Use): string => {
+const snippet = (route: Route, { service, port }: Use, isFirstPort: boolean, paths: string): string => {
   const annotations = route.object.metadata.annotations ?? {};
-  const name = annotations[`${ACTIONS}${service}`] === undefined ? service : `${service}-weighted`;
+  // An action has one port: a second of the same name would take the first one's place.
+  const base = isFirstPort ? service : `${service}-${port}`;
+  const name = annotations[`${ACTIONS}${base}`] === undefined ? base : `${base}-weighted`;
   const renamed = BY_NAME.flatMap((what) => {
     const text = name === service ? undefined : annotations[`${PREFIX}${what}.${service}`];
     return text === undefined ? [] : [`    ${PREFIX}${what}.${name}: ${inQuotes(text)}`];
@@ -30,12 +33,12 @@ const snippet = (route: Route, { service, port }: Use): string => {
   const targetGroups = [{ serviceName: service, servicePort: port ?? 80, weight: 100 }];
   const action = JSON.stringify({ type: 'forward', forwardConfig: { targetGroups } });
   return [
-    'Give the path an action, which changes nothing for users:',
+    `Give ${paths} an action, which changes nothing for users:`,
     'metadata:',
     '  annotations:',
     `    ${ACTIONS}${name}: ${inQuotes(action)}`,
     ...renamed,
-    'and in the path:',
+    `and in ${paths}:`,
     `  backend: { service: { name: ${name}, port: { name: use-annotation } } }`,
   ].join('\n');
 };
@@ -43,17 +46,18 @@ const snippet = (route: Route, { service, port }: Use): string => {
 const pathFindings = (route: Route, { service }: Sides): readonly Finding[] => {
   const isDirect = (rule: Rule): boolean => formOf(rule.form) === null && ofRole(rule, 'stable').length > 0;
   const direct = route.rules.filter(isDirect);
-  return usesOf(route.object)
-    .filter(({ text }) => direct.some((rule) => rule.text === text))
-    .map((use) =>
-      routeFinding(
-        'error',
-        'route-unsupported',
-        route,
-        `: ${use.text} leads to Service ${service} without an action, so that there is no place for weights`,
-        snippet(route, use),
-      ),
+  const uses = usesOf(route.object).filter(({ text }) => direct.some((rule) => rule.text === text));
+  const firsts = uses.filter((use) => uses.find(({ port }) => port === use.port) === use);
+  return firsts.map((use, index) => {
+    const paths = uses.filter(({ port }) => port === use.port).map(({ text }) => text);
+    return routeFinding(
+      'error',
+      'route-unsupported',
+      route,
+      `: ${someOf(paths)} ${paths.length === 1 ? 'leads' : 'lead'} to Service ${service} without an action, so that there is no place for weights`,
+      snippet(route, use, index === 0, paths.length === 1 ? 'the path' : 'each of these paths'),
     );
+  });
 };
 
 /** A path that takes its action from an annotation which is not there, but for its prefix. */
