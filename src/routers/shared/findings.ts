@@ -27,12 +27,16 @@ export const leadsElsewhere = (
     .filter((name) => name !== '')
     .map((name) => (name === service ? `another ${name}` : name));
   const key = /^(?:HTTP|GRPC)Route$/.test(route.ref.kind) ? 'the `backendRefs`' : 'the backends';
+  const fields = key === 'the backends' ? 'kind and namespace' : '`kind`, `group` and `namespace`';
+  const ifRight = backends.some((name) => name === service)
+    ? `its backend ${service} has only the name of that Service: see to its ${fields}`
+    : `name Service ${service} in ${key} of a rule`;
   return routeFinding(
     'error',
     'route-not-found',
     route,
     ` has no rule that leads to Service ${service}: it ${names.length === 0 ? 'names no backend' : `leads to ${someOf(names)}`}`,
-    `If it is the right route, name Service ${service} in ${key} of a rule. Else leave \`route\` out: the one that leads to the Service is looked for.`,
+    `If it is the right route, ${ifRight}. Else leave \`route\` out: the one that leads to the Service is looked for.`,
   );
 };
 
