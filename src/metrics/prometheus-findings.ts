@@ -28,7 +28,7 @@ export const errorOf = (query: BoundQuery, { code, message }: QueryProblem): Fin
         message: `The metrics store did not answer: ${message}.`,
         where: 'prometheus',
         advice: message.includes(REFUSED)
-          ? 'Give a valid token or tenant as `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`), or log in to the store of a cloud with `prometheus-login`.'
+          ? 'Give a valid token or tenant as `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`; for a Basic login, as at Grafana Cloud, `username: …` and `password: …`), or log in to the store of a cloud with `prometheus-login`.'
           : null,
       }
     : {

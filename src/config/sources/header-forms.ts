@@ -21,6 +21,8 @@ const [TYPE_KEY, CREDENTIALS_KEY] = [KEY('type'), KEY('credentials')];
 const HEADING = /^(?:(?:http|custom|extra)?_?headers|basic_?auth):$/i;
 /** `-u USER:PASSWORD` of curl; and alone, where the user is a number, as in Grafana Cloud, and so no header's name. */
 const LOGIN = /^(?:(?:-u|--user)[\s=]+["']?([^\s"':]+:[^\s"']+)["']?|(\d+:[^\s:]+))$/;
+/** The same among other options of curl. */
+const USER_OPTION = /(?:^|\s)(?:-u|--user)[\s=]+(?:"([^":]+:[^"]+)"|'([^':]+:[^']+)'|([^\s"':]+:\S+))/;
 /** As Prometheus, Thanos and their charts are configured. */
 const TOKEN_KEY = /^bearer_?token$/i;
 /** A scheme of credentials without the header that has them. */
@@ -72,7 +74,12 @@ const inLine = (line: string): readonly string[] => {
   const [, option, pair = option] = LOGIN.exec(unquoted(line)) ?? [];
   if (pair !== undefined) return [loginHeader(pair)];
   const options = [...line.matchAll(OPTION)].map(([, double, single, bare]) => double ?? single ?? bare ?? '');
-  return options.length > 0 ? options.map(asHeader) : assignedIn(unquoted(line)).map(asHeader);
+  if (options.length === 0) return assignedIn(unquoted(line)).map(asHeader);
+  const headers = options.map(asHeader);
+  const login = USER_OPTION.exec(line.replace(OPTION, ''))?.slice(1).find(Boolean);
+  // For curl too, a header that is given outranks the one that it would make: https://curl.se/docs/manpage.html#-H
+  const isOutranked = headers.some((header) => /^authorization:/i.test(header));
+  return login === undefined || isOutranked ? headers : [loginHeader(login), ...headers];
 };
 
 /** `A-B=1,C-D=2` of KEDA and OpenTelemetry. */

@@ -19,9 +19,9 @@ const PAGE_OF_A_QUERY = /\/(?:graph|query)\?g0\./;
 /** Pages of Prometheus, Thanos and VictoriaMetrics that are nobody's prefix, and the probes of Prometheus. */
 const PAGE =
   /\/(?:graph|alerts|rules|targets|service-discovery|tsdb-status|stores|vmui|federate|-\/(?:ready|healthy))$/;
-/** What is asked by name, and `write` and `remote_write`, to which Prometheus and Amazon's service are sent metrics. */
+/** What is asked by name, `read` of remote read, and `write` and `remote_write`, to which Prometheus and Amazon's service are sent metrics. */
 const API =
-  /\/api\/v1(?:\/(?:query|query_range|query_exemplars|series|labels|label\/[^/]+\/values|metadata|targets|rules|alerts|write|remote_write))?$/;
+  /\/api\/v1(?:\/(?:query|query_range|query_exemplars|series|labels|label\/[^/]+\/values|metadata|targets|rules|alerts|write|remote_write|read))?$/;
 /** Of one query, and none for all: https://prometheus.io/docs/prometheus/latest/querying/api/ */
 const OF_ONE_QUERY = ['query', 'time', 'start', 'end', 'step', 'match[]'];
 
