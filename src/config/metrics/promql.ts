@@ -114,6 +114,10 @@ const UNKNOWN_FUNCTION = 'invalid PromQL: unknown function';
 const DOTTED =
   'the name of a metric or label has no `.` here: write it as the store has it, such as `k8s_pod_name`, or set `store` for a query in another language';
 
+/** As an offset it moves the points of a panel, and the window in its place would read another time than the step's. */
+const ofGrafana = (before: string): string =>
+  `a variable of Grafana has no value here; ${/\boffset\s*-?\s*$/i.test(before) ? 'leave this `offset` out' : 'for the time to look at write `{{window}}`'}`;
+
 const syntaxProblem = (top: SyntaxNode, query: string, bound: string): PromqlProblem | null => {
   const broken = nodesOf(top).find((node) => node.type.isError);
   if (broken === undefined) return null;
@@ -124,8 +128,7 @@ const syntaxProblem = (top: SyntaxNode, query: string, bound: string): PromqlPro
   if (call !== null && rest.trimStart().startsWith('(')) {
     return { offset: call.index, message: `${UNKNOWN_FUNCTION} ${quote(call[1] ?? '')}` };
   }
-  if (/^\$(?:__|\{__)/.test(rest))
-    return { offset, message: 'a variable of Grafana has no value here; for the time to look at write `{{window}}`' };
+  if (/^\$(?:__|\{__)/.test(rest)) return { offset, message: ofGrafana(bound.slice(0, offset)) };
   const inserted = placeholdersIn(query).find((use) => use.from <= offset && offset < use.to);
   const found = inserted === undefined ? (/^\s*([A-Za-z0-9_:.]+|.)/su.exec(rest)?.[1] ?? '') : `{{${inserted.name}}}`;
   if (/^\.[A-Za-z_]/.test(rest) && /\w$/.test(bound.slice(0, offset)))
