@@ -84,5 +84,8 @@ export const adviceOf = ({ severity, code, advice }: Pick<Finding, 'severity' | 
 export const adviceLine = ({ text, toPaste }: Advice): string => {
   const line = text.replace(/[:.]$/, '');
   if (toPaste === '') return line;
-  return line === '' ? 'what to paste stands in the job summary' : `${line} (it stands in the job summary)`;
+  if (line === '') return 'what to paste stands in the job summary';
+  return /\bwrite$/i.test(line)
+    ? `${line} what stands in the job summary`
+    : `${line} (what to paste stands in the job summary)`;
 };

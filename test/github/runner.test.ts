@@ -262,7 +262,7 @@ describe('annotations', () => {
     ];
 
     expect(annotated({ kind: 'rejected', reason, issues: [], findings, subject: null })).toEqual([
-      '::error title=w::m → Apply this (it stands in the job summary)',
+      '::error title=w::m → Apply this (what to paste stands in the job summary)',
       '::error title=w::m → Ask',
       '::error title=w::m → Give the account of the kubeconfig this right, and run again',
     ]);
