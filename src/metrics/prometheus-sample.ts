@@ -137,6 +137,7 @@ const sampleMeasured = async (ask: Ask, query: Measured, to: Ms, signal: AbortSi
   ]);
   // A series that has just begun has no rate yet, and is a failure all the same.
   const isNone = failures.every((answer) => answer.ok && answer.value.series.length === 0);
+  if (again.kind === 'no-data' && again.why === 'several') return again;
   if (again.kind !== 'value' || !isNone) return sample;
   const assumed = `there are requests, and no series of ${filled.shown.join(' and ')}: that is counted as no failures`;
   return { ...again, assumed };

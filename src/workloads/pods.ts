@@ -7,7 +7,7 @@ import { podLabels } from './canary/coverage.ts';
 import { matches, NO_PODS, selectorKeys, selectorText } from './read/selectors.ts';
 import type { Deployment, LabelSelector } from './read/shape.ts';
 import { controllerUid } from './read/survey.ts';
-import { withNewTemplate } from './read/template.ts';
+import { isNewVersion, withNewTemplate } from './read/template.ts';
 
 /** The API server cuts a name that it completes to 58 characters, and adds 5 (k8s.io/apiserver/pkg/storage/names). */
 const NAME_BASE_LIMIT = 58;
@@ -33,10 +33,13 @@ const inUse = (seen: Seen, target: Target, arm: Arm): readonly KubeObject[] => {
   );
 };
 
-/** Beginnings of the names of an arm's pods, sorted. */
-export const podNameBases = (seen: Seen, target: Target, arm: Arm): readonly string[] => [
-  ...new Set(inUse(seen, target, arm).map(podNameBase).sort()),
+const basesOf = (replicaSets: readonly KubeObject[]): readonly string[] => [
+  ...new Set(replicaSets.map(podNameBase).sort()),
 ];
+
+/** Beginnings of the names of an arm's pods, sorted. */
+export const podNameBases = (seen: Seen, target: Target, arm: Arm): readonly string[] =>
+  basesOf(inUse(seen, target, arm));
 
 const exactly = (pods: readonly KubeObject[]): string | null =>
   pods.length === 0 ? null : oneOf(pods.map(({ metadata }) => literal(metadata.name)).sort());
@@ -48,11 +51,21 @@ export const namesOf = (pods: readonly KubeObject[]): string | null => {
   return isTold ? `${oneOf(bases.map(literal))}${RANDOM}` : exactly(pods);
 };
 
+/** Those that the updated stable has left behind. Their pods take a while to end, and their failures fill a query's range. */
+const replaced = (seen: Seen, target: Target, arm: Arm): readonly KubeObject[] => {
+  const deployment = arm === 'stable' ? deploymentIn(seen, target, arm) : null;
+  if (deployment === null || !isNewVersion(deployment, target)) return [];
+  return replicaSetsIn(seen, target, arm).filter((replicaSet) => !isInUse(replicaSet));
+};
+
 const expression = (seen: Seen, target: Target, arm: Arm): string | null => {
-  const bases = podNameBases(seen, target, arm);
+  const old = replaced(seen, target, arm);
+  const bases = basesOf(inUse(seen, target, arm).filter((replicaSet) => !old.includes(replicaSet)));
   if (bases.length === 0) return null;
   const other = new Set(podNameBases(seen, target, arm === 'stable' ? 'canary' : 'stable'));
-  const own = podsIn(seen, target, arm);
+  const own = podsIn(seen, target, arm).filter(
+    (pod) => !old.some(({ metadata }) => metadata.uid === controllerUid(pod)),
+  );
   const strangers = allPods(seen, target).filter((pod) => !own.includes(pod));
   const isAmbiguous =
     bases.some((base) => other.has(base)) ||

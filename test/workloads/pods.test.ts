@@ -41,6 +41,18 @@ describe('the expression for an arm’s pods', () => {
     expect(expressions(target, [stable, ...sets]).stable).toBe('(checkout-aaa-|checkout-bbb-)[a-z0-9]{5}');
   });
 
+  test('has the pods of stable that are ending, but not those of the version that it was updated from', () => {
+    const { stable, target } = worldOf('checkout');
+    const containers = target.images.map(({ container, image }) => ({ name: container, image }));
+    const withEnding = (of: KubeObject) => {
+      const old = replicaSet(of, 'old', 1, 0);
+      return expressions(target, [of, replicaSet(of, 'new', 2), old, pod(old, 'x2b4c')], true).stable;
+    };
+
+    expect(withEnding(stable)).toBe('(checkout-new-|checkout-old-)[a-z0-9]{5}');
+    expect(withEnding(deployment({ podSpec: { containers } }))).toBe('checkout-new-[a-z0-9]{5}');
+  });
+
   test('is null for an arm that has no pods', () => {
     const { stable, target } = worldOf('checkout');
 

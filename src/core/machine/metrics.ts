@@ -3,6 +3,7 @@ import { aheadPace } from '../judgement/ahead.ts';
 import { judgeCohort } from '../judgement/cohort.ts';
 import { evidenceStep, type Folded, foldCounted, stepsOf } from '../judgement/counted.ts';
 import { withLives } from '../judgement/counting.ts';
+import { inherited } from '../judgement/inherited.ts';
 import { type Case, judge } from '../judgement/judgement.ts';
 import { type Answers, noData, other, subjectOf, unusable } from '../judgement/metric-state.ts';
 import { ofOwnPods } from '../judgement/own-pods.ts';
@@ -158,6 +159,8 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
   if (result.kind === 'unknown' && subject === 'canary')
     return noData(rollout, { ...metric, value }, `no value above zero from the ${other(subject)}`, now);
   const isFailed = result.kind === 'failed';
+  const excuse = isFailed && subject === 'stable' ? inherited(rollout, spec) : null;
+  if (excuse !== null) return noData(rollout, { ...metric, value }, excuse, now);
   const more = Number(isFailed);
   const [measurements, failed, failedInAll] = [
     metric.measurements + 1,

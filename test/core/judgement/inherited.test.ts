@@ -1,0 +1,45 @@
+import { describe, expect, test } from 'vitest';
+import { foldSamples } from '../../../src/core/machine/metrics.ts';
+import type { Rollout } from '../../../src/core/rollout.ts';
+import { baking, inStep, metricOf, returning, START } from '../folding.ts';
+import { LATENCY } from '../plan.ts';
+
+const BY_NAME = 'max_over_time(p99{workload="{{deployment}}"}[5m])';
+
+/** The updated stable shows 0.9, after steps in which the old one showed `before` and the canary 0.1. */
+const afterReturn = (change: Partial<typeof LATENCY>, before: readonly (number | null)[]) => {
+  const stepped = inStep(baking({ metrics: [{ ...LATENCY, ...change }] }), before.length - 1);
+  const told = { name: 'p99', verdict: 'pass', canary: 0.1, unit: 's', explanation: '' } as const;
+  const rollout: Rollout = {
+    ...stepped,
+    steps: stepped.steps.map((step, index) => ({
+      ...step,
+      metrics: [{ ...told, stable: before[index] ?? null, requests: null, failures: null, odds: null }],
+    })),
+  };
+  const value = (arm: 'stable' | 'canary', value: number) =>
+    ({ metric: 'p99', arm, kind: 'value', value, at: START }) as const;
+  return metricOf(foldSamples(returning(rollout, 8_000), ['p99'], [value('stable', 0.9), value('canary', 0.1)], START));
+};
+
+describe('an updated stable that is beyond a limit', () => {
+  test.each([
+    ['`max`', {}, [0.9]],
+    ['`max-increase`', { max: null, maxIncrease: 0.2 }, [0.9]],
+    ['`max` in the last step that left it any traffic', {}, [0.9, null]],
+  ])('is not judged by a range that holds an old version beyond %s', (_limit, change, before) => {
+    const { verdict, noDataWhy } = afterReturn({ query: BY_NAME, ...change }, before);
+
+    expect(verdict.kind).toBe('pending');
+    expect(noDataWhy).toContain('still holds the old version');
+  });
+
+  test.each([
+    ['the old version was within it', BY_NAME, [0.2]],
+    ['the old version was within it again', BY_NAME, [0.9, 0.2]],
+    ['nothing is known of the old version', BY_NAME, [null]],
+    ['the query names its pods', 'max_over_time(p99{pod=~"{{pods}}"}[5m])', [0.9]],
+    ['the query takes the window', 'max_over_time(p99{workload="{{deployment}}"}[{{window}}])', [0.9]],
+    ['the query has no range', 'max(p99{workload="{{deployment}}"})', [0.9]],
+  ])('fails where %s', (_where, query, before) => expect(afterReturn({ query }, before).verdict.kind).toBe('failed'));
+});
