@@ -27,8 +27,9 @@ export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['comma
   const isFile = command !== 'rollback' && reading.given('manifest') !== null;
   if (command !== 'rollback' && !isFile) requireInput(reading, 'image', LOST);
   const images = command === 'rollback' ? noVersion(reading) : isFile && reading.given('image') === null ? [] : given;
-  const ofManifest = command === 'rollback' ? null : onlyDeployment(reading);
-  const hint = ofManifest === null && isFile && reading.given('deployment') === null ? deploymentsHint(reading) : '';
+  const ofManifest = command === 'rollback' ? null : onlyDeployment(reading, images ?? []);
+  const hint =
+    ofManifest === null && isFile && reading.given('deployment') === null ? deploymentsHint(reading, images ?? []) : '';
   if (ofManifest === null && hint !== null) requireInput(reading, 'deployment', hint);
   const deployment = ofManifest ?? nameOf(reading, 'deployment', 'subdomain');
   const namespace = namespaceOf(reading);

@@ -1,8 +1,9 @@
+import { repositoryOf } from '../../core/objects/image-name.ts';
 import { groupOf } from '../../core/objects/objects.ts';
 import { onlyDeployments, otherWorkload } from '../../core/objects/other-workloads.ts';
 import type { Issue } from '../../core/outcome.ts';
 import type { ImageChange, Manifest, ManifestObject } from '../../core/spec.ts';
-import { fieldsOf, isFields, textOf } from '../../core/text/shape.ts';
+import { fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
 import { type Reading, soundOf } from '../text/fields.ts';
 import { isDnsSubdomain } from '../text/names.ts';
 import { missingFile, pathProblem, textForPath } from '../text/path.ts';
@@ -40,19 +41,40 @@ export const readManifest = (reading: Reading, wanted: Wanted | null): Manifest 
 };
 
 /** Where `deployment` is left out: the name of the only one in `manifest`. Mistakes are left to `readManifest`. */
-export const onlyDeployment = (reading: Reading): string | null => {
+export const onlyDeployment = (reading: Reading, images: readonly ImageChange[]): string | null => {
   if (reading.given('deployment') !== null || reading.unread('deployment')) return null;
   const objects = readObjects({ ...reading, report: () => undefined })?.objects ?? [];
   const [only, ...others] = objects.filter(({ kind }) => kind === 'Deployment');
-  return only !== undefined && others.length === 0 && isDnsSubdomain(only.name) ? only.name : null;
+  if (only === undefined || others.length > 0 || runsInstead(objects, images) !== null) return null;
+  return isDnsSubdomain(only.name) ? only.name : null;
+};
+
+/** Beside an app that is a StatefulSet the only Deployment may be its database, which must not get the app's image. */
+const runsInstead = (objects: readonly Found[], images: readonly ImageChange[]): Found | null => {
+  const repositories = images.map(({ image }) => repositoryOf(image));
+  const running = objects.filter(({ content }) => {
+    const pod = fieldsOf(fieldsOf(fieldsOf(content['spec'])['template'])['spec']);
+    return listOf(pod['containers']).some((one) =>
+      repositories.includes(repositoryOf(textOf(fieldsOf(one)['image']) ?? '')),
+    );
+  });
+  // A Job with the image is the app's migration.
+  return running.some(({ kind }) => kind === 'Deployment')
+    ? null
+    : (running.find(({ kind }) => kind !== 'Job') ?? null);
 };
 
 /** For the message that `deployment` is missing: why `manifest` does not tell it. null: it may, once it can be read. */
-export const deploymentsHint = (reading: Reading): string | null => {
+export const deploymentsHint = (reading: Reading, images: readonly ImageChange[]): string | null => {
   const file = readObjects({ ...reading, report: () => undefined });
   if (file === null) return null;
   const deployments = file.objects.filter(({ kind }) => kind === 'Deployment');
-  return `. ${quote(file.path)} does not tell: ${heldIn(file.objects, deployments)}`;
+  const other = deployments.length === 1 ? runsInstead(file.objects, images) : null;
+  const why =
+    other === null
+      ? heldIn(file.objects, deployments)
+      : `\`image\` is that of ${quote(other.name)}, not of its Deployment ${quote(deployments[0]?.name ?? '')}, and ${notReleased(other)}`;
+  return `. ${quote(file.path)} does not tell: ${why}`;
 };
 
 const heldIn = (objects: readonly Found[], deployments: readonly Found[]): string => {
