@@ -62,9 +62,11 @@ const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
  * asked: what has no form to be split leads to stable all the same. An Ingress may be of a controller that no router is for.
  */
 const leadsTo = ({ paths, target }: Situation, object: KubeObject, name: string): boolean => {
+  const { namespace, subsets } = target;
+  const service = { namespace, name, ...(subsets && name === target.service && { subsets }) };
   const told = paths
     .filter(({ type }) => isSameKind(type, object))
-    .map((path) => path.leadsTo(object, { namespace: target.namespace, name }))
+    .map((path) => path.leadsTo(object, service))
     .filter((answer) => answer !== null);
   return told.length > 0 ? told.includes(true) : isIngress(object) && backendsOfIngress(object).includes(name);
 };

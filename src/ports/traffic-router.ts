@@ -13,6 +13,12 @@ import type { Finding } from '../core/reason.ts';
 import type { Abilities, Traffic, Verification } from '../core/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../core/units.ts';
 
+/** With `subsets`, what leads only to those of other Deployments does not lead to it. */
+export interface StableService extends Pick<Target, 'subsets'> {
+  readonly namespace: string;
+  readonly name: string;
+}
+
 /** A kind of route that an adapter knows, and the words a user may write for it before the slash. */
 export interface RouteKind extends ResourceKind {
   /** Lower case, the first one is shown: `httproute`, `httproutes`. */
@@ -74,15 +80,12 @@ export interface TrafficRouter {
   /** Rights in the rollout's namespace. One to list its kinds that is only for finding routes stands alone: it is not needed for those that are named. */
   readonly permissions: readonly Permission[];
   /** Which of these objects send traffic to the Service. `objects` are all of the adapter's kinds in the namespace. */
-  candidates(
-    objects: readonly KubeObject[],
-    service: { readonly namespace: string; readonly name: string },
-  ): readonly ObjectRef[];
+  candidates(objects: readonly KubeObject[], service: StableService): readonly ObjectRef[];
   /**
    * Whether the object, of `kinds` or `unsplit`, sends requests to the Service now, also in a form that cannot be split. An
    * entry of weight 0 sends none. null: the object is not for this router.
    */
-  leadsTo(object: KubeObject, service: { readonly namespace: string; readonly name: string }): boolean | null;
+  leadsTo(object: KubeObject, service: StableService): boolean | null;
   /**
    * Whether a split of one object is one of the other too, as where the controller splits by Service and port. Absent: each
    * has its own.

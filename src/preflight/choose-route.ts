@@ -29,9 +29,10 @@ export const chooseRoute = async (
   cluster: Cluster,
   routing: Routing,
   choice: RouteChoice | null,
-  { namespace, name }: { readonly namespace: string; readonly name: string | null },
+  service: { readonly namespace: string; readonly name: string | null } & Pick<Target, 'subsets'>,
   signal: AbortSignal,
 ): Promise<Result<Chosen, Finding>> => {
+  const { namespace, name } = service;
   const router = routerNamed(routing.routers, choice);
   if (choice?.kind === 'replicas' && router !== null) return ok({ router, routes: [], words: [], findings: [] });
   if (router === null && name === null) {
@@ -47,7 +48,7 @@ export const chooseRoute = async (
   const chosen =
     choice?.kind === 'objects' && router !== null
       ? await namedRoutes(cluster, router, choice, namespace, signal)
-      : await findRoute(cluster, routing, { namespace, name: name ?? '' }, signal, wantedIn(choice));
+      : await findRoute(cluster, routing, { ...service, name: name ?? '' }, signal, wantedIn(choice));
   if (!chosen.ok && chosen.problem.code === 'route-not-found')
     return problem((await unserved(cluster, routing, choice, namespace, signal)) ?? chosen.problem);
   if (!chosen.ok) return chosen;

@@ -122,14 +122,30 @@ interface Surveyed {
   readonly permissions: readonly Permission[];
 }
 
+/** Of several routes to a Service that versions share, those that lead only to the subsets of others are not meant. */
+const routeOf = async (
+  input: PreflightInput,
+  name: string | null,
+  request: WorkloadRequest,
+  survey: Seen,
+): ReturnType<typeof chooseRoute> => {
+  const { spec, namespace, cluster, workload, signal } = input;
+  const chosen = await chooseRoute(cluster, input, spec.route, { namespace, name }, signal);
+  if (chosen.ok || chosen.problem.code !== 'ambiguous-route') return chosen;
+  const subsets = workload.resolve(survey, { ...request, bySubsets: true }).target?.subsets;
+  if (subsets === undefined) return chosen;
+  const narrowed = await chooseRoute(cluster, input, spec.route, { namespace, name, subsets }, signal);
+  return narrowed.ok || narrowed.problem.code === 'ambiguous-route' ? narrowed : chosen;
+};
+
 /** With Deployment and Service found, the route is chosen. */
 const withRoute = async (
   input: PreflightInput & Pick<Situation, 'paths'>,
   { request, survey, first, ofManifest, permissions }: Surveyed,
 ): Promise<Preflight> => {
-  const { spec, namespace, cluster, signal } = input;
+  const { spec, namespace } = input;
   const name = first.target?.service ?? spec.service;
-  const chosen = await chooseRoute(cluster, input, spec.route, { namespace, name }, signal);
+  const chosen = await routeOf(input, name, request, survey);
   const bySubsets = chosen.ok && chosen.value.router.bySubsets === true;
   const resolved = bySubsets ? await resolveIn(input, { ...request, bySubsets }, survey) : first;
   const previewed =

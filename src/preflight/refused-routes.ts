@@ -1,12 +1,13 @@
 import { groupOf, type KubeObject, listRef, type ObjectRef, refText } from '../core/objects/objects.ts';
 import { namesService } from '../core/objects/service-host.ts';
+import type { Target } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
 import { errorFinding, problemFinding } from '../drive/findings.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
 
 /** Objects whose name and namespace lead to the pods. */
-export interface NamedService {
+export interface NamedService extends Pick<Target, 'subsets'> {
   readonly namespace: string;
   readonly name: string;
 }

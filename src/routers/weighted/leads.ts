@@ -1,23 +1,24 @@
 import type { KubeObject } from '../../core/objects/objects.ts';
-import { namesService, type ServiceHost } from '../../core/objects/service-host.ts';
-import type { TrafficRouter } from '../../ports/traffic-router.ts';
+import { namesService } from '../../core/objects/service-host.ts';
+import type { StableService, TrafficRouter } from '../../ports/traffic-router.ts';
 import { isOfKind, type Unsplit } from '../shared/kinds.ts';
 import type { Dialect, DialectOf, Sides } from './dialect.ts';
 import { ofRole } from './rules.ts';
 
 /** As a route is read where nothing of a rollout is in it. */
-export const sidesOf = ({ namespace, name }: ServiceHost): Sides => ({
+export const sidesOf = ({ namespace, name, subsets }: StableService): Sides => ({
   namespace,
   service: name,
   canaryService: null,
   companions: [],
+  ...(subsets && { subsets }),
 });
 
 /** The weights that a plan would be made of count here too; what cannot be split for its form leads to what it names. */
 export const leadsBy = (
   dialect: Pick<Dialect, 'rules' | 'leads'>,
   object: KubeObject,
-  service: ServiceHost,
+  service: StableService,
 ): boolean => {
   const sides = sidesOf(service);
   const rules = dialect.rules(object, sides);
