@@ -103,6 +103,7 @@ const namedRoutes = async (
           'route-not-found',
           `${named.kind}/${named.name}`,
           `this cluster does not serve ${plural} in ${versions.join(' or ')}`,
+          'see that the kubeconfig is that of the right cluster: the route has to be in the one of the Deployment; else leave `route` out, and one of another kind is looked for, or split by the number of pods with `route: replicas`',
         ),
       );
     }
