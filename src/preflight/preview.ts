@@ -10,6 +10,7 @@ import { mirrorFor } from './mirror.ts';
 import { routePermissions } from './route-rights.ts';
 
 type Resolved = Omit<Target, 'router' | 'routes'>;
+type Judged = { readonly metrics: readonly unknown[] };
 
 const WHERE = 'preview';
 
@@ -33,7 +34,7 @@ const counted = (cohort: Cohort, why: string): Finding => ({
 /** Who may have the new version first, as this router can do it. */
 export const previewFor = (
   target: Resolved,
-  spec: Pick<Spec, 'preview' | 'match'>,
+  spec: Pick<Spec, 'preview' | 'match'> & Judged,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
 ): { readonly target: Resolved; readonly findings: readonly Finding[] } => {
@@ -54,13 +55,15 @@ export const previewFor = (
   const why = router.preview.ownPod
     ? 'with `canary-deployment` no pod is made for the preview'
     : `\`${router.name}\` has one canary for each route`;
-  return { target: { ...rest, preview: { cohort, own: null } }, findings: [counted(cohort, why)] };
+  // Without metrics no request is counted.
+  const findings = spec.metrics.length === 0 ? [] : [counted(cohort, why)];
+  return { target: { ...rest, preview: { cohort, own: null } }, findings };
 };
 
 /** What the canary answers before its first user: testers, and copies of requests. */
 export const firstSeen = (
   target: Resolved,
-  spec: Pick<Spec, 'mirror' | 'preview' | 'match'>,
+  spec: Pick<Spec, 'mirror' | 'preview' | 'match'> & Judged,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
 ): ReturnType<typeof previewFor> => {
