@@ -113,12 +113,31 @@ const likeliest = (survey: Survey, stable: Deployment, selecting: readonly KubeO
   return chosen === undefined ? [] : [chosen];
 };
 
+const selectsAny = ({ deployments, pods }: Survey, service: KubeObject): boolean =>
+  [...deployments, ...pods.map(({ metadata }) => metadata)].some(({ labels = {} }) => selects(service, labels));
+
+const FOR_WORKERS = 'Without a Service there is nothing to route: use `route: replicas` for queue workers.';
+const MOST_IDLE = 3;
+
+/** A Service that selects nobody may have been meant for these pods, whatever it is called. */
+const ofIdleServices = (survey: Survey, stable: Deployment): string => {
+  const idle = survey.services
+    .filter((service) => lacking(service, stable).length > 0 && !selectsAny(survey, service))
+    .slice(0, MOST_IDLE)
+    .map(
+      (service) =>
+        `Service ${service.metadata.name} asks for ${labelText(lacking(service, stable))} and selects no pods`,
+    );
+  return idle.length === 0
+    ? FOR_WORKERS
+    : `${idle.join('; ')}. If that is meant for these, correct its selector: they have ${labelText(Object.entries(stable.labels))}. ${FOR_WORKERS}`;
+};
+
 /** Without a Service the pods are taken for workers. One of their name that selects nobody was meant for them. */
 const leadsNowhere = (survey: Survey, stable: Deployment): readonly Finding[] => {
   const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined || lacking(service, stable).length === 0) return [];
-  const others = [...survey.deployments, ...survey.pods.map(({ metadata }) => metadata)];
-  if (others.some(({ labels = {} }) => selects(service, labels))) return [];
+  if (selectsAny(survey, service)) return [];
   const where = `Service ${survey.request.namespace}/${stable.name}`;
   const message = `${where} selects no pods, so neither version gets requests through it.`;
   return [{ severity: 'warning', code: 'service-not-found', where, message, advice: ofTheSameName(survey, stable) }];
@@ -137,8 +156,7 @@ const findByLabels = (survey: Survey, stable: Deployment, selecting: readonly Ku
     'service-not-found',
     where,
     `No Service of namespace ${survey.request.namespace} selects the pods of ${where}.`,
-    nearlyTheirs(survey, stable) ??
-      'Without a Service there is nothing to route: use `route: replicas` for queue workers.',
+    nearlyTheirs(survey, stable) ?? ofIdleServices(survey, stable),
   );
 };
 
