@@ -137,7 +137,9 @@ const outputOf = (exec: Exec, env: NodeJS.ProcessEnv): Promise<string> =>
       complaint = (complaint + chunk).slice(-4096);
     });
     plugin.on('error', () =>
-      reject(new CredentialError(`${pluginName(exec)} cannot be started${inWords(exec.installHint)}`)),
+      reject(
+        new CredentialError(`${pluginName(exec)} cannot be started${inWords(exec.installHint) || howToGet(exec)}`),
+      ),
     );
     const end = (code: number | null, signal: NodeJS.Signals | null): void => {
       const ending = signal ?? `exit code ${code}`;
@@ -153,9 +155,29 @@ const outputOf = (exec: Exec, env: NodeJS.ProcessEnv): Promise<string> =>
     });
   });
 
+/** The steps are those of docs/rights.md, "EKS, GKE and AKS". */
+const BROUGHT_BY: ReadonlyMap<string, string> = new Map([
+  [
+    'kubelogin',
+    'for AKS, `azure/use-kubelogin` installs it, and `azure/aks-set-context` with `use-kubelogin` writes a kubeconfig that asks no person',
+  ],
+  ['aws-iam-authenticator', 'for EKS, `aws eks update-kubeconfig` writes a kubeconfig that does without it'],
+  [
+    'gke-gcloud-auth-plugin',
+    '`google-github-actions/setup-gcloud` does with `install_components: gke-gcloud-auth-plugin`',
+  ],
+]);
+
+const howToGet = (exec: Exec): string => {
+  const known = BROUGHT_BY.get(fileName(exec));
+  return `: install it in a step before this one${known === undefined ? '' : `; ${known}`}`;
+};
+
+const fileName = ({ command }: Exec): string => command.split(/[\\/]/).at(-1) ?? '';
+
 /** The file's name without its folder, which may be a piece of anything. */
-const pluginName = ({ command }: Exec): string => {
-  const name = command.split(/[\\/]/).at(-1) ?? '';
+const pluginName = (exec: Exec): string => {
+  const name = fileName(exec);
   return /^[\w.+ -]{1,64}$/.test(name) ? `the credential plugin ${name}` : 'the credential plugin';
 };
 
