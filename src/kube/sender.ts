@@ -101,6 +101,14 @@ const expiryOf = ({ config, own }: LoadedKubeconfig): number | null => {
   return user?.certData ? certificateExpiresAt(Buffer.from(user.certData, 'base64')) : null;
 };
 
+/** The API server says no more than "Unauthorized"; the credential itself tells when it ended. */
+const ended = ({ expiresAt }: Session): string | null => {
+  const end = new Date(expiresAt ?? Number.NaN);
+  return end.getTime() <= Date.now()
+    ? `Those of the kubeconfig expired on ${end.toISOString().slice(0, 16).replace('T', ' at ')} UTC: store one with new ones`
+    : null;
+};
+
 const sendOnce = async (
   call: Call,
   session: Session,
@@ -111,7 +119,7 @@ const sendOnce = async (
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.deadlineMs ?? DEADLINE_MS)]);
   try {
     const answer = await exchange(session.loaded, call, options.userAgent, deadline);
-    const { doubt } = session.loaded;
+    const doubt = ended(session) ?? session.loaded.doubt;
     return { kind: 'answer', answer: answer.status === 401 && doubt !== null ? { ...answer, doubt } : answer };
   } catch (error) {
     const reason = error instanceof TransportError ? error : new TransportError('the connection failed', true);
