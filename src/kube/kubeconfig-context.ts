@@ -13,12 +13,20 @@ const MOST_NAMES = 20;
 /** `arn:aws:eks:…:cluster/x`, `default/api-x:6443/kube:admin`, `admin@x`: a longer or stranger one may be anything. */
 const USUAL_NAME = /^[\w.:/@+ -]{1,200}$/;
 
+/** `base64` of GNU coreutils wraps after 76 characters, and `echo NAME=… >> $GITHUB_ENV` keeps one line. */
+const NO_CONTEXT =
+  'the kubeconfig has no context: it may have been cut off, or written only in part; in base64, all lines are needed, or the one that `base64 -w0` prints';
+
+/** kubectl writes the keys in their alphabetical order, so a first line of base64 ends before `server` and `name`. */
+const endsInItsCluster = ({ clusters, contexts, users }: KubeconfigDocument): boolean =>
+  contexts.length + users.length === 0 && !clusters.some((entry) => 'server' in fields(entry['cluster']));
+
 /** The context that was asked for, or the current one, with all that it leads to. */
 export const chooseContext = (document: KubeconfigDocument, wanted: string | null): Result<ChosenContext, Problem> => {
   const name = wanted ?? document.currentContext ?? (isNameless(document) ? '' : null);
   const known = knownNames(document);
-  if (name === null && !document.contexts.some(isWhole))
-    return problem({ message: 'the kubeconfig has no context: it may have been cut off, or written only in part' });
+  if ((name === null && !document.contexts.some(isWhole)) || endsInItsCluster(document))
+    return problem({ message: NO_CONTEXT });
   if (name === null) {
     return problem({ message: `the kubeconfig has no current context: set the input context to one of: ${known}` });
   }
