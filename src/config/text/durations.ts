@@ -60,6 +60,8 @@ const lengthOf = (text: string): Ms | null => {
 };
 
 const explain = (text: string, shortest: Ms): string => {
+  if (/^\d+$/.test(text) && Number(text) * SECOND < shortest)
+    return `${quote(text)} has no unit, and the shortest is \`${formatDuration(shortest)}\``;
   if (/^\d+$/.test(text)) return `${quote(text)} has no unit; did you mean \`${text.slice(0, 6)}s\`?`;
   if (FINER.test(text)) return `${quote(text)} is finer than seconds; the shortest is \`${formatDuration(shortest)}\``;
   if (/\d\s*[a-z]+\s*,/i.test(text))
