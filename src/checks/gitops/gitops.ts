@@ -53,11 +53,25 @@ const RETURNS: Readonly<Record<Exclude<Owner['tool'], 'helm'>, string>> = {
   'config-sync': 'within seconds',
 };
 
+const CHECKSUM = 'fluxcd.io/sync-checksum';
+
+/**
+ * Flux 1 applies all of git at each sync, but for what has `fluxcd.io/ignore` (github.com/fluxcd/flux,
+ * pkg/cluster/kubernetes/sync.go). Only a warning: its mark stays where it was removed long ago.
+ */
+const firstFlux = (seen: Seen, ref: ObjectRef): readonly Finding[] => {
+  const annotations = objectIn(seen, ref)?.metadata.annotations ?? {};
+  if (annotations[CHECKSUM] === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
+  const text = 'Flux 1 has applied it: if that still runs, its next sync brings the old version back';
+  const advice = `commit the new version to git, for which \`until: promotion\` waits (docs/gitops.md); if Flux 1 is gone, remove the annotation ${CHECKSUM}`;
+  return [finding('warning', ref, text, advice)];
+};
+
 const stableFindings = ({ spec, target, plan }: Situation, seen: Seen): readonly Finding[] => {
   const [own] = target.succeeds === undefined ? [] : target.routes;
   const ref = own ?? deploymentRef(target, 'stable');
   const owner = ownerIn(seen, ref, templatePaths(target));
-  if (owner === null) return [];
+  if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : firstFlux(seen, ref);
   if (owner.tool === 'helm') return [finding('warning', ref, helmText(owner, target), null)];
   // Then the owner itself updates stable.
   if (spec.conduct.until?.kind === 'promotion') return [];
@@ -151,6 +165,12 @@ const ROWS: readonly CheckRow[] = [
   {
     found: 'stable owned by a Helm release',
     handling: 'warns, with the value that the next `helm upgrade` needs',
+    code: null,
+    override: null,
+  },
+  {
+    found: 'stable applied by Flux 1',
+    handling: 'warns: if it still runs, it undoes the promotion',
     code: null,
     override: null,
   },
