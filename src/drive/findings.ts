@@ -30,10 +30,16 @@ const isOfAdmission = ({ kind, message }: CallProblem): boolean =>
   kind === 'forbidden' && /^admission webhook "| is forbidden: (?!User ")/.test(message);
 
 /** k3s, kind and minikube write the address that only their own machine knows the cluster by. */
-const reachable = (server: string, { kind }: CallProblem): string =>
-  kind === 'unreachable' && /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0)(?::|\/|$)/.test(server)
+const OWN_MACHINE = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0)(?::|\/|$)/;
+
+/** Nobody is sent to look at the network where the server has answered, or was never asked. */
+const reachable = (server: string, { kind, message }: CallProblem): string => {
+  if (kind === 'unauthorised') return `is ${server} the right cluster, and are the credentials still valid?`;
+  if (message.includes('the credential plugin')) return `see to the login, without which ${server} was not asked`;
+  return kind === 'unreachable' && OWN_MACHINE.test(server)
     ? `${server} is an address of the machine that this job runs on: if the cluster is elsewhere, write the one that others reach it by as its \`server\` into the kubeconfig`
     : `is ${server} the right cluster, can this runner reach it, and are the credentials still valid?`;
+};
 
 /** A call that went wrong, as the finding that refuses the rollout. */
 export const problemFinding = (problem: CallProblem, what: string, server: string): Finding => {

@@ -12,6 +12,7 @@ with:
     users: [{ name: eks, user: { exec: { apiVersion: client.authentication.k8s.io/v1alpha1, command: aws-iam-authenticator, args: [token, -i, shop] } } }]
 ends: rejected cluster-unreachable
 shows: ['aws-iam-authenticator']
+hides: [can this runner reach it, an address of the machine]
 ---
 apiVersion: apps/v1
 kind: Deployment

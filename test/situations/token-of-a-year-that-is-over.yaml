@@ -26,6 +26,7 @@ ends: rejected cluster-unreachable
 shows:
 - expired
 hides:
+- can this runner reach it
 - eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6c2hvcDpkZXBsb3llciIsImlhdCI6MTU1NDE2MzIwMCwiZXhwIjoxNTg1Njk5MjAwfQ.c2lnbmF0dXJl
 ---
 apiVersion: apps/v1
