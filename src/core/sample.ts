@@ -28,11 +28,25 @@ export type Sample = {
 } & (
   | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }
   | { readonly kind: 'buckets'; readonly buckets: readonly BucketSeries[] }
-  /** `assumed`: what was taken for granted to have a value, as a clause; absent: nothing. */
-  | { readonly kind: 'value'; readonly value: number; readonly at: Ms; readonly assumed?: string }
+  | {
+      readonly kind: 'value';
+      readonly value: number;
+      readonly at: Ms;
+      /** What was taken for granted to have a value, as a clause; absent: nothing. */
+      readonly assumed?: string;
+      /** The answer to the query's `cut`; absent: it has none, or that leaves nothing out. */
+      readonly cut?: Sample;
+    }
   | { readonly kind: 'no-data'; readonly why: 'empty' | 'nan' | 'stale' | 'several' }
   | { readonly kind: 'error'; readonly code: ReasonCode; readonly message: string; readonly retryAfterMs: Ms | null }
 );
+
+/** A query whose ranges begin `at` the earliest. `earlier`: the selectors with the ranges that it leaves out, which end then. */
+export interface Cut {
+  readonly query: string;
+  readonly at: Ms;
+  readonly earlier: readonly string[];
+}
 
 /** A metric of one arm with its placeholders filled in: what a source is asked. `pods`: where the arm's pods are listed. */
 export type BoundQuery = {
@@ -53,6 +67,7 @@ export type BoundQuery = {
       readonly query: string;
       readonly counters?: true;
       readonly points?: true;
+      readonly cut?: Cut;
       /** Before the start: what the canary will be held to. */
       readonly limits?: { readonly min: number | null; readonly max: number | null };
     }

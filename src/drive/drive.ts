@@ -241,9 +241,11 @@ const sample = async (
   const { metrics, target } = rollout.plan;
   const asked = metrics.filter(({ name }) => effect.metrics.includes(name));
   const raw = effect.points === true ? 'points' : readsArrivals(rollout) ? 'counters' : null;
-  const queries = bindQueries(asked, context.workload, seen, target, { windowMs: effect.windowMs, raw });
+  const now = context.clock.now();
+  const options = { windowMs: effect.windowMs, raw, during: { rollout, now } } as const;
+  const queries = bindQueries(asked, context.workload, seen, target, options);
   const signal = AbortSignal.any([dropped, AbortSignal.timeout(READ_DEADLINE_MS)]);
-  const samples = await context.source.sample(queries, effect.from, context.clock.now(), signal);
+  const samples = await context.source.sample(queries, effect.from, now, signal);
   return samples.map((one) => counted(one, asked, context.workload.isAsleep?.(seen, target, one.arm) === true));
 };
 

@@ -1,5 +1,7 @@
+import { cutOf } from '../core/judgement/own-range.ts';
 import type { Seen } from '../core/objects/objects.ts';
 import type { Target } from '../core/plan.ts';
+import type { Rollout } from '../core/rollout.ts';
 import type { BoundQuery, Sample } from '../core/sample.ts';
 import type { MetricSpec, Placeholder } from '../core/spec.ts';
 import { bindEndpoint, bindText } from '../core/text/endpoint-placeholders.ts';
@@ -49,13 +51,30 @@ const boundQuery = (spec: MetricSpec, common: Common, bind: (text: string) => st
   }
 };
 
+/** The rollout that values are asked for, and when. */
+interface During {
+  readonly rollout: Rollout;
+  readonly now: Ms;
+}
+
+const toBeJudged = (
+  query: BoundQuery,
+  spec: MetricSpec,
+  bind: (text: string) => string,
+  during: During | undefined,
+): BoundQuery => {
+  if (during === undefined || query.kind !== 'measured' || spec.kind !== 'measured') return query;
+  const cut = cutOf(during.rollout, spec, query.arm, during.now);
+  return cut === null ? query : { ...query, cut: { ...cut, query: bind(cut.query), earlier: cut.earlier.map(bind) } };
+};
+
 /** Each metric once per arm, with the placeholders bound to that arm. */
 export const bindQueries = (
   metrics: readonly MetricSpec[],
   workload: Workload,
   seen: Seen,
   target: Target,
-  options: { readonly windowMs: Ms; readonly arms?: readonly Arm[]; readonly raw?: Raw },
+  options: { readonly windowMs: Ms; readonly arms?: readonly Arm[]; readonly raw?: Raw; readonly during?: During },
 ): readonly BoundQuery[] => {
   const pods = workload.podsExpression(seen, target);
   return metrics.flatMap((spec) =>
@@ -75,7 +94,8 @@ export const bindQueries = (
         };
       if (spec.store !== undefined)
         return { ...boundQuery(spec, common, (text) => text, options.raw ?? null), store: { ...spec.store, values } };
-      return boundQuery(spec, common, (text) => bindPlaceholders(text, values), options.raw ?? null);
+      const bind = (text: string): string => bindPlaceholders(text, values);
+      return toBeJudged(boundQuery(spec, common, bind, options.raw ?? null), spec, bind, options.during);
     }),
   );
 };

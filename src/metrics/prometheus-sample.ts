@@ -29,7 +29,7 @@ export const sampleQuery = (ask: Ask, query: BoundQuery, from: Ms, to: Ms, signa
   if (query.kind === 'measured')
     return query.counters === true || query.points === true
       ? sampleArrivals(ask, query, { from, to, signal })
-      : sampleMeasured(ask, query, to, signal);
+      : sampleWithCut(ask, query, to, signal);
   const range = `${Math.max(0, Math.round(to - from)) + LOOKBACK_MS}ms`;
   return sampleCounters(query, (selector) => ask(rangeOf(selector, range), to, signal), to - LOOKBACK_MS);
 };
@@ -125,6 +125,18 @@ const missing = (
   if (series.length === 0) return { metric, arm, kind: 'no-data', why: 'empty' };
   const isFresh = series.some(({ points }) => (points.at(-1)?.[0] ?? 0) >= oldest);
   return isFresh ? null : { metric, arm, kind: 'no-data', why: 'stale' };
+};
+
+/** Only where the store has something to leave out: a shorter range also changes a rate, which is taken over all of it. */
+const sampleWithCut = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
+  const { cut } = query;
+  const sample = await sampleMeasured(ask, query, to, signal);
+  if (cut === undefined || sample.kind !== 'value') return sample;
+  const counts = cut.earlier.map((range) => `count(count_over_time(${range}))`);
+  const earlier = await ask(counts.join(' or '), cut.at, signal);
+  if (!earlier.ok) return { ...sample, cut: errorOf(query, earlier.problem) };
+  if (earlier.value.series.length === 0) return sample;
+  return { ...sample, cut: await sampleMeasured(ask, { ...query, query: cut.query }, to, signal) };
 };
 
 const sampleMeasured = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {

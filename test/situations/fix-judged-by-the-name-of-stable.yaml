@@ -1,4 +1,4 @@
-situation: the fix for a failing stable is promoted by a query over five minutes that knows stable by its name, and is told what would judge it afterwards
+situation: the fix for a failing stable is promoted by a query over five minutes that knows stable by its name, and the updated stable is judged without the old version
 source: an alert's query, with its fixed window, as the limit of a release during an incident
 with:
   image: ghcr.io/acme/web:2
@@ -14,7 +14,7 @@ users: httproute/web
 relabel:
   - { source_labels: [pod], regex: "(.+)-[^-]+-[^-]+", target_label: workload }
 ends: promoted completed
-shows: [the updated stable was not judged, still holds the old version]
+hides: [was not judged]
 ---
 apiVersion: apps/v1
 kind: Deployment

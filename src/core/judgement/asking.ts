@@ -10,13 +10,15 @@ const STORED_MS: Ms = 1_000;
 type Reach = 'nothing' | 'window' | 'range';
 
 /** Texts of a query in which a bracket means nothing. */
-const QUOTED = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/g;
+export const QUOTED = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/g;
 const WINDOW = /\[\s*\{\{\s*window\s*\}\}[^\]]*\]/g;
 /** Outside of quotes PromQL has brackets for ranges only. */
 const RANGE = /\[|\boffset\b|@/;
 
+export const unquoted = (query: string): string => query.replaceAll(QUOTED, '""');
+
 export const reachOf = (query: string): Reach => {
-  const bare = query.replaceAll(QUOTED, '""');
+  const bare = unquoted(query);
   const rest = bare.replaceAll(WINDOW, '');
   if (RANGE.test(rest)) return 'range';
   return rest === bare ? 'nothing' : 'window';

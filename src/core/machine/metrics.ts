@@ -7,6 +7,7 @@ import { inherited } from '../judgement/inherited.ts';
 import { type Case, judge } from '../judgement/judgement.ts';
 import { type Answers, noData, other, subjectOf, unusable } from '../judgement/metric-state.ts';
 import { ofOwnPods } from '../judgement/own-pods.ts';
+import { withoutEarlier } from '../judgement/own-range.ts';
 import { judgeMeasured, measure } from '../judgement/threshold.ts';
 import { POD_NAME } from '../judgement/verdict-text.ts';
 import type { MetricState, Observation, Rollout, StageName } from '../rollout.ts';
@@ -50,13 +51,19 @@ export const foldSamples = (
   return { ...counted, metrics: withVerdicts(counted).map((metric) => remembered(counted, metric, now)) };
 };
 
+const CUT = 'its range reaches back to an earlier canary: only the time since this rollout began is read';
+
+const assumedIn = (sample: Sample): readonly string[] => {
+  const read = sample.arm === 'canary' ? withoutEarlier(sample) : sample;
+  if (read?.kind !== 'value') return [];
+  return [...(read === sample ? [] : [CUT]), ...(read.assumed === undefined ? [] : [read.assumed])];
+};
+
 /** What a verdict rests on beside its number, once for each metric. */
 const withAssumed = (rollout: Rollout, samples: readonly Sample[]): Rollout => {
-  const told = samples.flatMap((sample) =>
-    sample.kind === 'value' && sample.assumed !== undefined && sample.arm === subjectOf(rollout)
-      ? [`metric "${sample.metric}": ${sample.assumed}`]
-      : [],
-  );
+  const told = samples
+    .filter(({ arm }) => arm === subjectOf(rollout))
+    .flatMap((sample) => assumedIn(sample).map((text) => `metric "${sample.metric}": ${text}`));
   const fresh = told.filter((text) => !rollout.warnings.includes(text));
   return fresh.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...fresh] };
 };
@@ -145,21 +152,30 @@ const remembered = (rollout: Rollout, metric: MetricState, now: Ms): MetricState
   return { ...metric, wouldHave: { at: now, step: rollout.step, explanation: metric.verdict.explanation } };
 };
 
+/**
+ * The updated stable has had its users for seconds, in which a good version may miss a limit that is meant for minutes: they
+ * count alone only where the whole range, with the old version in it, is beyond the limit.
+ */
+const toJudge = (spec: MeasuredSpec, answer: Sample | undefined, reference: number | null): Sample | undefined =>
+  answer?.arm === 'stable' && answer.kind === 'value' && measure(spec, answer.value, reference).kind !== 'failed'
+    ? answer
+    : withoutEarlier(answer);
+
 const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec, of: Answers, now: Ms): MetricState => {
   const subject = subjectOf(rollout);
-  const answer = of(subject);
+  const reference = withoutEarlier(of(other(subject)));
+  const referenceValue = reference?.kind === 'value' ? reference.value : null;
+  const answer = toJudge(spec, of(subject), referenceValue);
   const why = unusable(answer, subject);
   if (why !== null || answer?.kind !== 'value')
     return noData(rollout, metric, why ?? `no value from the ${subject}`, now);
-  const reference = of(other(subject));
-  const referenceValue = reference?.kind === 'value' ? reference.value : null;
   const result = measure(spec, answer.value, referenceValue);
   const value = { [subject]: answer.value, [other(subject)]: referenceValue } as Record<Arm, number | null>;
   // With all traffic back on stable there is no canary left to compare with; its other limits still hold.
   if (result.kind === 'unknown' && subject === 'canary')
     return noData(rollout, { ...metric, value }, `no value above zero from the ${other(subject)}`, now);
   const isFailed = result.kind === 'failed';
-  const excuse = isFailed && subject === 'stable' ? inherited(rollout, spec) : null;
+  const excuse = isFailed && subject === 'stable' && answer === of(subject) ? inherited(rollout, spec) : null;
   if (excuse !== null) return noData(rollout, { ...metric, value }, excuse, now);
   const more = Number(isFailed);
   const [measurements, failed, failedInAll] = [

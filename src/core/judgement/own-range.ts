@@ -1,0 +1,92 @@
+import type { Rollout } from '../rollout.ts';
+import type { Cut, Sample } from '../sample.ts';
+import type { MeasuredSpec } from '../spec.ts';
+import { placeholdersIn } from '../text/placeholders.ts';
+import type { Arm, Ms } from '../units.ts';
+import { QUOTED, unquoted } from './asking.ts';
+import { subjectOf } from './metric-state.ts';
+
+// A range such as `[5m]` reaches back to what is not judged: a canary before this one, stable before its update, or an
+// incident that the canary was not there for.
+
+const OF_A_VERSION = ['pods', 'deployment', 'service', 'arm'];
+
+const UNITS: Readonly<Record<string, Ms>> = {
+  ms: 1,
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+  y: 31_536_000_000,
+};
+
+const SELECTOR = String.raw`[\w:]*\s*\{(?:${QUOTED.source}|[^{}"'\x60#])*\}`;
+/** Texts are matched too, so that nothing in them is taken for a selector. */
+const RANGED = new RegExp(
+  String.raw`${QUOTED.source}|(?<![\w:])(?:(?<of>\w+)\s*\(\s*)?(?<selector>${SELECTOR})\s*\[\s*(?<range>(?:\d+(?:ms|[smhdwy]))+)\s*\]`,
+  'dg',
+);
+/** Subqueries, `offset` and `@` look back by themselves, whatever the range. */
+const LOOKS_BACK = /\[[^\]]*:|\boffset\b|@/;
+
+interface Ranged {
+  /** The function that it is given to. */
+  readonly of: string;
+  readonly selector: string;
+  readonly ms: Ms;
+  /** Where the duration stands in the query. */
+  readonly at: readonly [from: number, to: number];
+}
+
+const msOf = (range: string): Ms =>
+  [...range.matchAll(/(\d+)(ms|\w)/g)].reduce(
+    (sum, [, count, unit = '']) => sum + Number(count) * (UNITS[unit] ?? 0),
+    0,
+  );
+
+/** The selectors of one version that have a range of their own. */
+const rangedIn = (query: string): readonly Ranged[] =>
+  LOOKS_BACK.test(unquoted(query))
+    ? []
+    : [...query.matchAll(RANGED)].flatMap(({ groups: { of = '', selector = '', range = '' } = {}, indices }) => {
+        const at = indices?.groups?.['range'];
+        const isOfVersion = placeholdersIn(selector).some(({ name }) => OF_A_VERSION.includes(name));
+        return at !== undefined && isOfVersion ? [{ of, selector, ms: msOf(range), at }] : [];
+      });
+
+/** Pods that are ending still show their gauges, but count nothing any more. */
+const isCounted = ({ of }: Ranged): boolean => ['rate', 'irate', 'increase'].includes(of);
+
+/** Whether a shorter range gives the same number, but for chance. A peak or a sum would be less, and a good canary look worse. */
+const isAverage = (query: string, ranged: readonly Ranged[]): boolean => {
+  const isShare = /\/|\bhistogram_quantile\b/.test(unquoted(query));
+  return ranged.every(({ of }) => ['rate', 'avg_over_time'].includes(of) || (of === 'increase' && isShare));
+};
+
+/** From when on an arm's series count; null: as far back as the query says. */
+const countsSince = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, ranged: readonly Ranged[]): Ms | null => {
+  if (arm === 'canary') return rollout.startedAt;
+  if (subjectOf(rollout) === 'stable') return ranged.every(isCounted) ? rollout.stage.since : null;
+  return spec.maxIncrease !== null && isAverage(spec.query, ranged) ? rollout.startedAt : null;
+};
+
+/** An arm's query with ranges that end where what is judged began, placeholders and all; null: none reaches further. */
+export const cutOf = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, now: Ms): Cut | null => {
+  const ranged = spec.store === undefined && spec.endpoint === undefined ? rangedIn(spec.query) : [];
+  const at = countsSince(rollout, spec, arm, ranged);
+  if (at === null) return null;
+  const seconds = Math.max(1, Math.floor((now - at) / 1_000));
+  const longer = ranged.filter(({ ms }) => ms >= (seconds + 1) * 1_000);
+  if (longer.length === 0) return null;
+  const query = longer.reduceRight(
+    (text, { at: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,
+    spec.query,
+  );
+  const earlier = longer.map(({ selector, ms }) => `${selector}[${Math.floor(ms / 1_000) - seconds}s]`);
+  return { query, at, earlier: [...new Set(earlier)] };
+};
+
+/** The answer to the cut query, where there was something to leave out. */
+export const withoutEarlier = (sample: Sample | undefined): Sample | undefined =>
+  sample?.kind === 'value' ? (sample.cut ?? sample) : sample;
