@@ -1,26 +1,41 @@
 import type { Rollout } from '../rollout.ts';
 import type { MeasuredSpec } from '../spec.ts';
 import { placeholdersIn } from '../text/placeholders.ts';
-import { reachOf } from './asking.ts';
+import type { Ms } from '../units.ts';
+import { reachOf, shortestWindow, unquoted } from './asking.ts';
 import { measure } from './threshold.ts';
 
-/** By its name stable is the same before and after its update, and a range of the query's own reaches back past that. */
-const holdsOldVersion = ({ query, store, endpoint }: MeasuredSpec): boolean =>
-  store === undefined &&
-  endpoint === undefined &&
-  reachOf(query) === 'range' &&
-  !placeholdersIn(query).some(({ name }) => name === 'pods');
+/** `level:metric:rate5m`, https://prometheus.io/docs/practices/rules/#naming */
+const RECORDED_RANGE = /\w:\w*\d[smhd]\b/;
+
+/** The default of `terminationGracePeriodSeconds`: so long a pod that ends may still be scraped. */
+const ENDING_MS: Ms = 30_000;
+
+/** By its name stable is the same before and after its update. Where the query has the old version then, in words. */
+const holdsOldVersion = (
+  { plan, stage }: Rollout,
+  { query, store, endpoint }: MeasuredSpec,
+  now: Ms,
+): string | null => {
+  if (store !== undefined || endpoint !== undefined || placeholdersIn(query).some(({ name }) => name === 'pods'))
+    return null;
+  const reach = reachOf(query);
+  if (reach === 'range' || RECORDED_RANGE.test(unquoted(query)))
+    return 'the range of the query still holds the old version, which was beyond the limit; `[{{window}}]` would not';
+  const areEnding = stage.name === 'return-some' && now - stage.since < ENDING_MS + shortestWindow(plan);
+  return reach === 'nothing' && areEnding
+    ? 'the store may still have pods of the old version, which was beyond the limit'
+    : null;
+};
 
 /**
  * Why a number of the updated stable that is beyond its limits does not speak against it; null: it does. The old version was
  * beyond them too, as where the release is the fix, and the query still counts it.
  */
-export const inherited = ({ steps }: Rollout, spec: MeasuredSpec): string | null => {
-  const last = steps
+export const inherited = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
+  const last = rollout.steps
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);
-  if (!holdsOldVersion(spec) || last?.stable == null) return null;
-  return measure(spec, last.stable, last.canary).kind === 'failed'
-    ? 'the range of the query still holds the old version, which was beyond the limit; `[{{window}}]` would not'
-    : null;
+  const wasBeyond = last?.stable != null && measure(spec, last.stable, last.canary).kind === 'failed';
+  return wasBeyond ? holdsOldVersion(rollout, spec, now) : null;
 };

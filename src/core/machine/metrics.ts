@@ -175,7 +175,7 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
   if (result.kind === 'unknown' && subject === 'canary')
     return noData(rollout, { ...metric, value }, `no value above zero from the ${other(subject)}`, now);
   const isFailed = result.kind === 'failed';
-  const excuse = isFailed && subject === 'stable' && answer === of(subject) ? inherited(rollout, spec) : null;
+  const excuse = isFailed && subject === 'stable' && answer === of(subject) ? inherited(rollout, spec, now) : null;
   if (excuse !== null) return noData(rollout, { ...metric, value }, excuse, now);
   const more = Number(isFailed);
   const [measurements, failed, failedInAll] = [
