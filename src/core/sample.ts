@@ -68,6 +68,8 @@ export type BoundQuery = {
       readonly counters?: true;
       readonly points?: true;
       readonly cut?: Cut;
+      /** During a rollout: its `min` is above 0, so that 0 passes nothing. */
+      readonly failsAtZero?: true;
       /** Before the start: what the canary will be held to. */
       readonly limits?: { readonly min: number | null; readonly max: number | null };
     }

@@ -65,7 +65,11 @@ const toBeJudged = (
 ): BoundQuery => {
   if (during === undefined || query.kind !== 'measured' || spec.kind !== 'measured') return query;
   const cut = cutOf(during.rollout, spec, query.arm, during.now);
-  return cut === null ? query : { ...query, cut: { ...cut, query: bind(cut.query), earlier: cut.earlier.map(bind) } };
+  return {
+    ...query,
+    ...(cut !== null && { cut: { ...cut, query: bind(cut.query), earlier: cut.earlier.map(bind) } }),
+    ...((spec.min ?? 0) > 0 && { failsAtZero: true }),
+  };
 };
 
 /** Each metric once per arm, with the placeholders bound to that arm. */

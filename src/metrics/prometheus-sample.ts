@@ -5,7 +5,9 @@ import { withoutFailures } from './no-failures.ts';
 import type { Ask, LabelledSeries, QueryAnswer, QueryProblem } from './prometheus-answer.ts';
 import { RANGE_MESSAGE } from './prometheus-answer.ts';
 import { boundOf, toBuckets, toSeries, withoutReplicas } from './prometheus-series.ts';
-import { rangeOf } from './promql.ts';
+import { rangeOf, selectorsIn } from './promql.ts';
+import { readSelector } from './scrape/selector.ts';
+import { FIXED } from './statuses.ts';
 
 /**
  * How far before `from` raw points are asked for, so that each series' last point before it is there. As long as
@@ -141,8 +143,9 @@ const sampleWithCut = async (ask: Ask, query: Measured, to: Ms, signal: AbortSig
 
 const sampleMeasured = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
   const sample = await measuredOnce(ask, query, to, signal);
-  const filled = sample.kind === 'no-data' && sample.why === 'empty' ? withoutFailures(query.query) : null;
-  if (filled === null) return sample;
+  if (sample.kind !== 'no-data' || sample.why !== 'empty') return sample;
+  const filled = withoutFailures(query.query);
+  if (filled === null) return (await withoutSuccesses(ask, query, to, signal)) ?? sample;
   const [again, ...failures] = await Promise.all([
     measuredOnce(ask, { ...query, query: filled.query }, to, signal),
     ...filled.selectors.map((selector) => ask(selector, to, signal)),
@@ -153,6 +156,41 @@ const sampleMeasured = async (ask: Ask, query: Measured, to: Ms, signal: AbortSi
   if (again.kind !== 'value' || !isNone) return sample;
   const assumed = `there are requests, and no series of ${filled.shown.join(' and ')}: that is counted as no failures`;
   return { ...again, assumed };
+};
+
+/** Of `r{code!~"5.."}` before `r`: that part, and the same as `r{code!=""}`; null: the query has other selectors. */
+const partOfAll = (query: string): { readonly part: string; readonly all: string; readonly shown: string } | null => {
+  const selectors = selectorsIn(query);
+  const [part, all] = selectors.map(({ text }) => readSelector(text));
+  const text = selectors[0]?.text ?? '';
+  if (selectors.length !== 2 || !part?.ok || !all?.ok || part.value.metric !== all.value.metric) return null;
+  const own = part.value.matchers.filter(
+    ({ label, operator, value }) =>
+      !all.value.matchers.some((one) => one.label === label && one.operator === operator && one.value === value),
+  );
+  if (own.length === 0 || own.some(({ label }) => FIXED.includes(label))) return null;
+  return {
+    part: text,
+    all: own.reduce((each, { text, label }) => each.replace(text, () => `${label}!=""`), text),
+    shown: `${part.value.metric ?? ''}{${own.map(({ text }) => text).join(', ')}}`,
+  };
+};
+
+/**
+ * A version that fails every request has no series of successes, and its share of them no value: its users would wait for
+ * `no-data-timeout`. It is a share where all codes in place of the successes give 1, or 100. null: that is not the case.
+ */
+const withoutSuccesses = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample | null> => {
+  const share = query.failsAtZero === true ? partOfAll(query.query) : null;
+  if (share === null) return null;
+  const [whole, successes] = await Promise.all([
+    measuredOnce(ask, { ...query, query: query.query.replaceAll(share.part, () => share.all) }, to, signal),
+    ask(share.part, to, signal),
+  ]);
+  const isNone = successes.ok && successes.value.series.length === 0;
+  if (!isNone || whole.kind !== 'value' || ![1, 100].some((all) => Math.abs(whole.value - all) < 1e-6)) return null;
+  const assumed = `there are requests, and no series of ${share.shown}: that is counted as no successes`;
+  return { ...whole, value: 0, assumed };
 };
 
 const measuredOnce = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {

@@ -56,6 +56,32 @@ describe('the share of failures of a version that never failed', () => {
   });
 });
 
+describe('the share of successes of a version that had none', () => {
+  const SHARE = 'sum(r{pod=~"c-.*", code=~"2.."}) / sum(r{pod=~"c-.*"})';
+  const judged = async (page: string, query: string) => {
+    const { source } = storeWith(samplesOf(page));
+    const asked = { ...measured, query, failsAtZero: true } as BoundQuery;
+    return (await source.sample([asked], 0, Date.now(), signal))[0];
+  };
+
+  test.each([SHARE, '100 * sum(r{code!~"5.."}) / sum(r)'])('is 0 in %s', async (query) => {
+    expect(await judged(series('code="500"'), query)).toMatchObject({ kind: 'value', value: 0 });
+  });
+
+  test.each([
+    ['it has no such label', series('status="500"'), SHARE],
+    ['it was never asked', series('code="500"', 0), SHARE],
+    ['the query is no share', series('code="500"'), 'sum(r{code="200"}) + sum(r)'],
+    ['a bucket is lacking', series('le="1"'), 'sum(r{le="0.5"}) / sum(r)'],
+  ])('is missing where %s', async (_, page, query) => {
+    expect(await judged(page, query)).toMatchObject({ kind: 'no-data' });
+  });
+
+  test('is missing where 0 could pass', async () => {
+    expect(await sampled(series('code="500"'), SHARE)).toMatchObject({ kind: 'no-data' });
+  });
+});
+
 test.each([
   'histogram_quantile(0.9, sum by (le) (rate(b{code="500"}[1m])))',
   'sum(r{code=~"5.."}) > 3',
