@@ -12,6 +12,7 @@ import { lateScope } from './late-counts.ts';
 import { inForce, relearnt } from './learning.ts';
 import { type Answers, anew, NONE_UNSHARED, NOTHING, noData, other, subjectOf, unusable } from './metric-state.ts';
 import { notCounted } from './no-counter.ts';
+import { updateOf } from './old-version.ts';
 
 const MOST_PODS = 50;
 /** Of a name, which comes from a label that anybody can write. */
@@ -74,6 +75,7 @@ const foldArm = (
     ignoreFirstMs: plan.judgement.ignoreFirstMs,
     // What keeps its versions itself may scale them to nothing and back between two requests.
     bornAfter: plan.target.succeeds === undefined ? undefined : (metric.sampledAt ?? undefined),
+    update: updateOf(rollout, arm),
     seen: observation?.[arm] ?? null,
     seenAt: observation?.at ?? 0,
     ...lateScope(rollout, metric, arm),

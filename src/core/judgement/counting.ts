@@ -18,6 +18,7 @@ import {
   type Taken,
   takeIncrements,
 } from './increments.ts';
+import type { Update } from './old-version.ts';
 
 /** What one answer brought of one arm. */
 export interface Counted {
@@ -53,6 +54,7 @@ export interface CountingScope {
   readonly ignoreFirstMs: Ms;
   /** As in `Scope`. */
   readonly bornAfter?: Ms | undefined;
+  readonly update?: Update | null;
   readonly seen: ArmSeen | null;
   /** When the look behind `seen` was begun. */
   readonly seenAt: Ms;
@@ -100,7 +102,7 @@ export const countArm = (metric: MetricState, answer: Answer, options: CountingS
   const tallies = (of: (taken: Taken) => number): readonly Tally[] =>
     sources.map((source, index) => tallyOf(requests, source, options.bounds[index] ?? null, of));
   const mature = (side: Taken | undefined): readonly Increment[] =>
-    (side?.increments ?? []).filter((one) => one.to > since && !isYoung(one, taken.cursors, options));
+    (side?.increments ?? []).filter((one) => one.to > since && isJudged(one, taken.cursors, options));
   const isNew = taken.sides.some(({ increments }) => increments.length > 0);
   return {
     cursors: taken.cursors,
@@ -179,6 +181,12 @@ const countsIn = (
 
 const isYoung = ({ pod, to }: Increment, cursors: Cursors, { arm, ignoreFirstMs }: CountingScope): boolean =>
   to <= (seenSince(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
+
+const mayBeOld = ({ pod, from }: Increment, cursors: Cursors, { arm, update }: CountingScope): boolean =>
+  update != null && from < update.to && (pod === null || (seenSince(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
+
+const isJudged = (one: Increment, cursors: Cursors, options: CountingScope): boolean =>
+  !isYoung(one, cursors, options) && !mayBeOld(one, cursors, options);
 
 const byPod = (increments: readonly Increment[]): Readonly<Record<string, number>> => {
   const found = new Map<string, number>();
