@@ -87,7 +87,9 @@ const weigh = (one: Case, bench: Bench): Weighed => {
   const calibration = calibrationOf(judgement, one.spec.name);
   const { streams } = one.state;
   const fullOf = ({ bound }: Stream): EvidenceSettings => settingsOf(one.spec, calibration, steps, bound);
-  const shared = streams.find((stream) => areBothAbove(stream.evidence, fullOf(stream), bench)) ?? null;
+  const isShared = (stream: Stream): boolean =>
+    !isNoCure(stream, bench) && areBothAbove(stream.evidence, fullOf(stream), bench);
+  const shared = streams.find(isShared) ?? null;
   // While stable is above it too, the ceiling tells nothing about the new version.
   const settingsFor = (stream: Stream): EvidenceSettings =>
     shared === null ? fullOf(stream) : { ...fullOf(stream), ceiling: null };
@@ -133,6 +135,16 @@ const areBothAbove = (evidence: Evidence, settings: EvidenceSettings, bench: Ben
   const relative = oddsOf({ ...evidence, starts: [start] }, { ...settings, steps: 1, ceiling: null, floor: null });
   return !isHeldLongEnough && relative < judgement.holdOdds;
 };
+
+/** From this share of failures on, no version can be shown to be worse. */
+const FAILS_ALL = 0.9;
+
+/** Beside a stable that fails everything only the ceiling can tell a cure from none; an incident of both has had its time. */
+const isNoCure = ({ bound, evidence: { subject } }: Stream, bench: Bench): boolean =>
+  bench.isHeldLongEnough &&
+  bench.subject === 'canary' &&
+  bound === null &&
+  subject.failures >= FAILS_ALL * subject.requests;
 
 const NONE: Tally = { requests: 0, failures: 0 };
 const EMPTY: Stream = {

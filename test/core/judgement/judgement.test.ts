@@ -185,6 +185,14 @@ const one = (told: Told, change?: Partial<Bench>): MetricVerdict => {
   return verdict;
 };
 
+test('a stable that fails everything does not excuse a canary that does so too, once the weight has stood for it', () => {
+  const both = (failures: number): Told => saw([failures, 200], [3_800, 3_800], { spec: CEILING });
+
+  expect([one(both(200)).kind, one(both(200), long).kind]).toEqual(['held', 'failed']);
+  expect(one(both(200), long).explanation).toContain('above the ceiling of 2 %');
+  expect(one(both(20), long).kind).toBe('pass');
+});
+
 const kindsOf = (told: readonly Told[], change?: Partial<Bench>): readonly string[] =>
   verdictsOn(told, change).map(({ kind }) => kind);
 
