@@ -10,7 +10,12 @@ export type Measured =
   | { readonly kind: 'unknown' };
 
 /** Limits are inclusive: a value equal to one is fine. `max-increase` needs stable above zero. */
-export const measure = (spec: MeasuredSpec, canary: number, stable: number | null): Measured => {
+export const measure = (
+  spec: MeasuredSpec,
+  canary: number,
+  stable: number | null,
+  subject: Arm = 'canary',
+): Measured => {
   const unit = spec.unit ?? '';
   if (spec.max !== null && canary > spec.max) {
     return {
@@ -30,7 +35,8 @@ export const measure = (spec: MeasuredSpec, canary: number, stable: number | nul
   if (stable === null || stable <= 0) return { kind: 'unknown' };
   const limit = stable * (1 + spec.maxIncrease);
   if (canary <= limit) return { kind: 'fine' };
-  const allowed = `${formatNumber(stable, unit)} of stable and ${formatNumber(spec.maxIncrease * 100, '%')}`;
+  const reference = subject === 'canary' ? 'stable' : 'the canary';
+  const allowed = `${formatNumber(stable, unit)} of ${reference} and ${formatNumber(spec.maxIncrease * 100, '%')}`;
   return { kind: 'failed', why: `${formatNumber(canary, unit)} is above ${allowed}, ${formatNumber(limit, unit)}` };
 };
 

@@ -169,7 +169,7 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
   const why = unusable(answer, subject);
   if (why !== null || answer?.kind !== 'value')
     return noData(rollout, metric, why ?? `no value from the ${subject}`, now);
-  const result = measure(spec, answer.value, referenceValue);
+  const result = measure(spec, answer.value, referenceValue, subject);
   const value = { [subject]: answer.value, [other(subject)]: referenceValue } as Record<Arm, number | null>;
   // With all traffic back on stable there is no canary left to compare with; its other limits still hold.
   if (result.kind === 'unknown' && subject === 'canary')

@@ -36,6 +36,12 @@ describe('an updated stable that is beyond a limit', () => {
     expect(noDataWhy).toContain('still holds the old version');
   });
 
+  test('is said to be above the canary, which it is compared with', () => {
+    const { verdict } = afterReturn({ max: null, maxIncrease: 0.2 }, [0.1]);
+
+    expect(verdict.explanation).toContain("stable's 900 ms is above 100 ms of the canary and 20 %");
+  });
+
   test('is not judged by a gauge while the old pods may still show theirs, and fails by it afterwards', () => {
     expect(afterReturn({ query: GAUGE }, [0.9], 20).noDataWhy).toContain('pods of the old version');
     expect(afterReturn({ query: GAUGE }, [0.9], 90).verdict.kind).toBe('failed');
