@@ -111,6 +111,18 @@ describe.concurrent('a release by the number of pods', () => {
   );
 
   test(
+    'is not warned of a return of the traffic that it does not have',
+    inShop(EXPOSED, async (shop) => {
+      await serving(shop);
+      const metrics = '- name: requests\n  query: sum(http_requests_total{pod=~"{{pods}}"})\n  min: 1';
+      const release = await shop.release({ ...SPLIT, weights: '25', metrics });
+
+      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
+      expect(release.everything).not.toContain('was not judged');
+    }),
+  );
+
+  test(
     'behind a Service of the same labels is resumed by a later job from what was saved',
     inShop(EXPOSED, async (shop) => {
       await serving(shop);

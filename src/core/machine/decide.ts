@@ -219,7 +219,9 @@ const withDoubts = (rollout: Rollout): Rollout => {
   const outside = rollout.stage.name === 'stable-ready' && !rollout.undoes ? outsideText(rollout) : null;
   if (outside !== null && !rollout.warnings.includes(outside))
     return { ...rollout, warnings: [...rollout.warnings, outside] };
-  const silent = isReturning(rollout.stage.name) && !rollout.undoes ? silentMetric(rollout) : null;
+  // Without a router no traffic returns, and no number is waited for.
+  const isJudged = isReturning(rollout.stage.name) && !rollout.undoes && rollout.plan.abilities.allTraffic;
+  const silent = isJudged ? silentMetric(rollout) : null;
   if (silent === null) return rollout;
   return {
     ...rollout,
