@@ -188,6 +188,14 @@ const mayBeOld = ({ pod, from }: Increment, cursors: Cursors, { arm, update }: C
 const isJudged = (one: Increment, cursors: Cursors, options: CountingScope): boolean =>
   !isYoung(one, cursors, options) && !mayBeOld(one, cursors, options);
 
+/** The canary's pods that were read more than once. Those that start for the next weight are ready before they can show a failure. */
+export const countedPods = ({ cursors }: MetricState): number => {
+  const timesOf = (scope: string): readonly Ms[] =>
+    Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(`${scope}|canary|`) ? [at] : []));
+  const newest = timesOf('requests').reduce((latest, at) => Math.max(latest, at), 0);
+  return timesOf('pod').filter((since) => since < newest).length;
+};
+
 const byPod = (increments: readonly Increment[]): Readonly<Record<string, number>> => {
   const found = new Map<string, number>();
   for (const { pod, amount } of increments)

@@ -2,7 +2,7 @@ import { countsCohort } from '../cohort.ts';
 import { aheadPace } from '../judgement/ahead.ts';
 import { judgeCohort } from '../judgement/cohort.ts';
 import { evidenceStep, type Folded, foldCounted, stepsOf } from '../judgement/counted.ts';
-import { withLives } from '../judgement/counting.ts';
+import { countedPods, withLives } from '../judgement/counting.ts';
 import { inherited } from '../judgement/inherited.ts';
 import { type Case, judge } from '../judgement/judgement.ts';
 import { type Answers, noData, other, subjectOf, unusable } from '../judgement/metric-state.ts';
@@ -138,7 +138,7 @@ const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
     step: evidenceStep(rollout, subject),
     isHeldLongEnough: suspectedMs >= plan.timings.noDataMs,
     isLast: step === plan.steps.length - 1,
-    canaryPods: rollout.observation?.canary?.ready ?? 1,
+    canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countedPods))),
   });
   const byName = new Map(cases.map(({ spec }, index) => [spec.name, verdicts[index]]));
   return metrics.map((metric) => ({ ...metric, verdict: byName.get(metric.name) ?? metric.verdict }));
