@@ -61,11 +61,31 @@ const span = (ticks: readonly PodTick[]): readonly [Ms, Ms] => {
 /** The user's own first. */
 const boundsOf = ({ bound }: LatencySpec, history: Sample | null, current: Sample | null): readonly number[] => {
   const own = bound === null ? [] : [bound];
-  const past = tellingBounds(exceeding(history, pastOf).filter((one) => one.bound !== bound));
-  if (own.length + past.length > 0) return [...own, ...past];
+  const before = exceeding(history, pastOf);
+  const past = [...calmedBound(history, before), ...tellingBounds(before.filter((one) => one.bound !== bound))];
+  if (past.length > 0) return [...new Set([...own, ...past])];
   const now = exceeding(current, totalsOf);
-  const telling = tellingBounds(now);
-  return telling.length > 0 ? telling : nearestBound(now);
+  // Beyond a bound that stable exceeds as a rule, a canary can be slower and slower without exceeding it more often.
+  const known = before.some(({ requests }) => requests > 0) ? before : now;
+  if (bound !== null && !known.some((one) => one.bound === bound && shareOf(one) > TELLING.most)) return own;
+  const counts = bound === null ? now : known;
+  const telling = tellingBounds(counts);
+  return [...new Set([...own, ...(telling.length > 0 ? telling : nearestBound(counts))])];
+};
+
+/** Long enough for two scrapes of a store that scrapes every minute. */
+const LATELY_MS: Ms = 2 * 60_000;
+
+/** The lowest bound that stable exceeded too often to tell something, but no longer does: an incident is over. */
+const calmedBound = (history: Sample | null, before: readonly Exceeding[]): readonly number[] => {
+  const isCalm = ({ bound }: Exceeding): boolean => {
+    const ticks = history === null ? [] : podTicks(history, bound);
+    const [, end] = span(ticks);
+    const lately = total(ticks.filter(({ from }) => from >= end - LATELY_MS));
+    return lately.requests > 0 && shareOf(lately) <= TELLING.most / 2;
+  };
+  const calmed = before.filter((one) => shareOf(one) > TELLING.most).find(isCalm);
+  return calmed === undefined ? [] : [calmed.bound];
 };
 
 type Buckets = Extract<Sample, { kind: 'buckets' }>;

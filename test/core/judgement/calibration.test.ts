@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { calibrate, partsOf } from '../../../src/core/judgement/calibration.ts';
 import type { Calibration } from '../../../src/core/plan.ts';
-import type { Sample } from '../../../src/core/sample.ts';
+import type { BucketSeries, Sample } from '../../../src/core/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../../src/core/spec.ts';
 import { bucketsOf, countersOf, type Past } from '../past.ts';
 
@@ -177,6 +177,26 @@ describe('bounds of a latency', () => {
     const history = bucketsOf(past, { 0.1: 0.1, 0.2: 0.02, 0.3: 0.02, 0.4: 0.02, 1: 0.001 });
 
     expect(calibrate(LATENCY, history, 1).bounds).toEqual([0.1, 0.2, 1]);
+  });
+
+  test('have the lowest that stable keeps beside an own one that it always exceeds', () => {
+    const history = bucketsOf(past, { 0.05: 1, 0.1: 1, 0.25: 0, 1: 0 });
+
+    expect(calibrate({ ...LATENCY, bound: 0.1 }, history, 1).bounds).toEqual([0.1, 0.25]);
+    expect(calibrate({ ...LATENCY, bound: 0.1 }, null, 1, history).bounds).toEqual([0.1, 0.25]);
+    expect(calibrate({ ...LATENCY, bound: 1 }, history, 1).bounds).toEqual([1]);
+  });
+
+  test('have the lowest that stable keeps again, after an incident that filled a third of its past', () => {
+    const history = bucketsOf(past, { 0.01: 1, 0.025: 0, 0.5: 0, 1: 0.01 });
+    const afterIncident = (series: BucketSeries): BucketSeries => {
+      const missed = series.points.findLast(([at]) => at < 300_000)?.[1] ?? 0;
+      const points = series.points.map(([at, value]) => [at, Math.max(0, value - missed)] as const);
+      return [0.025, 0.5].includes(series.bound) ? { ...series, points } : series;
+    };
+    const buckets = history.kind === 'buckets' ? history.buckets.map(afterIncident) : [];
+
+    expect(calibrate(LATENCY, { ...history, kind: 'buckets', buckets }, 1).bounds).toEqual([0.025, 1]);
   });
 
   test('are the metric’s own without a history, or none', () => {
