@@ -71,7 +71,11 @@ export type BoundQuery = {
       /** During a rollout: its `min` is above 0, so that 0 passes nothing. */
       readonly failsAtZero?: true;
       /** Before the start: what the canary will be held to. */
-      readonly limits?: { readonly min: number | null; readonly max: number | null };
+      readonly limits?: {
+        readonly min: number | null;
+        readonly max: number | null;
+        readonly maxIncrease?: number | null;
+      };
     }
 );
 

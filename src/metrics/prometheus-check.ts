@@ -107,7 +107,9 @@ const checkMeasured = async (
       selectors.map((selector, index) => ({ selector, found: read[index] ?? [] })),
     );
     const vain = selectors.flatMap(({ text }, index) => nothingLeftOut(whereOf(query), text, read[index] ?? []));
-    const odd = Number.isFinite(value) ? beyondLimits(query, value) : [notANumber(query, value)];
+    const odd = Number.isFinite(value)
+      ? [...beyondLimits(query, value), ...nothingToIncrease(query, value)]
+      : [notANumber(query, value)];
     return { ...hidden, findings: [...odd, ...hidden.findings, ...failures, ...vain], raw: found };
   }
   const missing = await Promise.all(without.map((selector) => explain(ask, query, selector, signal)));
@@ -161,6 +163,22 @@ const beyondLimits = (query: BoundQuery & { readonly kind: 'measured' }, value: 
       message: `Stable itself is beyond the limit: ${Number(value.toPrecision(3))} is ${beyond}, and a version like it will be rolled back.`,
       where: whereOf(query),
       advice: 'See that the limit is right, and in the unit that the query gives.',
+    },
+  ];
+};
+
+/** A version that fails would keep its users meanwhile. */
+const nothingToIncrease = (query: BoundQuery & { readonly kind: 'measured' }, value: number): readonly Finding[] => {
+  const { max = null, maxIncrease = null } = query.limits ?? {};
+  if (value !== 0 || max !== null || maxIncrease === null) return [];
+  return [
+    {
+      severity: 'warning',
+      code: 'metric-no-data',
+      message:
+        "Stable's value is 0, of which `max-increase` can take no share: a version above 0 keeps its weight until `no-data-timeout`, however bad it is.",
+      where: whereOf(query),
+      advice: 'Add `max`, which holds at once; for failures, `requests` and `failures` compare without a limit.',
     },
   ];
 };

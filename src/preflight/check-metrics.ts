@@ -133,7 +133,7 @@ const queriesOfStable = (
   return bindQueries(metrics, workload, seen, target, options).map((query) => {
     const metric = metrics.find(({ name }) => name === query.metric);
     return query.kind === 'measured' && metric?.kind === 'measured'
-      ? { ...query, limits: { min: metric.min, max: metric.max } }
+      ? { ...query, limits: { min: metric.min, max: metric.max, maxIncrease: metric.maxIncrease } }
       : query;
   });
 };
