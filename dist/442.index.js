@@ -15,10 +15,10 @@ __webpack_require__.d(__webpack_exports__, {
 
 // EXTERNAL MODULE: external "node:path"
 var external_node_path_ = __webpack_require__(76760);
-// EXTERNAL MODULE: ./lib/compose.js + 246 modules
-var compose = __webpack_require__(32664);
-// EXTERNAL MODULE: ./lib/config/read.js + 62 modules
-var config_read = __webpack_require__(21542);
+// EXTERNAL MODULE: ./lib/compose.js + 249 modules
+var compose = __webpack_require__(74143);
+// EXTERNAL MODULE: ./lib/config/read.js + 63 modules
+var config_read = __webpack_require__(71545);
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/config/text/tree.js
@@ -3409,7 +3409,7 @@ const fromFiles = ({ context }, paths) => {
 const fromCluster = async (run, settings, namespace) => {
     const cluster = (0,compose/* connectTo */.m6)(run, settings, (0,compose/* token */.Sh)());
     if (!cluster.ok)
-        return (0,units/* problem */.CC)((0,rejection/* rejection */.cz)('cluster-unreachable', cluster.problem.message));
+        return (0,units/* problem */.CC)((0,rejection/* unconnected */.l)(cluster.problem));
     const where = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
     const found = await readCluster(cluster.value, where, routers/* routeKinds */.t.map(({ kind }) => kind), run.cancelled);
     if (found.kind === 'ok')
