@@ -75,6 +75,18 @@ const boundsOf = ({ bound }: LatencySpec, history: Sample | null, current: Sampl
 
 /** Long enough for two scrapes of a store that scrapes every minute. */
 const LATELY_MS: Ms = 2 * 60_000;
+/** Of so many, a bound that half of all requests exceed looks kept less than once in 100 000 times. */
+const NEWEST_REQUESTS = 30;
+
+/** The last scrapes that have enough requests to tell; nothing where all have not. */
+const newestOf = (ticks: readonly PodTick[]): Tally => {
+  let [requests, failures] = [0, 0];
+  for (const tick of ticks.toSorted((one, other) => other.to - one.to)) {
+    [requests, failures] = [requests + tick.requests, failures + tick.failures];
+    if (requests >= NEWEST_REQUESTS) return { requests, failures };
+  }
+  return total([]);
+};
 
 /** The lowest bound that stable exceeded too often to tell something, but no longer does: an incident is over. */
 const calmedBound = (history: Sample | null, before: readonly Exceeding[]): readonly number[] => {
@@ -82,7 +94,7 @@ const calmedBound = (history: Sample | null, before: readonly Exceeding[]): read
     const ticks = history === null ? [] : podTicks(history, bound);
     const [, end] = span(ticks);
     const lately = total(ticks.filter(({ from }) => from >= end - LATELY_MS));
-    return lately.requests > 0 && shareOf(lately) <= TELLING.most / 2;
+    return [lately, newestOf(ticks)].some((one) => one.requests > 0 && shareOf(one) <= TELLING.most / 2);
   };
   const calmed = before.filter((one) => shareOf(one) > TELLING.most).find(isCalm);
   return calmed === undefined ? [] : [calmed.bound];

@@ -187,10 +187,13 @@ describe('bounds of a latency', () => {
     expect(calibrate({ ...LATENCY, bound: 1 }, history, 1).bounds).toEqual([1]);
   });
 
-  test('have the lowest that stable keeps again, after an incident that filled a third of its past', () => {
+  test.each([
+    ['minutes', 300_000],
+    ['seconds', 860_000],
+  ])('have the lowest that stable keeps again, %s after an incident that filled much of its past', (_, end) => {
     const history = bucketsOf(past, { 0.01: 1, 0.025: 0, 0.5: 0, 1: 0.01 });
     const afterIncident = (series: BucketSeries): BucketSeries => {
-      const missed = series.points.findLast(([at]) => at < 300_000)?.[1] ?? 0;
+      const missed = series.points.findLast(([at]) => at < end)?.[1] ?? 0;
       const points = series.points.map(([at, value]) => [at, Math.max(0, value - missed)] as const);
       return [0.025, 0.5].includes(series.bound) ? { ...series, points } : series;
     };
