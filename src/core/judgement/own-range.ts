@@ -2,7 +2,7 @@ import type { Rollout } from '../rollout.ts';
 import type { Cut, Sample } from '../sample.ts';
 import type { MeasuredSpec } from '../spec.ts';
 import { placeholdersIn } from '../text/placeholders.ts';
-import type { Arm, Ms } from '../units.ts';
+import { ALL_TRAFFIC, type Arm, type Ms } from '../units.ts';
 import { QUOTED, unquoted } from './asking.ts';
 import { subjectOf } from './metric-state.ts';
 
@@ -55,6 +55,9 @@ const rangedIn = (query: string): readonly Ranged[] =>
         return at !== undefined && isOfVersion ? [{ of, selector, ms: msOf(range), at }] : [];
       });
 
+const rangedOf = ({ query, store, endpoint }: MeasuredSpec): readonly Ranged[] =>
+  store === undefined && endpoint === undefined ? rangedIn(query) : [];
+
 /** Pods that are ending still show their gauges, but count nothing any more. */
 const isCounted = ({ of }: Ranged): boolean => ['rate', 'irate', 'increase'].includes(of);
 
@@ -73,7 +76,7 @@ const countsSince = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, ranged: rea
 
 /** An arm's query with ranges that end where what is judged began, placeholders and all; null: none reaches further. */
 export const cutOf = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, now: Ms): Cut | null => {
-  const ranged = spec.store === undefined && spec.endpoint === undefined ? rangedIn(spec.query) : [];
+  const ranged = rangedOf(spec);
   const at = countsSince(rollout, spec, arm, ranged);
   if (at === null) return null;
   const seconds = Math.max(1, Math.floor((now - at) / 1_000));
@@ -85,6 +88,24 @@ export const cutOf = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, now: Ms): 
   );
   const earlier = longer.map(({ selector, ms }) => `${selector}[${Math.floor(ms / 1_000) - seconds}s]`);
   return { query, at, earlier: [...new Set(earlier)] };
+};
+
+/** What grows with the requests that are counted: sums of rates or increases, and their multiples. */
+const isAmount = (query: string, ranged: readonly Ranged[]): boolean =>
+  ranged.length > 0 && ranged.every(isCounted) && !/[-+/%^]|\bhistogram_\w+\s*\(|\bbool\b/.test(unquoted(query));
+
+/**
+ * Whether an amount of the updated stable would reach `min` with all traffic and a whole range: it has had a part of the one,
+ * for a part of the other. `isCut`: the value is that of the cut query.
+ */
+export const makesUpMin = (rollout: Rollout, spec: MeasuredSpec, value: number, isCut: boolean, now: Ms): boolean => {
+  // A window is whole however short it is.
+  const ranged = rangedOf({ ...spec, query: spec.query.replaceAll(/\{\{\s*window\s*\}\}/g, '1s') });
+  if (spec.min === null || subjectOf(rollout) !== 'stable' || !isAmount(spec.query, ranged)) return false;
+  const isRate = ranged.every(({ of }) => of === 'irate' || (of === 'rate' && isCut));
+  const ofRange = isRate ? 1 : Math.min(1, (now - rollout.stage.since) / Math.min(...ranged.map(({ ms }) => ms)));
+  const ofTraffic = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  return value > 0 && value >= spec.min * ofRange * ofTraffic;
 };
 
 /** The answer to the cut query, where there was something to leave out. */

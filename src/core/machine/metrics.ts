@@ -7,7 +7,7 @@ import { inherited } from '../judgement/inherited.ts';
 import { type Case, judge } from '../judgement/judgement.ts';
 import { type Answers, noData, other, subjectOf, unusable } from '../judgement/metric-state.ts';
 import { ofOwnPods } from '../judgement/own-pods.ts';
-import { withoutEarlier } from '../judgement/own-range.ts';
+import { makesUpMin, withoutEarlier } from '../judgement/own-range.ts';
 import { judgeMeasured, measure } from '../judgement/threshold.ts';
 import { POD_NAME } from '../judgement/verdict-text.ts';
 import type { MetricState, Observation, Rollout, StageName } from '../rollout.ts';
@@ -169,13 +169,15 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
   const why = unusable(answer, subject);
   if (why !== null || answer?.kind !== 'value')
     return noData(rollout, metric, why ?? `no value from the ${subject}`, now);
-  const result = measure(spec, answer.value, referenceValue, subject);
+  const isCut = answer !== of(subject);
+  const limits = makesUpMin(rollout, spec, answer.value, isCut, now) ? { ...spec, min: null } : spec;
+  const result = measure(limits, answer.value, referenceValue, subject);
   const value = { [subject]: answer.value, [other(subject)]: referenceValue } as Record<Arm, number | null>;
   // With all traffic back on stable there is no canary left to compare with; its other limits still hold.
   if (result.kind === 'unknown' && subject === 'canary')
     return noData(rollout, { ...metric, value }, `no value above zero from the ${other(subject)}`, now);
   const isFailed = result.kind === 'failed';
-  const excuse = isFailed && subject === 'stable' && answer === of(subject) ? inherited(rollout, spec, now) : null;
+  const excuse = isFailed && subject === 'stable' && !isCut ? inherited(rollout, spec, now) : null;
   if (excuse !== null) return noData(rollout, { ...metric, value }, excuse, now);
   const more = Number(isFailed);
   const [measurements, failed, failedInAll] = [

@@ -88,3 +88,23 @@ describe('a number whose range was cut', () => {
     ['does not hold the first seconds of the updated stable to a limit for minutes', [0.2, 0.6], 'pass'],
   ])('%s', (_does, stable, verdict) => expect(verdictOf(returning(limited, 8_000), [0.1], stable)).toBe(verdict));
 });
+
+describe('an amount of the updated stable that is below `min`', () => {
+  const verdict = (query: string, canaryWeight: number, stable: Shown): string => {
+    const back = returning(baking({ metrics: [{ ...LATENCY, query, max: null, min: 100 }] }), canaryWeight);
+    return verdictOf({ ...back, stage: { ...back.stage, since: NOW - 60_000 } }, [500], stable);
+  };
+
+  test.each<[string, string, number, Shown, string]>([
+    ['is enough for a fifth of the traffic', `sum(rate(${OWN}[5m]))`, 8_000, [50, 21], 'pass'],
+    ['is too little even for that', `sum(rate(${OWN}[5m]))`, 8_000, [50, 19], 'failed'],
+    ['is too little for all traffic', `sum(rate(${OWN}[5m]))`, 0, [50, 99], 'failed'],
+    ['is enough for a fifth of the range', `sum(increase(${OWN}[5m]))`, 0, [50, 21], 'pass'],
+    ['is too little even for that range', `sum(increase(${OWN}[5m]))`, 0, [50, 19], 'failed'],
+    ['is enough for pods that are younger than the range', `sum(rate(${OWN}[5m]))`, 0, [21], 'pass'],
+    ['is enough for a fifth of the traffic in the window', `sum(rate(${OWN}[{{window}}]))`, 8_000, [21], 'pass'],
+    ['is too little for all traffic in the window', `sum(rate(${OWN}[{{window}}]))`, 0, [99], 'failed'],
+    ['is no amount, but a share', `100 * sum(rate(${OWN}[5m])) / sum(rate(${OWN}[5m]))`, 8_000, [50, 99], 'failed'],
+    ['is no amount, but a rest', `101 - sum(rate(${OWN}[5m]))`, 8_000, [50, 99], 'failed'],
+  ])('%s', (_is, query, weight, stable, kind) => expect(verdict(query, weight, stable)).toBe(kind));
+});
