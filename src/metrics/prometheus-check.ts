@@ -1,3 +1,4 @@
+import { METRIC_ALLOWANCES } from '../core/metric-allowances.ts';
 import type { Finding } from '../core/reason.ts';
 import type { BoundQuery } from '../core/sample.ts';
 import type { Ms } from '../core/units.ts';
@@ -10,6 +11,7 @@ import { towardsOneNumber } from './one-number.ts';
 import { type Ask, type LabelledSeries, RANGE_MESSAGE } from './prometheus-answer.ts';
 import { type Checked, errorOf, explain, failed, notFound, RAW_RANGE, whereOf } from './prometheus-findings.ts';
 import { checkLatency } from './prometheus-latency-check.ts';
+import { withoutSuccesses } from './prometheus-sample.ts';
 import { withoutReplicas } from './prometheus-series.ts';
 import { onlyFailures, unseenFailures, unseenInside } from './prometheus-unseen.ts';
 import { rangeOf, selectorsIn, shortestRange } from './promql.ts';
@@ -114,10 +116,28 @@ const checkMeasured = async (
   }
   const missing = await Promise.all(without.map((selector) => explain(ask, query, selector, signal)));
   const message = 'The query has no data for stable.';
-  if (missing.length > 0) return { findings: [notFound(query, message, missing)], raw: found };
+  if (missing.length > 0)
+    return { findings: [await orFailing(ask, query, notFound(query, message, missing), signal)], raw: found };
   const isNew = found.length > 0 && found.every(({ points }) => points.length < 2);
   const short = isNew ? null : shortRange(query, found);
   return { findings: [isNew ? tooNew(query, message) : (short ?? nothingJoined(query, message))], raw: found };
+};
+
+/** A stable without any success looks like a code that is mistyped. Either way no canary passes without successes. */
+const orFailing = async (
+  ask: Ask,
+  query: BoundQuery & { readonly kind: 'measured' },
+  finding: Finding,
+  signal: AbortSignal,
+): Promise<Finding> => {
+  if ((query.limits?.min ?? 0) <= 0) return finding;
+  if ((await withoutSuccesses(ask, { ...query, failsAtZero: true }, null, signal)) === null) return finding;
+  return {
+    ...finding,
+    message: `${finding.message} Either stable fails every request, or that is not how its successes are told.`,
+    advice: [finding.advice, 'A version without successes is rolled back.'].filter(Boolean).join(' '),
+    allow: METRIC_ALLOWANCES.failing,
+  };
 };
 
 /** Without failures there may be no value, and yet requests: as it is sampled later. */

@@ -180,7 +180,12 @@ const partOfAll = (query: string): { readonly part: string; readonly all: string
  * A version that fails every request has no series of successes, and its share of them no value: its users would wait for
  * `no-data-timeout`. It is a share where all codes in place of the successes give 1, or 100. null: that is not the case.
  */
-const withoutSuccesses = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample | null> => {
+export const withoutSuccesses = async (
+  ask: Ask,
+  query: Measured,
+  to: Ms | null,
+  signal: AbortSignal,
+): Promise<Sample | null> => {
   const share = query.failsAtZero === true ? partOfAll(query.query) : null;
   if (share === null) return null;
   const [whole, successes] = await Promise.all([
@@ -193,7 +198,7 @@ const withoutSuccesses = async (ask: Ask, query: Measured, to: Ms, signal: Abort
   return { ...whole, value: 0, assumed };
 };
 
-const measuredOnce = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
+const measuredOnce = async (ask: Ask, query: Measured, to: Ms | null, signal: AbortSignal): Promise<Sample> => {
   const { metric, arm } = query;
   const answer = await ask(query.query, to, signal);
   if (!answer.ok) return errorOf(query, answer.problem);

@@ -77,6 +77,17 @@ describe('the share of successes of a version that had none', () => {
     expect(await judged(page, query)).toMatchObject({ kind: 'no-data' });
   });
 
+  test.each([
+    ['with the allowance for a failing stable', SHARE, 0.99, 'failing-stable'],
+    ['for good where 0 could pass', SHARE, null, undefined],
+    ['for good where the query is no share', 'sum(r{code="200"}) + sum(r)', 0.99, undefined],
+  ])('is refused for stable %s', async (_, query, min, allow) => {
+    const { source } = storeWith(samplesOf(series('code="500"')));
+    const { findings } = await source.check([{ ...measured, query, limits: { min, max: null } } as BoundQuery], signal);
+
+    expect(findings.map((one) => [one.severity, one.code, one.allow])).toEqual([['error', 'metric-not-found', allow]]);
+  });
+
   test('is missing where 0 could pass', async () => {
     expect(await sampled(series('code="500"'), SHARE)).toMatchObject({ kind: 'no-data' });
   });
