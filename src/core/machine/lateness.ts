@@ -57,14 +57,28 @@ const endOf = (sample: Sample | undefined): Ms => {
   return sample?.kind === 'counters' ? Math.max(0, ...sample.requests.map(({ points }) => points.at(-1)?.[0] ?? 0)) : 0;
 };
 
+/** Whether the bucket that begins at a border may hold failures of an earlier canary: one failed in the bucket before. */
+const followsFailures = (
+  { startedAt }: Rollout,
+  { bucketMs }: Buckets,
+  canary: Sample | undefined,
+  border: Ms,
+): boolean => {
+  if (canary?.kind !== 'counters' || border >= startedAt) return false;
+  const totalAt = ({ points }: Series, end: Ms): number => points.findLast(([at]) => at <= end)?.[1] ?? 0;
+  return canary.failures.some((series) => totalAt(series, border) > totalAt(series, border - bucketMs));
+};
+
 /** Copies of requests, and what an earlier canary of the same name failed, are no harm of this one, however late they are told. */
-const ownPart = (rollout: Rollout, store: Buckets, sample: Sample | undefined): Sample | undefined => {
+const ownPart = (rollout: Rollout, store: Buckets, of: Answers, arm: Arm): Sample | undefined => {
+  const sample = of(arm);
   if (sample?.kind !== 'counters' || subjectOf(rollout) === 'stable') return sample;
   const { plan, steps, startedAt } = rollout;
-  const since = bucketStart(
+  const border = bucketStart(
     store,
     plan.target.mirrors ? evidenceSince(rollout, store) : (steps[0]?.startedAt ?? startedAt),
   );
+  const since = followsFailures(rollout, store, of('canary'), border) ? border + store.bucketMs : border;
   const cut = (series: Series): Series => ({ ...series, points: series.points.filter(([at]) => at >= since) });
   return { ...sample, requests: sample.requests.map(cut), failures: sample.failures.map(cut) };
 };
@@ -88,7 +102,7 @@ export const foldLate = (
   const withData = { noDataSince: null, noDataWhy: null };
   // A bucket is one measurement, however often it is the newest.
   const isOld = own?.kind === 'value' && (own.at < first || own.at <= toldOf(rollout, before));
-  const { metric, dropped } = isOld ? { metric: before, dropped: [] } : fold((arm) => ownPart(rollout, store, of(arm)));
+  const { metric, dropped } = isOld ? { metric: before, dropped: [] } : fold((arm) => ownPart(rollout, store, of, arm));
   const until = (arm: Arm): Ms => Math.max(before.toldUntil?.[arm] ?? 0, endOf(of(arm)));
   const toldUntil = { stable: until('stable'), canary: until('canary') };
   const isEarly = trusted < first && of('stable')?.kind !== 'error' && of('canary')?.kind !== 'error';
