@@ -55,6 +55,8 @@ const boundQuery = (spec: MetricSpec, common: Common, bind: (text: string) => st
 interface During {
   readonly rollout: Rollout;
   readonly now: Ms;
+  /** The canary may have had users before the rollout was known: what its ranges hold is its own. */
+  readonly isJoined?: boolean;
 }
 
 const toBeJudged = (
@@ -64,7 +66,7 @@ const toBeJudged = (
   during: During | undefined,
 ): BoundQuery => {
   if (during === undefined || query.kind !== 'measured' || spec.kind !== 'measured') return query;
-  const cut = cutOf(during.rollout, spec, query.arm, during.now);
+  const cut = during.isJoined === true ? null : cutOf(during.rollout, spec, query.arm, during.now);
   return {
     ...query,
     ...(cut !== null && { cut: { ...cut, query: bind(cut.query), earlier: cut.earlier.map(bind) } }),

@@ -51,7 +51,8 @@ const sampled = async (input: Following, track: Track, look: Look, isLast = fals
   if (question === null || input.source === null || input.cancelled.aborted) return track;
   const metrics = rollout.plan.metrics.filter(({ name }) => question.metrics.includes(name));
   const target = namedByEngine(rollout.plan.target, look);
-  const queries = bindQueries(metrics, asWorkload(input.workload, look), look.seen, target, question);
+  const during = { rollout, now: askedAt, isJoined: track.note.revision.wasThere };
+  const queries = bindQueries(metrics, asWorkload(input.workload, look), look.seen, target, { ...question, during });
   const samples = await input.source.sample(queries, question.from, askedAt, untilCancel(input));
   const now = input.clock.now();
   const folded = recorded(foldSamples(rollout, question.metrics, samples, now, askedAt), now, 'running');

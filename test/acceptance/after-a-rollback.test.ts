@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { under } from './followed.ts';
 import { BAD, GOOD, inShop } from './shop.ts';
 
 const BY_NAME = `- name: errors
@@ -18,6 +19,20 @@ test(
 
     expect(bad.outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
     expect(bad.everything).not.toContain('an earlier canary');
+    expect(fix.outputs, fix.stdout).toMatchObject({ status: 'promoted' });
+    expect(fix.result.warnings).toContainEqual(expect.stringContaining('an earlier canary'));
+  }),
+);
+
+test(
+  'nor is it where Flagger carries the release out',
+  under('Flagger', async (shop) => {
+    const metrics = BY_NAME.replaceAll('workload="{{deployment}}"', 'pod=~"{{deployment}}-[^-]+-[^-]+"');
+    await shop.users();
+    const bad = await shop.start({ image: BAD, metrics }).ended;
+    const fix = await shop.start({ image: GOOD, metrics }).ended;
+
+    expect(bad.outputs, bad.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
     expect(fix.outputs, fix.stdout).toMatchObject({ status: 'promoted' });
     expect(fix.result.warnings).toContainEqual(expect.stringContaining('an earlier canary'));
   }),
