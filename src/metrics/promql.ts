@@ -1,4 +1,5 @@
 import { parser } from '@prometheus-io/lezer-promql';
+import { promqlDurationMs } from '../core/text/promql-duration.ts';
 import type { Ms } from '../core/units.ts';
 
 /** A vector selector of an expression, without range, offset or @. */
@@ -64,16 +65,6 @@ export const quantileFactor = (expression: string): number | null => {
   return factor > 0 ? factor : null;
 };
 
-const UNITS: Readonly<Record<string, Ms>> = {
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-  y: 31_536_000_000,
-};
-
 /** The shortest `[…]` behind a selector, without subqueries; null: there is none, or it is no plain duration. */
 export const shortestRange = (expression: string): { readonly text: string; readonly ms: Ms } | null => {
   const found: { readonly text: string; readonly ms: Ms }[] = [];
@@ -82,12 +73,8 @@ export const shortestRange = (expression: string): { readonly text: string; read
       const duration = name === 'MatrixSelector' ? node.getChild('DurationExpr') : null;
       if (duration === null) return;
       const text = expression.slice(duration.from, duration.to).trim();
-      const parts = [...text.matchAll(/(\d+)(ms|[smhdwy])/g)];
-      if (parts.map(([part]) => part).join('') !== text) return;
-      found.push({
-        text,
-        ms: parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (UNITS[unit] ?? 0), 0),
-      });
+      const ms = promqlDurationMs(text);
+      if (ms !== null) found.push({ text, ms });
     },
   });
   return found.sort((one, other) => one.ms - other.ms)[0] ?? null;

@@ -4,26 +4,13 @@ import { COPIED } from '../../src/core/objects/copied-kinds.ts';
 import { listRef, refKey } from '../../src/core/objects/objects.ts';
 import type { MeasuredSpec } from '../../src/core/spec.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
+import { LATENCY } from '../core/plan.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { deployment, see, service, targetIn } from '../workloads/world.ts';
 
 const LABELS = { app: 'checkout', team: 'shop' };
 const WORLD = [deployment(), service('checkout', { app: 'checkout' }, { metadata: { labels: LABELS } })];
-
-const METRIC: Omit<MeasuredSpec, 'query'> = {
-  kind: 'measured',
-  name: 'queue',
-  onNoData: 'wait',
-  dryRun: false,
-  replicaLabels: [],
-  min: null,
-  max: 1,
-  maxIncrease: null,
-  unit: null,
-  failureLimit: 0,
-  failedChecks: null,
-  everyMs: 10_000,
-};
+const METRIC = { ...LATENCY, name: 'queue', max: 1, unit: null };
 
 const severities = (query: string, ofMonitor: object = {}, ofMetric: Partial<MeasuredSpec> = {}): readonly string[] => {
   const target = targetIn(WORLD);

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { monitors } from '../../src/checks/policies/copied.ts';
 import { type KubeObject, objectRef, SERVICE } from '../../src/core/objects/objects.ts';
 import type { Finding } from '../../src/core/reason.ts';
-import type { MeasuredSpec } from '../../src/core/spec.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
+import { LATENCY } from '../core/plan.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { policy, selecting } from '../workloads/policies.ts';
 import { deployment, see, service, targetIn } from '../workloads/world.ts';
@@ -12,21 +12,7 @@ const APP = { app: 'checkout' };
 const LABELS = { ...APP, component: 'metrics' };
 const WORLD = [deployment(), service('checkout', APP)];
 const COPY = { ref: objectRef(SERVICE, 'shop', 'checkout-metrics-canary'), body: {} };
-
-const METRIC: Omit<MeasuredSpec, 'query'> = {
-  kind: 'measured',
-  name: 'queue',
-  onNoData: 'wait',
-  dryRun: false,
-  replicaLabels: [],
-  min: null,
-  max: 1,
-  maxIncrease: null,
-  unit: null,
-  failureLimit: 0,
-  failedChecks: null,
-  everyMs: 10_000,
-};
+const METRIC = { ...LATENCY, name: 'queue', max: 1, unit: null };
 
 const found = (selector: string, objects: readonly KubeObject[], companions = [COPY]): readonly Finding[] => {
   const target = { ...targetIn(WORLD), companions };

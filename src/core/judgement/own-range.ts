@@ -2,6 +2,7 @@ import type { Rollout } from '../rollout.ts';
 import type { Cut, Sample } from '../sample.ts';
 import type { MeasuredSpec } from '../spec.ts';
 import { placeholdersIn } from '../text/placeholders.ts';
+import { promqlDurationMs } from '../text/promql-duration.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../units.ts';
 import { QUOTED, unquoted } from './asking.ts';
 import { subjectOf } from './metric-state.ts';
@@ -10,16 +11,6 @@ import { subjectOf } from './metric-state.ts';
 // incident that the canary was not there for.
 
 const OF_A_VERSION = ['pods', 'deployment', 'service', 'arm'];
-
-const UNITS: Readonly<Record<string, Ms>> = {
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-  y: 31_536_000_000,
-};
 
 const SELECTOR = String.raw`[\w:]*\s*\{(?:${QUOTED.source}|[^{}"'\x60#])*\}`;
 /** Texts are matched too, so that nothing in them is taken for a selector. */
@@ -39,12 +30,6 @@ interface Ranged {
   readonly at: readonly [from: number, to: number];
 }
 
-const msOf = (range: string): Ms =>
-  [...range.matchAll(/(\d+)(ms|\w)/g)].reduce(
-    (sum, [, count, unit = '']) => sum + Number(count) * (UNITS[unit] ?? 0),
-    0,
-  );
-
 /** The selectors of one version that have a range of their own. */
 const rangedIn = (query: string): readonly Ranged[] =>
   LOOKS_BACK.test(unquoted(query))
@@ -52,7 +37,7 @@ const rangedIn = (query: string): readonly Ranged[] =>
     : [...query.matchAll(RANGED)].flatMap(({ groups: { of = '', selector = '', range = '' } = {}, indices }) => {
         const at = indices?.groups?.['range'];
         const isOfVersion = placeholdersIn(selector).some(({ name }) => OF_A_VERSION.includes(name));
-        return at !== undefined && isOfVersion ? [{ of, selector, ms: msOf(range), at }] : [];
+        return at !== undefined && isOfVersion ? [{ of, selector, ms: promqlDurationMs(range) ?? 0, at }] : [];
       });
 
 const rangedOf = ({ query, store, endpoint }: MeasuredSpec): readonly Ranged[] =>
