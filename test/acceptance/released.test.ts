@@ -8,9 +8,9 @@ import { begin, entriesOf, expectStatus, give, HOLDING, imageOfStable, stateOf, 
 const DEAD_MS = 180_000;
 
 /** What the released version left in a cluster, opened by today's. */
-const afterRelease = (name: string, body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
+const openState = (release: string, name: string, body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
   inShop({ objects: [] }, async (shop) => {
-    await restoreSnapshot(shop, readSnapshot('f5f15e8', name));
+    await restoreSnapshot(shop, readSnapshot(release, name));
     const { rules, endpoints } = shop.cluster.dataPlane;
     const isServed = (service: string): boolean => (endpoints.get(`shop/${service}`)?.length ?? 0) > 0;
     await shop.until('both versions serve', () => ['checkout', 'checkout-canary'].every(isServed));
@@ -31,7 +31,23 @@ const expectEnd = async (shop: Shop, image: string): Promise<void> => {
 
 const sweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '' });
 
-describe.concurrent('a rollout that f5f15e8 left open', () => {
+test(
+  'a rollout with a preset that 8f64e29 paused is resumed to its end',
+  openState('8f64e29', 'preset-paused-at-20', async (shop) => {
+    const resumed = await give(shop, 'resume');
+
+    expectStatus(resumed, 'promoted', 'completed', 0);
+    expect(resumed.result.steps.at(-1)?.metrics).toMatchObject([
+      { name: 'http: failures', verdict: 'pass' },
+      { name: 'http: latency', verdict: 'pass' },
+    ]);
+    await expectEnd(shop, GOOD);
+  }),
+);
+
+describe.concurrent.each(['f5f15e8', '8f64e29'])('a rollout that %s left open', (release) => {
+  const afterRelease = (name: string, body: (shop: Shop) => Promise<void>) => openState(release, name, body);
+
   test(
     'and whose runner died is gone on with by the next run',
     afterRelease('dead-at-20', async (shop) => {

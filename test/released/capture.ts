@@ -45,6 +45,7 @@ const TWO = { weights: '20, 60', metrics: ERRORS_METRIC, interval: '2s' };
 const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop: Shop) => Promise<void>])[] = [
   ['dead-at-20', { rps: 100 }, dies({ ...TWO, interval: '60s' }, HOLDING)],
   ['paused-at-20', { rps: 100 }, leaves({ ...TWO, until: '20' })],
+  ['preset-paused-at-20', { rps: 100 }, leaves({ ...TWO, metrics: '- preset: auto', until: '20' })],
   ['until-promotion', { rps: 100 }, leaves({ ...TWO, until: 'promotion' })],
   ['dead-while-promoting', { rps: 20, pace: { startDelayMs: 1_000 } }, dies({}, /waiting for the updated stable/)],
   [

@@ -23,12 +23,12 @@ const KINDS: readonly (readonly [apiVersion: string, kind: string])[] = [
 export const takeSnapshot = ({ cluster }: Shop, release: string): Snapshot => ({
   release,
   takenAt: Date.now(),
-  objects: KINDS.flatMap(([apiVersion, kind]) => cluster.list(apiVersion, kind, 'shop')).map(
-    ({ status: _status, ...object }) => {
+  objects: KINDS.flatMap(([apiVersion, kind]) => cluster.list(apiVersion, kind, 'shop'))
+    .filter(({ metadata }) => metadata.name !== 'kube-root-ca.crt')
+    .map(({ status: _status, ...object }) => {
       const { managedFields: _fields, ...metadata } = object.metadata;
       return { ...object, metadata };
-    },
-  ),
+    }),
 });
 
 export const readSnapshot = (release: string, name: string): Snapshot =>
