@@ -1,0 +1,41 @@
+// Plays whole releases in virtual time with the action of one source folder. A process of its own: time is one per process.
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { play } from '../../sandbox/app/release.ts';
+import { SCENARIOS, VARIANTS } from '../../sandbox/app/scenarios.ts';
+import { startVirtual } from '../../sandbox/virtual/index.ts';
+
+export interface Task {
+  readonly scenario: string;
+  readonly seed: number;
+}
+
+export interface Outcome extends Task {
+  readonly status: string;
+  readonly reasonCode: string;
+  readonly reason: string;
+  /** Of the last step that began, in percent. */
+  readonly weight: number;
+  readonly seconds: number;
+  readonly harmed: number;
+  readonly summary: string;
+}
+
+const load = (file: string): Promise<unknown> => import(pathToFileURL(join(process.argv[2] ?? '', file)).href);
+const { program } = (await load('program.ts')) as { readonly program: (run: unknown) => Promise<void> };
+const { start } = (await load('start.ts')) as { readonly start: () => unknown };
+const virtual = await startVirtual(() => program(start()));
+
+process.on('message', async (task: Task) => {
+  const scenario = [...SCENARIOS, ...VARIANTS].find(({ name }) => name === task.scenario);
+  if (scenario === undefined) throw new Error(`no scenario ${task.scenario}`);
+  await virtual.restart(task.seed);
+  const { run, seconds, harmed } = await virtual.during(() => play(scenario, task.seed));
+  if (run.outputs['result'] === undefined) throw new Error(`${task.scenario}, seed ${task.seed}:\n${run.stdout}`);
+  const { status, reasonCode, reason, steps } = JSON.parse(run.outputs['result']);
+  const weight = steps.at(-1)?.weight ?? 0;
+  const outcome: Outcome = { ...task, status, reasonCode, reason, weight, seconds, harmed, summary: run.summary };
+  process.send?.(outcome);
+});
+process.on('disconnect', () => process.exit());
+process.send?.(null);
