@@ -19,6 +19,10 @@ export interface BucketSeries extends Series {
   readonly bound: number;
 }
 
+/** The labels of a series from Prometheus or from a pod. Other sources have other ids, and no labels. */
+export const labelsOf = (id: string): ReadonlyMap<string, string> =>
+  new Map(id.startsWith('[[') ? (JSON.parse(id) as [string, string][]) : []);
+
 /** What a source answered for one metric of one arm in one tick. */
 export type Sample = {
   readonly metric: string;
@@ -27,7 +31,8 @@ export type Sample = {
   readonly isAhead?: true;
 } & (
   | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }
-  | { readonly kind: 'buckets'; readonly buckets: readonly BucketSeries[] }
+  /** `sums`: the histogram's `_sum` series, where the source has them. */
+  | { readonly kind: 'buckets'; readonly buckets: readonly BucketSeries[]; readonly sums?: readonly Series[] }
   | {
       readonly kind: 'value';
       readonly value: number;

@@ -1,4 +1,4 @@
-import type { BoundQuery, Sample, Series } from '../core/sample.ts';
+import { type BoundQuery, labelsOf, type Sample, type Series } from '../core/sample.ts';
 import type { MetricSource } from '../ports/metric-source.ts';
 import { createSelectors, type Selectors } from './scrape/counters.ts';
 
@@ -46,12 +46,6 @@ const lostLabel = (
       !canary.requests.some((one) => has(matcher, one)),
   );
   return lost?.label ?? null;
-};
-
-/** An id is made of a series' labels. */
-const labelsOf = (id: string): ReadonlySet<unknown> => {
-  const labels: unknown = JSON.parse(id);
-  return new Set(Array.isArray(labels) ? labels.map((pair: unknown) => (Array.isArray(pair) ? pair[0] : null)) : []);
 };
 
 const unseen = ({ metric, arm }: Sample, label: string): Sample => ({

@@ -5,7 +5,7 @@ import { withoutFailures } from './no-failures.ts';
 import type { Ask, LabelledSeries, QueryAnswer, QueryProblem } from './prometheus-answer.ts';
 import { RANGE_MESSAGE } from './prometheus-answer.ts';
 import { boundOf, toBuckets, toSeries, withoutReplicas } from './prometheus-series.ts';
-import { rangeOf, selectorsIn } from './promql.ts';
+import { rangeOf, selectorsIn, sumOfHistogram } from './promql.ts';
 import { readSelector } from './scrape/selector.ts';
 import { FIXED } from './statuses.ts';
 
@@ -14,6 +14,9 @@ import { FIXED } from './statuses.ts';
  * Prometheus itself takes a series without new points to be alive.
  */
 export const LOOKBACK_MS = 5 * 60_000;
+
+/** A histogram has a dozen series for each of a counter's, and `from` lies four scrapes back already. */
+const HISTOGRAM_LOOKBACK_MS = 60_000;
 
 /** History comes in such pieces: one answer of hours of raw points is more than a store gives. */
 const PIECE_MS = 10 * 60_000;
@@ -32,8 +35,26 @@ export const sampleQuery = (ask: Ask, query: BoundQuery, from: Ms, to: Ms, signa
     return query.counters === true || query.points === true
       ? sampleArrivals(ask, query, { from, to, signal })
       : sampleWithCut(ask, query, to, signal);
-  const range = `${Math.max(0, Math.round(to - from)) + LOOKBACK_MS}ms`;
-  return sampleCounters(query, (selector) => ask(rangeOf(selector, range), to, signal), to - LOOKBACK_MS);
+  const lookback = query.kind === 'latency' ? HISTOGRAM_LOOKBACK_MS : LOOKBACK_MS;
+  const range = `${Math.max(0, Math.round(to - from)) + lookback}ms`;
+  const raw: Raw = (selector) => ask(rangeOf(selector, range), to, signal);
+  const sample = sampleCounters(query, raw, to - LOOKBACK_MS);
+  return query.kind === 'latency' ? withSums(query, raw, sample) : sample;
+};
+
+/** The mean latency says how large a slowdown is. A histogram without `_sum` is analysed by its buckets alone. */
+const withSums = async (
+  query: Counters & { readonly kind: 'latency' },
+  raw: Raw,
+  buckets: Promise<Sample>,
+): Promise<Sample> => {
+  const selector = sumOfHistogram(query.histogram);
+  const [sample, sums] = await Promise.all([buckets, selector === null ? null : raw(selector)]);
+  if (sample.kind !== 'buckets' || sums === null) return sample;
+  if (!sums.ok) return errorOf(query, sums.problem);
+  return sums.value.series.length === 0
+    ? sample
+    : { ...sample, sums: toSeries(sums.value.series, query.replicaLabels) };
 };
 
 /** Raw points from `from` to `to`, as far back as the store has them and they are not too many; nothing for a measured query. */

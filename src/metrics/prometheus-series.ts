@@ -85,14 +85,16 @@ const NOTHING: ReadonlySet<string> = new Set();
 /** The replicas of a group come in the order of their labels, so that the same one is the first every time. */
 const grouped = (found: readonly LabelledSeries[], keyOf: (series: LabelledSeries) => string): readonly Group[] => {
   const groups = new Map<string, [LabelledSeries, ...LabelledSeries[]]>();
-  const ordered = found.map((series) => ({ series, text: textOf(series.labels, NOTHING) }));
-  for (const { series } of ordered.sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : 0))) {
+  for (const series of found) {
     const key = keyOf(series);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [series]);
     else group.push(series);
   }
-  return [...groups.values()];
+  const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+  return [...groups]
+    .sort(([a], [b]) => compare(a, b))
+    .map(([, group]) => group.sort((a, b) => compare(textOf(a.labels, NOTHING), textOf(b.labels, NOTHING))));
 };
 
 /** By time, each time once: what the first replica read. */

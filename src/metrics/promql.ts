@@ -16,6 +16,13 @@ export interface Selector {
 export const rangeOf = (selector: string, duration: string): string =>
   `${selectorsIn(selector)[0]?.text ?? selector}[${duration}]`;
 
+/** The selector of a classic histogram's `_sum`; null: it does not name a `_bucket` metric, or selects some buckets only. */
+export const sumOfHistogram = (histogram: string): string | null => {
+  const [selector] = selectorsIn(histogram);
+  if (selector?.metric?.endsWith('_bucket') !== true || selector.labels.includes('le')) return null;
+  return selector.text.replace(selector.metric, () => `${selector.metric?.slice(0, -'_bucket'.length)}_sum`);
+};
+
 type Node = ReturnType<typeof parser.parse>['topNode'];
 
 /** Every vector selector of a PromQL expression, in order, each once. An expression that is wrong gives what can be read of it. */

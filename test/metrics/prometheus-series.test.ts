@@ -107,12 +107,15 @@ describe('buckets', () => {
     expect(await sampleOf(latency, matrix(bucket('1'), bucket('1.0')))).toMatchObject({ buckets: [{ bound: 1 }] });
   });
 
-  test('are asked for over the same time as counters', async () => {
+  test('are asked for with their sum, from a minute before', async () => {
     const { source, asked } = sourceOver(() => matrix());
 
     await source.sample([latency], 5_000, 10_000, signal);
 
-    expect(asked).toEqual([{ query: 'd_bucket{a="b"}[305000ms]', time: 10 }]);
+    expect(asked).toEqual([
+      { query: 'd_bucket{a="b"}[65000ms]', time: 10 },
+      { query: 'd_sum{a="b"}[65000ms]', time: 10 },
+    ]);
   });
 
   test('without a new point for five minutes are stale', async () => {

@@ -2,6 +2,7 @@ import type { BoundQuery, BucketSeries, Sample, Series } from '../../core/sample
 import type { Ms, Result } from '../../core/units.ts';
 import { ok, problem } from '../../core/units.ts';
 import type { Exposed } from '../exposition.ts';
+import { sumOfHistogram } from '../promql.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { Reading } from './rounds.ts';
 import { readSelector, type Selector } from './selector.ts';
@@ -59,7 +60,11 @@ export const createCounters = (selectors: Selectors): Counters => {
       if (query.kind === 'latency') {
         const buckets = seriesOf({ key: key('histogram'), toSeries: toBucket }, query.histogram, readings);
         if (!buckets.ok) return invalid(query, buckets.problem);
-        return buckets.value.length === 0 ? noData(query) : { metric, arm, kind: 'buckets', buckets: buckets.value };
+        const sum = sumOfHistogram(query.histogram);
+        const sums = sum === null ? null : seriesOf({ key: key('sum'), toSeries: toCounter }, sum, readings);
+        if (buckets.value.length === 0) return noData(query);
+        const found = sums?.ok === true && sums.value.length > 0 ? { sums: sums.value } : {};
+        return { metric, arm, kind: 'buckets', buckets: buckets.value, ...found };
       }
       const requests = seriesOf({ key: key('requests'), toSeries: toCounter }, query.requests, readings);
       if (!requests.ok) return invalid(query, requests.problem);

@@ -1,7 +1,7 @@
-import type { Series } from '../../../core/sample.ts';
+import { labelsOf, type Series } from '../../../core/sample.ts';
 import type { CounterQuery } from '../counters.ts';
 import { readSelector } from '../selector.ts';
-import { labelsOf, type Told, twinsOf } from './twins.ts';
+import { type Told, twinsOf } from './twins.ts';
 
 /** A counter that has got no further may have begun after the store's last scrape. */
 const JUST_BEGUN = 3;

@@ -69,11 +69,16 @@ export type Joining = (stored: Sample, read: Sample | undefined, from: Ms) => Sa
 /** For one metric of one arm: the store's answer, with what the pods have counted since. */
 export const createJoining = (): Joining => {
   const [requests, failures, buckets] = [createSide<Series>(), createSide<Series>(), createSide<BucketSeries>()];
+  const sums = createSide<Series>();
   return (stored, read, from) => {
     const { metric, arm } = stored;
     const { kind } = stored.kind === 'no-data' && isTold(read) ? read : stored;
     const [theirs, own] = [sidesOf(stored), sidesOf(read)];
-    if (kind === 'buckets') return { metric, arm, kind, buckets: buckets(theirs.buckets, own.buckets, from) };
+    if (kind === 'buckets') {
+      const joined = sums(theirs.sums, own.sums, from);
+      const found = joined.length > 0 ? { sums: joined } : {};
+      return { metric, arm, kind, buckets: buckets(theirs.buckets, own.buckets, from), ...found };
+    }
     if (kind !== 'counters') return stored;
     return {
       metric,
@@ -89,6 +94,13 @@ interface Sides {
   readonly requests: readonly Series[];
   readonly failures: readonly Series[];
   readonly buckets: readonly BucketSeries[];
+  readonly sums: readonly Series[];
 }
 
-const sidesOf = (sample: Sample | undefined): Sides => ({ requests: [], failures: [], buckets: [], ...sample });
+const sidesOf = (sample: Sample | undefined): Sides => ({
+  requests: [],
+  failures: [],
+  buckets: [],
+  sums: [],
+  ...sample,
+});

@@ -1,9 +1,9 @@
-import type { Series } from '../../../core/sample.ts';
+import { labelsOf, type Series } from '../../../core/sample.ts';
 import { type CounterQuery, createCounters, createSelectors } from '../counters.ts';
 import type { Endpoint } from '../endpoint.ts';
 import type { PodReader } from '../read-pod.ts';
 import { lastOf, requestsIn } from './agreement.ts';
-import { isTold, labelsOf, type Told } from './twins.ts';
+import { isTold, type Told } from './twins.ts';
 
 /** Requests a second beside which one more on each pod moves the canary's share by two points at most. */
 const BUSY = { pod: 20, all: 50 } as const;

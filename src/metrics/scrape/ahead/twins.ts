@@ -1,4 +1,4 @@
-import type { Sample, Series } from '../../../core/sample.ts';
+import { labelsOf, type Sample, type Series } from '../../../core/sample.ts';
 
 /** An answer that has counters. */
 export type Told = Extract<Sample, { kind: 'counters' | 'buckets' }>;
@@ -7,9 +7,6 @@ export const isTold = (sample: Sample | undefined): sample is Told =>
   sample?.kind === 'counters' || sample?.kind === 'buckets';
 
 export type Labels = ReadonlyMap<string, string>;
-
-/** The id of a series, of Prometheus or of a pod, is its labels. */
-export const labelsOf = (id: string): Labels => new Map(JSON.parse(id) as [string, string][]);
 
 /** Of the target, not of the counter: each store writes them in its own way. */
 const OF_TARGET: readonly string[] = ['namespace', 'container'];
