@@ -222,7 +222,7 @@ inputs:
     description: "How long what a new pod counts is not judged, from when it is first seen: for pods that start cold. Default: 0s."
     required: false
   min-requests:
-    description: "Requests that the canary must have had in a step before the step ends. Default: 20."
+    description: "User requests that the canary must have had in a step before the step ends; unless it is set, a step with too little traffic moves on, and the rollout as a whole needs so many. Default: 20."
     required: false
   mode:
     description: "`decide`, or `dry-run`: every metric is judged and reported, and none rolls the canary back; what else goes wrong still does. One of: decide, dry-run. Default: decide."

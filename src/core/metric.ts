@@ -1,5 +1,7 @@
 import type { Clumps } from './judgement/clumps.ts';
 import type { Evidence } from './judgement/evidence.ts';
+import type { Counts, Reading } from './readings.ts';
+import type { Cause } from './signals.ts';
 import type { Tally } from './tally.ts';
 import type { Arm, Ms } from './units.ts';
 
@@ -10,6 +12,7 @@ export interface MetricVerdict {
   readonly odds: number | null;
   /** One sentence with the measured numbers. */
   readonly explanation: string;
+  readonly cause?: Cause;
 }
 
 /** What is counted against one limit: failures, or requests slower than a bound. */
@@ -36,6 +39,68 @@ export interface Unshared extends Readonly<Record<Arm, number>> {
   readonly scrapes: number;
   /** For how long each arm's pods were counted, on average. */
   readonly ms?: Readonly<Record<Arm, Ms>>;
+}
+
+/** Both arms' responses over the same time, in one step. */
+export interface StepResponses {
+  readonly step: number;
+  /** For how long each of the canary's scrape targets was counted; the longest few. */
+  readonly msByPod: Counts;
+  readonly canary: Counts;
+  readonly stable: Counts;
+  /** Requests that the canary should have had, by the weight and stable's requests. */
+  readonly due: number;
+}
+
+/** Requests that each arm answered in one step. */
+export interface StepTraffic extends Readonly<Record<Arm, number>> {
+  readonly step: number;
+  readonly ms: Ms;
+}
+
+export interface TrafficCounts {
+  /** All scrape targets are counted up to here. */
+  readonly until: Ms;
+  readonly steps: readonly StepTraffic[];
+  /** Since the canary last answered users: for how long, how many requests were due, and stray ones that it counted. */
+  readonly silence: { readonly ms: Ms; readonly due: number; readonly answered: number };
+}
+
+/** The subject's latency beside the reference's, route by route (judgement/slowdown.ts). */
+export interface LatencyProfiles {
+  /** The newest requests, fading with time, up to `at`. */
+  readonly recent: Counts;
+  readonly at: Ms;
+  /** All requests since the short warm-up, and since the long one. */
+  readonly started: Counts;
+  readonly warm: Counts;
+}
+
+/** When the subject last got new pods, how many were ready then, and the requests that it has served since. */
+export interface WarmUp {
+  readonly since: Ms;
+  readonly pods: number;
+  readonly requests: number;
+}
+
+/** A reading of the subject that is not compared with all of the reference's scrape targets yet. */
+export interface OpenReading extends Reading {
+  readonly step: number;
+  /** Which of `LatencyProfiles` it belongs to. */
+  readonly warmth: 'cold' | 'started' | 'warm';
+}
+
+/** The part of a metric's state that comparing readings adds to. */
+export type Compared = Pick<MetricState, 'streams' | 'responses' | 'latency'>;
+
+export interface Recent {
+  /** The last minutes of both arms. */
+  readonly readings: Readonly<Record<Arm, readonly Reading[]>>;
+  readonly open: readonly OpenReading[];
+  /** Those of `open` that no scrape of the reference covers yet. */
+  readonly uncovered: readonly Reading[];
+  /** Without the open readings, which count provisionally; null: they add nothing yet. */
+  readonly settled: Compared | null;
 }
 
 export interface MetricState {
@@ -76,6 +141,25 @@ export interface MetricState {
   readonly noDataSince: Ms | null;
   readonly noDataWhy: string | null;
   readonly verdict: MetricVerdict;
+  /** Each arm's user requests until stable is updated, and the routes that are counted by name. */
+  readonly counts?: Readonly<Record<Arm, Counts>>;
+  readonly routes?: readonly string[];
+  /** The oldest of the canary's newest scrapes. */
+  readonly scrapedUntil?: Ms;
+  /** Counters went down without a restart, so some requests were not counted. */
+  readonly isPartial?: true;
+  /** Of a preset's failures. */
+  readonly responses?: readonly StepResponses[] | undefined;
+  readonly traffic?: TrafficCounts | undefined;
+  /** Of a preset: both arms are far worse than stable was before the rollout, by the stream at `index`. */
+  readonly degraded?:
+    | { readonly since: Ms; readonly at: Ms; readonly index: number; readonly ratio: number }
+    | undefined;
+  /** Of a latency. */
+  readonly latency?: LatencyProfiles | undefined;
+  readonly warmUp?: WarmUp | undefined;
+  /** Not saved: what counted provisionally is final after a resume. */
+  readonly recent?: Recent | undefined;
   /** The last point taken of each series, by arm, side and series id. Not saved: after a resume the first sample is dropped again. */
   readonly cursors: Readonly<Record<string, readonly [at: Ms, value: number]>>;
   /** What tells that a pod's containers began anew, as it was when its counters were taken last; by arm and pod. Not saved either. */

@@ -1,4 +1,5 @@
-import type { Finding, ReasonCode } from './reason.ts';
+import type { Finding, Reason, ReasonCode } from './reason.ts';
+import type { Cause } from './signals.ts';
 import { type Advice, adviceParts } from './text/advice.ts';
 
 /**
@@ -14,7 +15,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'check-failed':
     'Look at what the canary logged, and release the mended version; if the canary is right, correct the check, and if nobody could ask it, release again',
   'metric-no-data':
-    'See that the canary gets requests and the store its series (`command: plan` asks for each metric). With little traffic take longer intervals or larger weights; `on-no-data: ignore` lets a version pass that the metric cannot judge',
+    'Check that users reach the canary and that it is scraped (`command: plan` tries each metric). With little traffic, use longer intervals or larger weights. To release without analysis while there are no users, as on a staging cluster, add `on-no-data: ignore` to the metric',
   'canary-not-ready': 'Mend what its pods say (`pod-logs: summary` shows their last lines), and release again',
   'weight-not-confirmed': 'Look at the status of the route and at the log of its controller, and release again',
   'stable-changed': 'Let nothing but the release write the Deployment meanwhile, and release again',
@@ -67,6 +68,21 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'credentials-expire': 'Use credentials that last as long as the rollout',
   'internal-error': 'Please report it, with the log of this job',
 };
+
+const AFTER_SIGNAL: Readonly<Record<Cause, string | null>> = {
+  'client-errors':
+    'Fix the new version and release it. If the new statuses are intended, such as a login or a redirect, add `client-errors: false` to the preset for this release',
+  unanswered: "Look for a deadlock or an exhausted connection pool in the canary's logs, and release the fixed version",
+  'no-users':
+    "Look for requests in the canary's logs. If it got some, fix the hang. If it got none, split the traffic where users connect, or let clients reconnect",
+  'per-route': null,
+  overload:
+    'Check whether stable recovered with the rollback. If it did, the new version overloads a shared dependency. If it did not, release again after the incident',
+};
+
+/** What leads on from a rollback. */
+export const nextStepAfter = ({ code, cause }: Reason): string | null =>
+  (cause && AFTER_SIGNAL[cause]) ?? nextStep(code);
 
 /** Every report of a rollback leads there. */
 export const ROLLED_BACK_PAGE = 'https://github.com/acme/canary-rollout/blob/v1/docs/rolled-back.md';

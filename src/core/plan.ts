@@ -196,6 +196,8 @@ export interface PlannedJudgement {
   readonly holdOdds: number;
   readonly minFailures: number;
   readonly minRequests: number;
+  /** A step with too little traffic for `minRequests` moves on, and the last step needs them in total. Absent: each step waits. */
+  readonly carriesOver?: true;
   readonly requireEvidence: number | null;
   readonly ignoreFirstMs: Ms;
   readonly mode: 'decide' | 'dry-run';

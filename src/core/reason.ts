@@ -1,3 +1,5 @@
+import type { Cause } from './signals.ts';
+
 /** Why a rollout ended as it did. Closed and documented: users write `if:` conditions against these words. */
 export const REASONS = {
   completed: 'The new version serves all traffic of the route.',
@@ -68,6 +70,8 @@ export interface Reason {
   readonly text: string;
   /** The metric that failed or had no data. */
   readonly metric: string | null;
+  /** Which of a preset's signals it was. */
+  readonly cause?: Cause;
 }
 
 /** What a check found before the first write. An error refuses the rollout; a warning is reported. */
@@ -81,6 +85,8 @@ export interface Finding {
   readonly advice: string | null;
   /** What `allow` names to turn this error into a warning: `NetworkPolicy/deny-all`, `drift`. Absent: it cannot be allowed. */
   readonly allow?: string;
+  /** A warning by which the rollout is expected to be rolled back, whatever the new version does. */
+  readonly cannotSucceed?: true;
   /** Time may mend it: `soon` surely, `perhaps` where pods are new. */
   readonly passes?: 'soon' | 'perhaps';
   /** Objects that lead to stable's pods past the route: with them nobody can say that the canary has all traffic. */

@@ -3,6 +3,7 @@ import type { CommandName } from './command.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { FollowedControlSpec, FollowedSpec } from './follow/followed-spec.ts';
 import type { JobCheck, SmokeCheck, WorkflowCheck } from './own-checks.ts';
+import type { Signal, Signals } from './signals.ts';
 import type { SourcesSpec } from './sources-spec.ts';
 import type { Stored } from './stores/buckets.ts';
 import type { Cohort } from './traffic.ts';
@@ -207,6 +208,8 @@ export interface CountedSpec extends CommonMetric, EvidenceLimits {
   readonly failures: string;
   /** Of the canary, where other labels tell it than stable. */
   readonly canary?: Pick<CountedSpec, 'requests' | 'failures'>;
+  /** Absent: the user wrote the selectors, or 8f64e29 made the plan. */
+  readonly signals?: Signals;
 }
 
 /** A selector of the `_bucket` series of a classic histogram, with placeholders. Requests above a bound count as failures. */
@@ -218,6 +221,8 @@ export interface LatencySpec extends CommonMetric, EvidenceLimits {
   /** One of the histogram's own bounds, in its unit; null: those that tell something by stable's history. */
   readonly bound: number | null;
   readonly unit: string | null;
+  /** As in `CountedSpec`. */
+  readonly signals?: Signals;
 }
 
 /** `auto` or the name of a preset; becomes its metrics, each named `NAME: …`. */
@@ -227,6 +232,8 @@ export interface PresetSpec extends CommonMetric, EvidenceLimits {
   /** For the preset's latency, in `boundUnit`, else in its histogram's unit. */
   readonly bound: number | null;
   readonly boundUnit?: 's';
+  /** The signals that the user turned off; absent: none. */
+  readonly off?: readonly Signal[];
 }
 
 /** A PromQL expression, with placeholders, that gives one number. At least one limit is set. */
@@ -254,6 +261,8 @@ export interface JudgementSpec {
   readonly ignoreFirstMs: Ms;
   /** Canary requests that a step needs. */
   readonly minRequests: number;
+  /** The user set `min-requests`: it holds for every step, however little traffic there is. */
+  readonly isPerStep?: true;
   readonly mode: 'decide' | 'dry-run';
   /** What `preset: pods` says, where it is listed. */
   readonly pods?: 'decide' | 'dry-run';

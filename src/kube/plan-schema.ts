@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { COPIED } from '../core/objects/copied-kinds.ts';
 import { HORIZONTAL_POD_AUTOSCALER, type ResourceKind, SCALED_OBJECT, SERVICE } from '../core/objects/objects.ts';
+import { SIGNALS } from '../core/signals.ts';
 import { COPIED_KINDS } from '../core/spec.ts';
 import { PLAIN_ADDRESS } from '../core/text/cohort.ts';
 
@@ -108,6 +109,18 @@ const limits = {
   slo: nullable(z.object({ objective: z.number().gt(0).lt(1), burnRate: z.number().positive().finite() })),
 };
 const query = z.string().max(64 * 1024);
+const signals = z
+  .object({
+    off: z.array(z.enum(SIGNALS)).max(SIGNALS.length),
+    statusLabel: nullable(text),
+    podLabel: nullable(text),
+    routeLabels: z.array(text).max(10),
+    routes: z.array(text).max(100),
+    probes: z.array(z.object({ route: nullable(text), everyMs: pace, isStartup: z.boolean() })).max(100),
+    scrapes: z.enum(['counted', 'not-counted', 'maybe']),
+    baseline: z.array(z.number().min(0).max(1)).max(50),
+  })
+  .exactOptional();
 const metricSpec = z.discriminatedUnion('kind', [
   z.object({
     ...common,
@@ -116,6 +129,7 @@ const metricSpec = z.discriminatedUnion('kind', [
     requests: query,
     failures: query,
     canary: z.object({ requests: query, failures: query }).exactOptional(),
+    signals,
   }),
   z.object({
     ...common,
@@ -123,6 +137,7 @@ const metricSpec = z.discriminatedUnion('kind', [
     kind: z.literal('latency'),
     histogram: query,
     canaryHistogram: query.exactOptional(),
+    signals,
     bound: nullable(z.number().finite()),
     unit: nullable(text),
   }),
@@ -181,6 +196,7 @@ const judgement = z.object({
   holdOdds: z.number().gt(1).finite(),
   minFailures: count,
   minRequests: count,
+  carriesOver: z.literal(true).exactOptional(),
   requireEvidence: nullable(z.number().gt(1).finite()),
   ignoreFirstMs: duration,
   mode: z.enum(['decide', 'dry-run']),

@@ -1,7 +1,9 @@
 import { z } from 'zod';
 import { ROLLOUT_COMMANDS } from '../core/command.ts';
 import { NEVER } from '../core/machine/record.ts';
+import { CAUSES } from '../core/signals.ts';
 import { STAGE_NAMES } from '../core/stage-name.ts';
+import { evidence, metricState, verdictKind } from './metric-schema.ts';
 import { planSchema } from './plan-schema.ts';
 import {
   basisPoints,
@@ -19,10 +21,7 @@ import {
   workflowFile,
 } from './schema-values.ts';
 
-const reason = z.object({ code, text, metric: nullable(text) });
-const tally = z.object({ requests: count, failures: count });
-const verdictKind = z.enum(['pass', 'pending', 'held', 'failed', 'ignored']);
-const verdict = z.object({ kind: verdictKind, odds: nullable(z.number()), explanation: text });
+const reason = z.object({ code, text, metric: nullable(text), cause: z.enum(CAUSES).exactOptional() });
 
 const stage = z.object({
   name: z.enum(STAGE_NAMES),
@@ -40,61 +39,6 @@ const stage = z.object({
   verifiedAt: nullable(instant),
   heldMs: elapsed,
   countedUntil: instant,
-});
-
-// Start after start: of as many steps as a plan may have.
-const logs = z.array(z.number().finite()).max(10_000);
-const evidence = z.object({
-  starts: z.array(z.object({ step: count, logs, subject: tally, reference: tally })).max(1000),
-  ceiling: z.object({ subject: logs, reference: logs }),
-  floor: logs,
-  safe: logs,
-  subject: tally,
-  reference: tally,
-});
-
-const split = z.object({ failures: count, deviation: count, expected: z.number(), variance: z.number() });
-const clumps = z.object({
-  phi: z.number().min(1),
-  views: z.array(z.object({ split, block: z.number(), open: z.tuple([]) })).max(10),
-  failures: count,
-  bursts: count,
-});
-
-const stream = z.object({
-  bound: nullable(z.number().finite()),
-  pending: perArm(nullable(tally)),
-  total: perArm(tally),
-  evidence,
-  clumps: clumps.exactOptional(),
-});
-
-const metricState = z.object({
-  name: text,
-  nextAt: instant,
-  streams: z.array(stream).max(50),
-  failuresByPod: z.record(z.string().max(253), count),
-  doubts: z.tuple([]),
-  subject: z.enum(['stable', 'canary']),
-  wouldHave: nullable(z.object({ at: instant, step: z.number().int().min(-1), explanation: text })),
-  step: perArm(tally),
-  total: perArm(tally),
-  share: perArm(count),
-  shareScrapes: count,
-  shareMs: perArm(elapsed).optional(),
-  unshared: z.object({ stable: z.literal(0), canary: z.literal(0), scrapes: z.literal(0) }),
-  quietScrapes: count,
-  sampledAt: nullable(instant),
-  toldUntil: z.object({ stable: instant, canary: instant }).exactOptional(),
-  value: perArm(nullable(z.number())),
-  measurements: count,
-  failed: count,
-  failedInAll: count,
-  noDataSince: nullable(instant),
-  noDataWhy: nullable(text),
-  verdict,
-  cursors: z.record(z.string(), z.tuple([instant, z.number()])),
-  lives: z.record(z.string(), z.string()),
 });
 
 const stepMetric = z.object({

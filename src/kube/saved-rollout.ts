@@ -1,4 +1,5 @@
 import { closed } from '../core/judgement/clumps.ts';
+import { withoutReadings } from '../core/judgement/comparing.ts';
 import { NONE_UNSHARED } from '../core/judgement/metric-state.ts';
 import type { ResourceKind } from '../core/objects/objects.ts';
 import { groupOf, refText } from '../core/objects/objects.ts';
@@ -36,7 +37,7 @@ export const serialise = (
     ...rest,
     holder,
     open: [],
-    metrics: rest.metrics.map((metric) => ({
+    metrics: rest.metrics.map(withoutReadings).map((metric) => ({
       ...metric,
       streams: metric.streams.map(savedStream),
       cursors: {},

@@ -36,6 +36,8 @@ export interface PresetVariant extends Selected {
   readonly calls: 'http' | 'grpc' | 'any';
   /** Of the canary, where it is told by other labels than stable. Absent: the same selectors, with its names. */
   readonly canary?: Selected;
+  /** The status that a router counts when the client gave up; it is a failure beside `"5.."`. Absent: it has none. */
+  readonly unanswered?: string;
   /** Of the histogram. */
   readonly unit: 's' | 'ms' | null;
 }

@@ -1,15 +1,15 @@
 import type { Entry } from '../core/journal.ts';
-import { calibrate } from '../core/judgement/calibration.ts';
 import type { EvidenceSpec } from '../core/judgement/judgement.ts';
-import { notCounted } from '../core/judgement/no-counter.ts';
+import { notCounted, severalWorkers } from '../core/judgement/no-counter.ts';
 import { failingStable } from '../core/judgement/stable-failures.ts';
 import { thinTraffic } from '../core/judgement/thin-traffic.ts';
 import type { Facts } from '../core/machine/make-plan.ts';
 import { METRIC_ALLOWANCES } from '../core/metric-allowances.ts';
 import { objectIn, type Seen } from '../core/objects/objects.ts';
+import { type PodProbe, podProbes } from '../core/objects/pod-probes.ts';
 import type { Target } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
-import type { BoundQuery, Sample } from '../core/sample.ts';
+import type { BoundQuery } from '../core/sample.ts';
 import type { MetricSpec, Spec } from '../core/spec.ts';
 import type { Ms } from '../core/units.ts';
 import { hasErrors } from '../drive/findings.ts';
@@ -20,9 +20,11 @@ import type { Preset } from '../ports/preset.ts';
 import type { Workload } from '../ports/workload.ts';
 import { allowing } from './allowances.ts';
 import { stableSince, whenScraped } from './await-scrapes.ts';
-import { readHistory } from './history.ts';
 import { browsing } from './own-counters.ts';
+import { whereOf } from './preset-findings.ts';
+import { withSeriesRead } from './preset-signals.ts';
 import { resolvePresets } from './presets.ts';
+import { calibrateAll, type Past, pastOf, readPast, sampleOf, withoutProbes } from './stable-history.ts';
 
 export interface MetricsInput {
   readonly spec: Spec;
@@ -43,8 +45,6 @@ export type CheckedMetrics = Pick<
   readonly findings: readonly Finding[];
 };
 
-/** Of stable, before the start: long enough to know how its failures come. */
-export const HISTORY_MS: Ms = 15 * 60_000;
 /** Prometheus is not asked more often, and knows nothing newer. */
 const USUAL_PACE_MS: Ms = 5_000;
 
@@ -99,18 +99,33 @@ const checkOnce = async (input: MetricsInput, target: Target, seen: Seen): Promi
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
   const checked = { metrics: resolved.metrics, scrapeIntervalMs, counterIntervalMs, paceMs };
   if (hasErrors(findings)) return { ...checked, calibrations: {}, findings };
-  const judged = resolved.metrics.filter(isEvidence);
-  const [past, ahead] = await Promise.all([readPast(input, source, queries), source.readAhead?.(queries, signal)]);
+  const [read, ahead] = await Promise.all([readPast(input, source, queries), source.readAhead?.(queries, signal)]);
+  const probes = probesOf(input, target, seen);
+  const judged = resolved.metrics
+    .filter(isEvidence)
+    .map((metric) => withSeriesRead(metric, pastOf(read, metric), probes));
+  const past = withoutProbes(read, judged);
   const calibrated = calibrateAll(judged, past, canaryPods);
-  const untold = judged.flatMap((metric) => selectorFindings(spec, metric, past, own.includes(metric.name)));
+  const untold = judged.flatMap((metric) => selectorFindings(spec, metric, read, own.includes(metric.name)));
+  const workers = judged
+    .flatMap((metric) => severalWorkers(whereOf(metric), sampleOf(read.history, metric)) ?? [])
+    .slice(0, 1);
   // They count the same requests: one of them says it.
   const thin = hasErrors(untold) ? [] : judged.flatMap((metric) => thinFor(spec, metric, past) ?? []).slice(0, 1);
   return {
     ...checked,
     ...calibrated,
+    metrics: resolved.metrics.map((metric) => calibrated.metrics.find(({ name }) => name === metric.name) ?? metric),
     ahead: ahead ?? undefined,
-    findings: [...findings, ...calibrated.findings, ...allowing(untold.map(mild), allow), ...thin],
+    findings: [...findings, ...calibrated.findings, ...allowing(untold.map(mild), allow), ...workers, ...thin],
   };
+};
+
+/** Of the containers that are released: a sidecar answers its own probes. */
+const probesOf = ({ workload }: MetricsInput, target: Target, seen: Seen): readonly PodProbe[] => {
+  const probes = workload.pods(seen, target, 'stable').slice(0, 1).flatMap(podProbes);
+  const released = target.images.map(({ container }) => container);
+  return probes.filter(({ container }) => released.length === 0 || released.includes(container));
 };
 
 /** With the spellings that the routes tell. */
@@ -149,50 +164,6 @@ const untried = (finding: Finding): Finding =>
         advice: 'Stable has no pods now, because nobody asks it anything: it could not be tried',
       }
     : finding;
-
-const whereOf = ({ name }: { readonly name: string }): string => `metric "${name}"`;
-
-/** What stable counted before the start. */
-interface Past {
-  readonly history: readonly Sample[];
-  /** What its counters show now, where that is needed too: of latencies, and where nothing is remembered. */
-  readonly current: readonly Sample[];
-}
-
-const sampleOf = (samples: readonly Sample[], { name }: EvidenceSpec): Sample | null =>
-  samples.find(({ metric }) => metric === name) ?? null;
-
-const readPast = async (
-  { now, signal }: MetricsInput,
-  source: MetricSource,
-  queries: readonly BoundQuery[],
-): Promise<Past> => {
-  const asked = queries.filter(({ kind }) => kind !== 'measured');
-  if (asked.length === 0) return { history: [], current: [] };
-  const history = await readHistory(source, asked, now - HISTORY_MS, now, signal);
-  const isTold = ({ metric }: BoundQuery): boolean =>
-    history.some((one) => one.metric === metric && one.kind === 'counters');
-  const open = asked.filter((query) => query.kind === 'latency' || !isTold(query));
-  return { history, current: await source.sample(open, now - 60_000, now, signal) };
-};
-
-const calibrateAll = (
-  judged: readonly EvidenceSpec[],
-  { history, current }: Past,
-  canaryPods: number,
-): Pick<CheckedMetrics, 'calibrations' | 'findings'> => {
-  const found = judged.map((metric) => {
-    const calibration = calibrate(metric, sampleOf(history, metric), canaryPods, sampleOf(current, metric));
-    return { metric, calibration };
-  });
-  return {
-    calibrations: Object.fromEntries(found.map(({ metric, calibration }) => [metric.name, calibration])),
-    findings: found.flatMap(({ metric, calibration }) => [
-      ...(calibration.history === null ? [withoutHistory(metric)] : []),
-      ...(metric.kind === 'latency' && calibration.bounds.length === 0 ? [noBounds(metric)] : []),
-    ]),
-  };
-};
 
 /** Selectors that mislead a verdict do no harm where a metric never decides: people may be trying it out. */
 const mildWhereSilent = ({ judgement }: Spec, metrics: readonly MetricSpec[]): ((finding: Finding) => Finding) => {
@@ -233,21 +204,4 @@ const noCounter = (metric: EvidenceSpec, key: string): Finding => ({
   advice:
     'Select the counters themselves, or judge the number by `query`. Where many processes of a pod count each for itself, and now one answers and now another, let them answer with their sum',
   allow: METRIC_ALLOWANCES.gauge,
-});
-
-const withoutHistory = ({ name }: EvidenceSpec): Finding => ({
-  severity: 'warning',
-  code: 'metric-no-data',
-  where: whereOf({ name }),
-  message: 'Stable has no history in the source: whether its failures come in clumps is learnt while the steps run.',
-  advice:
-    'Until stable has failed a few times, a rollback takes a few more failures. A store with 15 minutes of history spares these.',
-});
-
-const noBounds = ({ name }: EvidenceSpec): Finding => ({
-  severity: 'error',
-  code: 'metric-invalid',
-  where: whereOf({ name }),
-  message: 'The histogram has no finite bound of stable to judge by.',
-  advice: 'See that its `_bucket` series are selected.',
 });

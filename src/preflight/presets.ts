@@ -1,6 +1,6 @@
 import type { Target } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
-import type { AskedMetric, CountedSpec, LatencySpec, MetricSpec, PresetSpec } from '../core/spec.ts';
+import type { AskedMetric, MetricSpec, PresetSpec } from '../core/spec.ts';
 import { placeholdersIn } from '../core/text/placeholders.ts';
 import { errorFinding } from '../drive/findings.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
@@ -22,6 +22,7 @@ import {
   type ResolvedPresets,
   whereOf,
 } from './preset-findings.ts';
+import { countedOf, latencyOf } from './preset-metrics.ts';
 
 /**
  * Whether the store has data of stable for a metric; a finding of `metric-not-found` is a no. One that `allow` could accept:
@@ -223,40 +224,6 @@ const withOwnLatency = async (
   const timed = { ...variant, histogram: own.histogram, unit: own.unit };
   return withLatency(spec, { preset, variant: timed }, target, probe);
 };
-
-const commonOf = ({ onNoData, dryRun, replicaLabels }: PresetSpec) => ({ onNoData, dryRun, replicaLabels });
-
-const countedOf = (
-  spec: PresetSpec,
-  name: string,
-  { canary, ...stable }: Pick<PresetVariant, 'requests' | 'failures' | 'canary'>,
-  target: Target,
-): CountedSpec => {
-  const ofArm = ({ requests, failures }: Pick<PresetVariant, 'requests' | 'failures'>) => ({
-    requests: withRoutes(requests, target),
-    failures: withRoutes(failures, target),
-  });
-  const { ceiling, floor, slo } = spec;
-  const own = canary === undefined ? {} : { canary: ofArm(canary) };
-  return { kind: 'counted', name, ...commonOf(spec), ceiling, floor, slo, ...ofArm(stable), ...own };
-};
-
-const latencyOf = (spec: PresetSpec, name: string, variant: PresetVariant, target: Target): LatencySpec | null => {
-  if (variant.histogram === null) return null;
-  const { canary, unit } = variant;
-  const isOther = spec.boundUnit === 's' && unit === 'ms';
-  const bound = isOther && spec.bound !== null ? Number((spec.bound * 1000).toPrecision(12)) : spec.bound;
-  const histogram = withRoutes(variant.histogram, target);
-  const own = canary?.histogram == null ? {} : { canaryHistogram: withRoutes(canary.histogram, target) };
-  const limits = { ceiling: null, floor: null, slo: null };
-  return { kind: 'latency', name, ...commonOf(spec), ...limits, histogram, ...own, bound, unit };
-};
-
-/** The placeholder is one name; of several routes all count. Names hold no character of a regular expression but the dot. */
-const withRoutes = (selector: string, { routes }: Target): string =>
-  routes.length < 2
-    ? selector
-    : selector.replaceAll('{{route}}', routes.map(({ name }) => name.replace(/[^A-Za-z0-9-]/g, '.')).join('|'));
 
 const repeatedNames = (metrics: readonly MetricSpec[]): readonly Finding[] => {
   const names = metrics.map(({ name }) => name);

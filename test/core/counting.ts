@@ -1,4 +1,4 @@
-import { type Counted, type CountingScope, countArm, withLives } from '../../src/core/judgement/counting.ts';
+import { type Counted, type CountingScope, countArm, tallyOf, withLives } from '../../src/core/judgement/counting.ts';
 import { newMetric } from '../../src/core/judgement/metric-state.ts';
 import type { ArmSeen, MetricState } from '../../src/core/rollout.ts';
 import type { BucketSeries, Sample, Series } from '../../src/core/sample.ts';
@@ -74,3 +74,7 @@ export const countAll = (
 /** A metric that knows in which life its pods are counted. */
 export const living = (lives: Readonly<Record<string, string>>, arm: Arm = 'canary'): MetricState =>
   withLives(NEW, arm, lives);
+
+/** By stream, what may be analysed of an answer; []: it brought no new scrape. */
+export const analysed = (counted: Counted | undefined) =>
+  (counted?.readings[0]?.failures ?? []).map((_, stream) => tallyOf(counted?.analysed ?? [], stream));

@@ -91,7 +91,6 @@ export const foldSlow = (rollout: Rollout, seconds: number, totals: Readonly<Rec
     const [slow, requests] = totals[arm];
     const bucket = (bound: number, value: number) => ({
       ...shows(`${arm}-1`, now, value),
-      id: `${arm} ${bound}`,
       bound,
     });
     const buckets = [bucket(0.1, requests - slow), bucket(Number.POSITIVE_INFINITY, requests)];

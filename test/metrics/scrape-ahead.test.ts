@@ -143,7 +143,14 @@ describe('a counter of both', () => {
 
   test('has to be quiet for as long as the store would need to see it', () => {
     const seconds = (length: number) =>
-      Array.from({ length }, (_, at) => ({ from: at * 1_000, to: at * 1_000 + 1_000, amount: 0, pod: 'c' }));
+      Array.from({ length }, (_, at) => ({
+        from: at * 1_000,
+        to: at * 1_000 + 1_000,
+        pod: 'c',
+        requests: 0,
+        failures: [0],
+        counts: {},
+      }));
 
     expect([14, 15].flatMap((length) => scrapesIn(seconds(length), 15_000).map(Math.floor))).toEqual([0, 1]);
   });

@@ -4,7 +4,8 @@ import type { BoundQuery, BucketSeries, Sample } from '../../src/core/sample.ts'
 import type { MetricSpec, Spec } from '../../src/core/spec.ts';
 import { formatCount } from '../../src/core/text/format.ts';
 import type { MetricSource } from '../../src/ports/metric-source.ts';
-import { checkMetrics, HISTORY_MS } from '../../src/preflight/check-metrics.ts';
+import { checkMetrics } from '../../src/preflight/check-metrics.ts';
+import { HISTORY_MS } from '../../src/preflight/stable-history.ts';
 import { SLOW as LATENCY } from '../core/bench.ts';
 import { aPlan, ERRORS } from '../core/plan.ts';
 import { signal, workload } from '../drive/adapters.ts';

@@ -45,6 +45,19 @@ const METRIC = z
         )
         .optional(),
       preset: text().describe('preset: `auto`, or the router or convention whose own metrics are judged').optional(),
+      'client-errors': flag()
+        .describe('preset: roll back a canary that answers 3xx or 4xx where stable succeeds; default true')
+        .optional(),
+      unanswered: flag()
+        .describe('preset: roll back a canary that leaves requests unanswered; default true')
+        .optional(),
+      'per-route': flag().describe('preset: also compare the versions route by route; default true').optional(),
+      overload: flag()
+        .describe(
+          'preset: hold, then roll back, while both versions are far worse than before the rollout; default true',
+        )
+        .optional(),
+      'exclude-probes': flag().describe('preset: do not count probes and scrapes as users; default true').optional(),
       ceiling: ratio()
         .describe('not with `query`: the failure ratio above which what looks worse than stable is rolled back')
         .optional(),

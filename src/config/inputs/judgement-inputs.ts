@@ -23,7 +23,8 @@ export const JUDGEMENT_INPUTS: readonly InputDefinition[] = [
   input({
     name: 'min-requests',
     default: '20',
-    meaning: 'requests that the canary must have had in a step before the step ends',
+    meaning:
+      'user requests that the canary must have had in a step before the step ends; unless it is set, a step with too little traffic moves on, and the rollout as a whole needs so many',
   }),
   input({
     name: 'mode',

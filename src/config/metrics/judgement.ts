@@ -16,6 +16,7 @@ export const readJudgement = (reading: Reading): JudgementSpec => ({
   requireEvidence: multipleOf(reading, 'require-evidence'),
   ignoreFirstMs: durationOf(reading, 'ignore-first', 0, 0),
   minRequests: countOf(reading, 'min-requests', MIN_REQUESTS_DEFAULT),
+  ...(scalarOf(reading, 'min-requests') !== null && { isPerStep: true }),
   mode: choiceOf(reading, 'mode', MODES, 'decide'),
 });
 

@@ -1,3 +1,4 @@
+import { SIGNALS } from '../../core/signals.ts';
 import type { AskedMetric } from '../../core/spec.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
 import { entryOf, type MapTree, type Report } from '../text/tree.ts';
@@ -19,7 +20,7 @@ const LIMITS: Readonly<Record<Kind, readonly string[]>> = {
   counted: EVIDENCE,
   latency: [...EVIDENCE, 'bound', 'unit'],
   measured: ['min', 'max', 'max-increase', 'unit', 'failure-limit', 'failed-checks', 'every'],
-  preset: [...EVIDENCE, 'bound'],
+  preset: [...EVIDENCE, 'bound', ...SIGNALS],
 };
 const ALL_OWN = KINDS.flatMap((kind) => OWN[kind]);
 

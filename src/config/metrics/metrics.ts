@@ -1,4 +1,5 @@
 import { PODS } from '../../core/pods/health.ts';
+import { SIGNALS } from '../../core/signals.ts';
 import type { AskedMetric } from '../../core/spec.ts';
 import type { Ms } from '../../core/units.ts';
 import { atEndpoint, isOfEndpoint, readEndpoint, readEndpointQuery, withQuery } from '../endpoints/metric.ts';
@@ -152,12 +153,14 @@ const metricOf = (kind: AskedMetric['kind'], common: Common, fields: MetricField
       };
     case 'preset': {
       const preset = presetNamed(fields.scalar('preset')?.text ?? '');
+      const off = SIGNALS.filter((signal) => fields.scalar(signal)?.value === false);
       return {
         kind,
         ...common,
         preset,
         bound: fields.number('bound'),
         ...unitOfBound(fields.tree),
+        ...(off.length > 0 && { off }),
         ...readEvidenceLimits(fields),
       };
     }

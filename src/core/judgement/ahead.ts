@@ -1,6 +1,6 @@
+import type { Reading } from '../readings.ts';
 import type { MetricState, Rollout } from '../rollout.ts';
 import type { Ms } from '../units.ts';
-import type { Increment } from './increments.ts';
 
 /** Between two looks at pods that are read beside the store. */
 export const AHEAD_MS: Ms = 1_000;
@@ -15,11 +15,11 @@ export const aheadPace = ({ phase, metrics }: Rollout, isNew: boolean): Ms =>
   phase === 'progressing' && isNew && metrics.some(seemsToFail) ? ALARMED_MS : AHEAD_MS;
 
 /**
- * How many scrapes of each pod the increments are. `scrapeMs`: of the store, where pods are read between its scrapes; a
+ * How many scrapes of each pod the readings are. `scrapeMs`: of the store, where pods are read between its scrapes; a
  * reading is its part of one then, or a path would be taken for empty after a quiet second.
  */
-export const scrapesIn = (increments: readonly Increment[], scrapeMs: Ms | null): readonly number[] =>
-  [...Map.groupBy(increments, ({ pod }) => pod ?? '').values()].map((ofPod) => {
+export const scrapesIn = (readings: readonly Reading[], scrapeMs: Ms | null): readonly number[] =>
+  [...Map.groupBy(readings, ({ pod }) => pod ?? '').values()].map((ofPod) => {
     const moments = [...Map.groupBy(ofPod, ({ to }) => to)];
     if (scrapeMs === null) return moments.length;
     const spans = moments.map(([to, own]) => to - Math.max(...own.map(({ from }) => from)));

@@ -63,11 +63,11 @@ const boundsOf = ({ bound }: LatencySpec, history: Sample | null, current: Sampl
   const own = bound === null ? [] : [bound];
   const before = exceeding(history, pastOf);
   const past = [...calmedBound(history, before), ...tellingBounds(before.filter((one) => one.bound !== bound))];
-  if (past.length > 0) return [...new Set([...own, ...past])];
   const now = exceeding(current, totalsOf);
-  // Beyond a bound that stable exceeds as a rule, a canary can be slower and slower without exceeding it more often.
+  // The user's bound alone decides. But beyond a bound that stable exceeds as a rule, a canary can be slower and slower without exceeding it more often.
   const known = before.some(({ requests }) => requests > 0) ? before : now;
   if (bound !== null && !known.some((one) => one.bound === bound && shareOf(one) > TELLING.most)) return own;
+  if (past.length > 0) return [...new Set([...own, ...past])];
   const counts = bound === null ? now : known;
   const telling = tellingBounds(counts);
   return [...new Set([...own, ...(telling.length > 0 ? telling : nearestBound(counts))])];

@@ -1,7 +1,9 @@
+import type { Reading } from '../readings.ts';
 import type { ArmSeen, Doubt, MetricState, Tally } from '../rollout.ts';
-import type { BucketSeries, Sample, Series } from '../sample.ts';
+import type { Series } from '../sample.ts';
+import type { Signals } from '../signals.ts';
 import type { Arm, Ms } from '../units.ts';
-import type { Counts } from './clumps.ts';
+import { addTallies } from './evidence.ts';
 import {
   type Cursors,
   type Depth,
@@ -10,32 +12,34 @@ import {
   fallen,
   type Gap,
   gapOf,
-  type Increment,
   restarted,
   type Scope,
   seenSince,
-  sum,
   type Taken,
   takeIncrements,
 } from './increments.ts';
 import type { Update } from './old-version.ts';
+import { type OwnChecks, withoutProbes } from './probes.ts';
+import { type Answer, type Side, sidesOf, toReadings } from './to-readings.ts';
 
 /** What one answer brought of one arm. */
 export interface Counted {
   readonly cursors: Cursors;
   readonly doubts: readonly Doubt[];
   readonly lives: MetricState['lives'];
-  /** By stream: what may be judged. null: no point was new. */
-  readonly judged: readonly (Tally | null)[];
-  /** The same of a stream by pod and reading, oldest first. */
-  readonly countsOf: (stream: number) => readonly Counts[];
+  /** The new scrapes, oldest first, and those of them that may be analysed. */
+  readonly readings: readonly Reading[];
+  readonly analysed: readonly Reading[];
+  /** The routes that are counted by name. */
+  readonly routes: readonly string[];
   /** Of the first stream: since the step began, and all of it. */
   readonly step: Tally;
   readonly all: Tally;
-  readonly requests: readonly Increment[];
   /** How many pods counted them. */
   readonly pods: number;
-  /** In `requests`. */
+  /** The oldest of these pods' newest scrapes; null: there are none. */
+  readonly scrapedUntil: Ms | null;
+  /** In the requests. */
   readonly gap: Gap;
   readonly failuresByPod: Readonly<Record<string, number>>;
   /** Pods whose counters went down although they did not begin anew. */
@@ -54,6 +58,14 @@ export interface CountingScope {
   readonly ignoreFirstMs: Ms;
   /** As in `Scope`. */
   readonly bornAfter?: Ms | undefined;
+  readonly isNew?: (series: Series) => boolean;
+  readonly firstSince?: Ms | undefined;
+  /** Scrapes after this are analysed; absent: those after `since`. */
+  readonly analysedSince?: Ms;
+  /** Of a preset. */
+  readonly signals?: Signals | undefined;
+  /** The requests of the action's own checks. */
+  readonly checks?: OwnChecks | undefined;
   readonly update?: Update | null;
   readonly seen: ArmSeen | null;
   /** When the look behind `seen` was begun. */
@@ -61,67 +73,55 @@ export interface CountingScope {
   readonly now: Ms;
 }
 
-type Answer = Extract<Sample, { kind: 'counters' | 'buckets' }>;
-
-/** Counters of one kind, by the word that keeps their cursors apart. */
-interface Side {
-  readonly word: string;
-  readonly series: readonly Series[];
-}
-
-const sidesOf = (answer: Answer, bounds: CountingScope['bounds']): readonly Side[] => {
-  if (answer.kind === 'counters')
-    return [
-      { word: 'requests', series: answer.requests },
-      { word: 'failures', series: answer.failures },
-    ];
-  const upTo = (bound: number): readonly BucketSeries[] => answer.buckets.filter((one) => one.bound === bound);
-  const finite = bounds.filter((bound) => bound !== null);
-  return [
-    { word: 'requests', series: upTo(Number.POSITIVE_INFINITY) },
-    ...finite.map((bound) => ({ word: `le ${bound}`, series: upTo(bound) })),
-  ];
-};
-
-/** Folds one arm's raw points into increments, by the rules of docs/judgement.md: what a pod counted, once, and only while it was ours. */
+/** Folds one arm's raw points into readings, by the rules of docs/judgement.md: what a pod counted, once, and only while it was ours. */
 export const countArm = (metric: MetricState, answer: Answer, options: CountingScope): Counted => {
-  const { arm, since, stepSince = since, scrapeMs } = options;
-  const isOwn = arm === 'canary' && options.stepSince === undefined;
-  const sides = sidesOf(answer, options.bounds);
-  const fell = sides.flatMap(({ word, series }) => fallen(metric.cursors, series, { scope: `${word}|${arm}`, since }));
-  const pods = [...new Set(fell.map(({ pod }) => pod))];
-  const judgedFalls = pods.map((pod) => {
-    const isTold = fell.some((one) => one.pod === pod && one.isTold);
-    return [pod, fallOf(metric, pod, { deep: isDeep(fell, pod), isTold }, options)] as const;
-  });
-  const falls: Falls = new Map(judgedFalls);
-  const scope = { podScope: `pod|${arm}`, since, scrapeMs, falls, bornAfter: options.bornAfter };
-  const taken = takeAll(metric.cursors, sides, scope, arm);
-  const [requests, ...rest] = taken.sides;
-  const sources = options.bounds.map((_, index) => rest[index]);
-  const tallies = (of: (taken: Taken) => number): readonly Tally[] =>
-    sources.map((source, index) => tallyOf(requests, source, options.bounds[index] ?? null, of));
-  const mature = (side: Taken | undefined): readonly Increment[] =>
-    (side?.increments ?? []).filter((one) => one.to > since && isJudged(one, taken.cursors, options));
-  const isNew = taken.sides.some(({ increments }) => increments.length > 0);
+  const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
+  const sides = sidesOf(answer);
+  const falls = fallsOf(metric, sides, options);
+  const taken = takeAll(metric.cursors, sides, { ...options, podScope: `pod|${arm}`, falls }, arm);
+  const routes = metric.routes ?? signals?.routes ?? [];
+  const read = toReadings(answer, taken.sides, { bounds, signals, routes });
+  const { readings, cursors } = withoutProbes(read.readings, taken.cursors, options);
+  const all = tallyOf(readings);
+  const scrapes = newestScrapes(sides[0]?.series ?? [], options);
+  // The canary's pods are the rollout's own: what they counted before their first scrape is harm too.
+  const [started = 0, failed = 0] = taken.sides.map((side) => side.started);
+  const first = { requests: started, failures: answer.kind === 'counters' ? failed : 0 };
   return {
-    cursors: taken.cursors,
+    cursors,
     doubts: doubtsAfter(metric, falls, options),
     lives: livesAfter(metric, falls, options),
-    judged: tallies((side) => sum(mature(side))).map((tally) => (isNew ? tally : null)),
-    countsOf: (index) => countsIn(mature(requests), mature(sources[index]), options.bounds[index] ?? null),
-    step: tallies(({ increments }) => sum(increments.filter(({ to }) => to > stepSince)))[0] ?? NOTHING,
-    // The canary's pods are the rollout's own: what they counted before they were first seen is harm too.
-    all: tallies(({ increments, started }) => sum(increments) + (isOwn ? started : 0))[0] ?? NOTHING,
-    requests: requests?.increments ?? [],
-    pods: podsIn(sides[0]?.series ?? [], options),
-    gap: gapOf(metric.cursors, taken.cursors, sides[0]?.series ?? [], { scope: `requests|${arm}`, falls }),
-    failuresByPod: options.bounds[0] === null ? byPod(sources[0]?.increments ?? []) : {},
-    dropped: judgedFalls.filter(([, fall]) => fall === 'drop').map(([pod]) => pod),
+    readings,
+    analysed: readings.filter((one) => one.to > analysedSince && isJudged(one, cursors, options)),
+    routes: read.routes,
+    step: tallyOf(readings.filter(({ to }) => to > stepSince)),
+    all: signals === undefined ? addTallies(all, first) : all,
+    pods: scrapes.length,
+    scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
+    gap: gapOf(metric.cursors, cursors, sides[0]?.series ?? [], { scope: `requests|${arm}`, falls }),
+    failuresByPod: bounds[0] === null ? byPod(readings) : {},
+    dropped: [...falls].flatMap(([pod, fall]) => (fall === 'drop' ? [pod] : [])),
   };
 };
 
-const NOTHING: Tally = { requests: 0, failures: 0 };
+/** Of one stream. */
+export const tallyOf = (readings: readonly Pick<Reading, 'requests' | 'failures'>[], stream = 0): Tally => ({
+  requests: readings.reduce((total, { requests }) => total + requests, 0),
+  failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
+});
+
+const fallsOf = (metric: MetricState, sides: readonly Side[], options: CountingScope): Falls => {
+  const { arm, since } = options;
+  const fell = sides
+    .filter(({ word }) => word !== 'sums')
+    .flatMap(({ word, series }) => fallen(metric.cursors, series, { scope: `${word}|${arm}`, since }));
+  return new Map(
+    [...new Set(fell.map(({ pod }) => pod))].map((pod) => {
+      const isTold = fell.some((one) => one.pod === pod && one.isTold);
+      return [pod, fallOf(metric, pod, { deep: isDeep(fell, pod), isTold }, options)];
+    }),
+  );
+};
 
 /** A pod that is there has been scraped within one interval of any other, and a little. */
 const SCRAPES_APART = 1.25;
@@ -130,11 +130,11 @@ const SCRAPES_APART = 1.25;
  * A store still tells of pods that are gone. Those of a release of the same version a moment ago have names like the canary's,
  * whose template has the same hash.
  */
-const podsIn = (series: readonly Series[], { scrapeMs }: Pick<CountingScope, 'scrapeMs'>): number => {
+const newestScrapes = (series: readonly Series[], { scrapeMs }: Pick<CountingScope, 'scrapeMs'>): readonly Ms[] => {
   const last = new Map<string | null, Ms>();
   for (const { pod, points } of series) last.set(pod, Math.max(last.get(pod) ?? 0, points.at(-1)?.[0] ?? 0));
   const newest = Math.max(0, ...last.values());
-  return [...last.values()].filter((at) => newest - at <= SCRAPES_APART * scrapeMs).length;
+  return [...last.values()].filter((at) => newest - at <= SCRAPES_APART * scrapeMs);
 };
 
 const takeAll = (
@@ -152,40 +152,13 @@ const takeAll = (
     { cursors, sides: [] },
   );
 
-/** Failures are counted as such, or are what is not among the fast ones. */
-const tallyOf = (
-  requests: Taken | undefined,
-  source: Taken | undefined,
-  bound: number | null,
-  of: (taken: Taken) => number,
-): Tally => {
-  const all = requests === undefined ? 0 : of(requests);
-  const found = source === undefined ? 0 : of(source);
-  return { requests: all, failures: bound === null ? found : Math.max(0, all - found) };
-};
-
-const countsIn = (
-  requests: readonly Increment[],
-  source: readonly Increment[],
-  bound: number | null,
-): readonly Counts[] => {
-  const readingOf = ({ to, pod }: Increment): string => `${to}|${pod}`;
-  const ofSource = Map.groupBy(source, readingOf);
-  const counts = [...Map.groupBy(requests, readingOf)].map(([reading, own]): Counts => {
-    const [all, found] = [sum(own), sum(ofSource.get(reading) ?? [])];
-    const failures = bound === null ? Math.min(all, found) : Math.max(0, all - found);
-    return { pod: own[0]?.pod ?? '', at: own[0]?.to ?? 0, requests: all, failures };
-  });
-  return counts.sort((a, b) => a.at - b.at);
-};
-
-const isYoung = ({ pod, to }: Increment, cursors: Cursors, { arm, ignoreFirstMs }: CountingScope): boolean =>
+const isYoung = ({ pod, to }: Reading, cursors: Cursors, { arm, ignoreFirstMs }: CountingScope): boolean =>
   to <= (seenSince(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
 
-const mayBeOld = ({ pod, from }: Increment, cursors: Cursors, { arm, update }: CountingScope): boolean =>
+const mayBeOld = ({ pod, from }: Reading, cursors: Cursors, { arm, update }: CountingScope): boolean =>
   update != null && from < update.to && (pod === null || (seenSince(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
 
-const isJudged = (one: Increment, cursors: Cursors, options: CountingScope): boolean =>
+const isJudged = (one: Reading, cursors: Cursors, options: CountingScope): boolean =>
   !isYoung(one, cursors, options) && !mayBeOld(one, cursors, options);
 
 /** The canary's pods that were read more than once. Those that start for the next weight are ready before they can show a failure. */
@@ -196,10 +169,13 @@ export const countedPods = ({ cursors }: MetricState): number => {
   return timesOf('pod').filter((since) => since < newest).length;
 };
 
-const byPod = (increments: readonly Increment[]): Readonly<Record<string, number>> => {
+const byPod = (readings: readonly Reading[]): Readonly<Record<string, number>> => {
   const found = new Map<string, number>();
-  for (const { pod, amount } of increments)
-    if (pod !== null && amount > 0) found.set(pod, (found.get(pod) ?? 0) + amount);
+  for (const {
+    pod,
+    failures: [failed = 0],
+  } of readings)
+    if (pod !== null && failed > 0) found.set(pod, (found.get(pod) ?? 0) + failed);
   return Object.fromEntries(found);
 };
 

@@ -10,6 +10,7 @@ import { calibrationOf, type EvidenceSpec } from './judgement.ts';
 import { type Placebo, replayPlacebo } from './placebo.ts';
 import type { PastMetric } from './placebo-grid.ts';
 import { type Cost, costOfTotalFailure, type Outlook, type Scene, type Sight, sightsIn } from './power.ts';
+import { ofUsers } from './user-history.ts';
 
 /** What stable's past tells about a plan: how often it would have cried wolf, and what it can see. */
 export interface Foresight {
@@ -137,7 +138,7 @@ const readMetric = (
   if (sample?.kind === 'error') return unknown({ kind: 'error', message: sample.message });
   if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return unknown({ kind: 'empty' });
   const calibration = calibrationOf(plan.judgement, spec.name);
-  const past = pastOf(spec, calibration, sample);
+  const past = pastOf(spec, calibration, ofUsers(sample, spec.signals));
   const [main] = past.streams;
   if (main === undefined) return unknown({ kind: 'bounds' });
   if (main.ticks.length === 0) return unknown({ kind: 'empty' });

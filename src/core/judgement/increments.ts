@@ -7,6 +7,8 @@ export interface Increment {
   readonly to: Ms;
   readonly amount: number;
   readonly pod: string | null;
+  /** Of its series. */
+  readonly id: string;
 }
 
 /**
@@ -25,6 +27,10 @@ export interface Scope {
   readonly falls: Falls;
   /** Pods come and go with their requests: one that is first told of after this has counted from zero since. */
   readonly bornAfter?: Ms | undefined;
+  /** Whether a series that has no point before `since` began at zero in this rollout; absent: not known. */
+  readonly isNew?: (series: Series) => boolean;
+  /** The first point of such a series is an increment, of requests that came after this. Absent: it is a part of `started`. */
+  readonly firstSince?: Ms | undefined;
 }
 
 /**
@@ -36,36 +42,40 @@ export type Falls = ReadonlyMap<string, Fall>;
 
 export interface Taken {
   readonly increments: readonly Increment[];
-  /** What series counted before their first point was seen: ours only where the pods are. */
+  /** What new series had counted at their first point, where that is no increment. */
   readonly started: number;
   readonly cursors: Cursors;
 }
 
 /**
  * Increments of cumulative counters since the cursors (notes: Prometheus' `rate` extrapolates, this does not). The first
- * point of a pod is only a start, because what it counted before is not ours; a series that appears on a pod already
+ * point of a pod is only a start, unless `firstSince` is given; a series that appears on a pod already
  * known (its first 500, say) started at zero. A pod whose counters went down counts as `falls` says: from zero, only what
  * rises above all it counted before, or not before that is known.
  */
 export const takeIncrements = (cursors: Cursors, series: readonly Series[], options: Scope): Taken => {
-  const next: Record<string, Point> = { ...firstOfPods(cursors, series, options), ...cursors };
+  const next: Record<string, Point> = { ...cursors, ...firstOfPods(cursors, series, options) };
   const increments: Increment[] = [];
   let started = 0;
-  for (const { id, pod, points: all } of series) {
+  for (const one of series) {
+    const { id, pod, points: all } = one;
     const key = `${options.scope}|${id}`;
     const fall = options.falls.get(pod ?? '') ?? 'drop';
     const points = fall === 'wait' ? [] : pointsAfter(all, next[key], options.since);
     const first = points[0];
     if (first === undefined) continue;
     const known =
-      next[key] ?? startOf(first, next[`${options.podScope}|${pod ?? ''}`], options.scrapeMs) ?? bornAt(first, options);
-    if (known === null) started += first[1];
+      next[key] ??
+      zeroBefore(one, first, options) ??
+      startOf(first, next[`${options.podScope}|${pod ?? ''}`], options.scrapeMs) ??
+      bornAt(first, options);
+    if (known === null && isNew(one, first, options)) started += first[1];
     const from = known ?? first;
     const rest = known === null ? points.slice(1) : points;
     const lowKey = `low|${key}`;
     const lowSince = next[lowKey]?.[0] ?? null;
     const taken = fall === 'reset' ? anew(from, rest) : rising(from, rest, lowSince, options.scrapeMs);
-    for (const step of taken.steps) increments.push({ ...step, pod });
+    for (const step of taken.steps) increments.push({ ...step, pod, id });
     next[key] = taken.last;
     if (taken.lowSince !== null) next[lowKey] = [taken.lowSince, 0];
     else if (lowSince !== null) delete next[lowKey];
@@ -76,7 +86,7 @@ export const takeIncrements = (cursors: Cursors, series: readonly Series[], opti
 type Point = readonly [at: Ms, value: number];
 
 interface Followed {
-  readonly steps: readonly Omit<Increment, 'pod'>[];
+  readonly steps: readonly Omit<Increment, 'pod' | 'id'>[];
   readonly last: Point;
   readonly lowSince: Ms | null;
 }
@@ -92,7 +102,7 @@ const rising = (from: Point, points: Series['points'], low: Ms | null, scrapeMs:
   const levels = points.map(([, value]) => value);
   for (let index = levels.length - 2; index >= 0; index -= 1)
     levels[index] = Math.min(levels[index] ?? 0, levels[index + 1] ?? 0);
-  const steps: Omit<Increment, 'pod'>[] = [];
+  const steps: Omit<Increment, 'pod' | 'id'>[] = [];
   let last = from;
   let lowSince = low;
   for (const [index, [at, value]] of points.entries()) {
@@ -185,6 +195,7 @@ export const restarted = (
   series: readonly Series[],
   { scope, falls }: Pick<Scope, 'scope' | 'falls'>,
 ): Cursors => {
+  if (falls.size === 0) return cursors;
   const next: Record<string, Point> = { ...cursors };
   for (const { id, pod, points } of series) {
     const key = `${scope}|${id}`;
@@ -200,11 +211,12 @@ export const restarted = (
 export const seenSince = (cursors: Cursors, podScope: string, pod: string | null): Ms | null =>
   cursors[`${podScope}|${pod ?? ''}`]?.[0] ?? null;
 
-/** When each pod was first seen, by any of its series: their order in the answer means nothing. */
+/** When each new pod was first seen, by any of its series: their order in the answer means nothing. */
 const firstOfPods = (cursors: Cursors, series: readonly Series[], options: Scope): Cursors => {
   const firsts: Record<string, readonly [Ms, number]> = {};
   for (const one of series) {
     const podKey = `${options.podScope}|${one.pod ?? ''}`;
+    if (cursors[podKey] !== undefined) continue;
     const first = pointsAfter(one.points, cursors[`${options.scope}|${one.id}`], options.since)[0];
     const known = firsts[podKey];
     const seen = first === undefined ? undefined : (bornAt(first, options)?.[0] ?? first[0]);
@@ -237,11 +249,19 @@ const startOf = (
 ): readonly [Ms, number] | null =>
   podSeen !== undefined && first[0] - podSeen[0] > 1.5 * scrapeMs ? [podSeen[0], 0] : null;
 
+const isNew = (series: Series, [at]: Point, options: Scope): boolean =>
+  at > options.since && options.isNew?.(series) === true;
+
+const zeroBefore = (series: Series, first: Point, options: Scope): Point | null =>
+  options.firstSince !== undefined && isNew(series, first, options)
+    ? [Math.min(first[0], Math.max(options.firstSince, first[0] - options.scrapeMs)), 0]
+    : null;
+
 const bornAt = ([at]: Point, { bornAfter, scrapeMs }: Scope): Point | null =>
   bornAfter === undefined || at <= bornAfter ? null : [Math.max(bornAfter, at - scrapeMs), 0];
 
 /** What no counter can show would make sums that JSON does not hold. */
 const isCount = (value: number): boolean => value >= 0 && value <= Number.MAX_SAFE_INTEGER;
 
-export const sum = (increments: readonly Increment[]): number =>
+export const sum = (increments: readonly Pick<Increment, 'amount'>[]): number =>
   increments.reduce((total, { amount }) => total + amount, 0);

@@ -2,6 +2,7 @@ import type { Calibration, PlannedJudgement } from '../plan.ts';
 import type { MetricVerdict, Stream, Tally } from '../rollout.ts';
 import { ceilingOdds, type Evidence, type EvidenceSettings, loudestStart, NO_EVIDENCE, oddsOf } from './evidence.ts';
 import { unexcused } from './learning.ts';
+import { type SlowdownState, slowdownOf } from './slowdown.ts';
 import {
   type Bench,
   bothUnhealthy,
@@ -106,6 +107,11 @@ const weigh = (one: Case, bench: Bench): Weighed => {
     streams.length === 0 ? 1 : streams.reduce((sum, stream, index) => sum + (parts[index] ?? 0) * of(stream), 0);
   const loudest = streams.toSorted((a, b) => oddsIn(b) - oddsIn(a))[0] ?? EMPTY;
   const telling = streams.toSorted((a, b) => told(b, one.spec) - told(a, one.spec))[0] ?? EMPTY;
+  const slowdown = slowdownIn(one, bench);
+  // A slowdown that does not matter is no evidence, and one of cold pods only holds the weight.
+  const mayHold = (odds: number): number => (slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
+  const mayFail = (odds: number): number =>
+    slowdown === null || slowdown.kind === 'lasting' ? odds : Math.min(1, odds);
   return {
     ...one,
     calibration,
@@ -113,12 +119,22 @@ const weigh = (one: Case, bench: Bench): Weighed => {
     streams,
     loudest,
     telling,
-    odds: mean(oddsIn),
-    sure: mean(sureIn),
-    gross: mean(grossIn),
+    odds: mayHold(mean(oddsIn)),
+    sure: mayFail(mean(sureIn)),
+    gross: mayHold(mean(grossIn)),
     shared,
+    slowdown,
   };
 };
+
+const slowdownIn = ({ spec, state }: Case, { subject, isHeldLongEnough }: Bench): SlowdownState | null =>
+  spec.kind !== 'latency' || state.latency === undefined
+    ? null
+    : slowdownOf(spec, state.latency, {
+        bounds: state.streams.map(({ bound }) => bound),
+        isSameImage: subject === 'stable',
+        isHeldLongEnough,
+      });
 
 /**
  * Above the ceiling together: the subject surely, the reference by what it had over the same time. One with little traffic

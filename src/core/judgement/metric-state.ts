@@ -46,7 +46,7 @@ export const newStream = (bound: number | null): Stream => ({
 });
 
 /** Without what spoke for or against a version. How the service's failures come stays known. */
-export const anew = ({ bound, total, clumps }: Stream): Stream => ({
+const anew = ({ bound, total, clumps }: Stream): Stream => ({
   ...newStream(bound),
   total,
   ...(clumps !== undefined && { clumps: { ...clumps, failures: 0, bursts: 0 } }),
@@ -76,11 +76,22 @@ export const newStep = (metric: MetricState, now: Ms): MetricState => ({
   verdict: { kind: 'pending', odds: null, explanation: 'not measured yet' },
 });
 
-/** What a version did before somebody mended it says nothing about it now. */
+/** What was compared beside the streams. */
+export const NOT_COMPARED = {
+  recent: undefined,
+  responses: undefined,
+  traffic: undefined,
+  degraded: undefined,
+  latency: undefined,
+  warmUp: undefined,
+} as const;
+
+/** What a version did before somebody fixed it says nothing about it now. */
 export const withoutEvidence = (metric: MetricState): MetricState => ({
   ...metric,
   failedInAll: 0,
   streams: metric.streams.map(anew),
+  ...NOT_COMPARED,
 });
 
 /**

@@ -1,3 +1,4 @@
+import type { Finding } from '../reason.ts';
 import type { Sample, Series } from '../sample.ts';
 
 /** Stores of one pod whose points may alternate in a series, each with a clock of its own. */
@@ -58,3 +59,24 @@ export const notCounted = (sample: Sample | null | undefined): 'requests' | 'fai
   if (sample.requests.some(isNoCounter)) return 'requests';
   return sample.failures.some(isNoCounter) ? 'failures' : null;
 };
+
+/** Falls that no restart explains. Two Prometheus replicas that answer in turns only rise at every second point. */
+const hasWorkers = ({ points }: Series): boolean =>
+  [1, 2].every((apart) => {
+    const falls = points.filter(([, value], index) => value < (points[index - apart]?.[1] ?? 0)).length;
+    return falls >= Math.max(MOST_STORES, points.length / 8);
+  });
+
+/** Worker processes that share one metrics port each answer a scrape with their own counters. */
+export const severalWorkers = (where: string, history: Sample | null): Finding | null =>
+  history?.kind === 'counters' && notCounted(history) === null && history.requests.some(hasWorkers)
+    ? {
+        severity: 'warning',
+        code: 'metric-invalid',
+        where,
+        message:
+          "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
+        advice:
+          "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
+      }
+    : null;

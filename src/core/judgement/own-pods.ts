@@ -12,7 +12,12 @@ export const ofOwnPods = (
   const [own, other] = sample.arm === 'stable' ? [deployment, canaryDeployment] : [canaryDeployment, deployment];
   if (!other.startsWith(`${own}-`)) return sample;
   const isOwn = ({ pod }: Series): boolean => pod?.startsWith(`${other}-`) !== true;
-  if (sample.kind === 'buckets') return { ...sample, buckets: sample.buckets.filter(isOwn) };
+  if (sample.kind === 'buckets')
+    return {
+      ...sample,
+      buckets: sample.buckets.filter(isOwn),
+      ...(sample.sums && { sums: sample.sums.filter(isOwn) }),
+    };
   return sample.kind === 'counters'
     ? { ...sample, requests: sample.requests.filter(isOwn), failures: sample.failures.filter(isOwn) }
     : sample;

@@ -1,7 +1,7 @@
 import type { Calibration, PlannedJudgement } from '../plan.ts';
 import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout.ts';
 import type { CountedSpec, LatencySpec } from '../spec.ts';
-import { formatCount, formatDuration, formatNumber, formatRatio } from '../text/format.ts';
+import { formatCount, formatNumber, formatRatio } from '../text/format.ts';
 import type { Arm } from '../units.ts';
 import { shownBy } from './clumps.ts';
 import {
@@ -14,13 +14,17 @@ import {
   upperBound,
 } from './evidence.ts';
 import { inForce } from './learning.ts';
+import { lackOfRequests } from './min-requests.ts';
+import { MATTERS, msPerUnit, type SlowdownState } from './slowdown.ts';
 
 export type EvidenceSpec = CountedSpec | LatencySpec;
 
 /** One metric as the judge sees it. */
 export interface Case {
   readonly spec: EvidenceSpec;
-  readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod'>;
+  readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency'>;
+  /** The step has too little traffic for `min-requests`, which holds for the whole rollout then. */
+  readonly isQuiet?: boolean;
 }
 
 /** What is the same for all metrics of one look. */
@@ -54,6 +58,8 @@ export interface Weighed extends Case {
   readonly gross: number;
   /** Where both arms are above the ceiling, or may be: no reason to roll one of them back. */
   readonly shared: Stream | null;
+  /** null: it is no latency, or only its buckets are known, as in a backtest. */
+  readonly slowdown: SlowdownState | null;
 }
 
 // --- words ------------------------------------------------------------------------
@@ -71,10 +77,10 @@ export const formatOdds = (odds: number): string => {
 const faults = ({ spec }: Weighed): string => (spec.kind === 'latency' ? 'slow requests' : 'failures');
 
 const someOf = ({ requests, failures }: Tally, unit: string): string =>
-  `${failures === 0 ? 'none' : formatCount(failures)} of ${formatCount(requests)}${unit}`;
+  `${failures < 0.5 ? 'none' : formatCount(failures)} of ${formatCount(requests)}${unit}`;
 
 const ratioOf = ({ requests, failures }: Tally): string =>
-  failures === 0 || requests === 0 ? '' : ` (${formatRatio(failures / requests)})`;
+  failures < 0.5 || requests === 0 ? '' : ` (${formatRatio(failures / requests)})`;
 
 /** `the canary failed 3 of 125 requests (2.4 %), stable 2 of 2 375 (0.08 %)` */
 const comparison = ({ spec }: Weighed, { bound }: Stream, counts: Start | Evidence, { subject }: Bench): string => {
@@ -138,12 +144,26 @@ const onlyReports = ({ spec }: Weighed, { judgement }: Bench): boolean => spec.d
 const stands = (one: Weighed, bench: Bench): string =>
   onlyReports(one, bench) ? 'the weight would stand' : 'the weight stands';
 
+/** A route is untrusted text from a label. */
+export const quotedRoute = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;
+
+/** `. Mean latency on `/cart`: canary 80 ms, stable 40 ms` */
+const meanLatency = ({ spec, slowdown }: Weighed, { subject }: Bench): string => {
+  const found = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
+  if (spec.kind !== 'latency' || found?.kind !== 'mean') return '';
+  const ms = msPerUnit(spec);
+  const time = (value: number): string =>
+    ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
+  const where = found.route === '' ? '' : ` on ${quotedRoute(found.route)}`;
+  return `. Mean latency${where}: ${subject} ${time(found.subject)}, ${other(subject)} ${time(found.reference)}`;
+};
+
 // --- verdicts ---------------------------------------------------------------------
 
 export const failed = (one: Weighed, odds: number, others: number, bench: Bench): MetricVerdict => ({
   kind: 'failed',
   odds,
-  explanation: `${accusation(one, bench)}: ${withOthers(others)}${likelier(one, odds, bench)} (limit ${bench.judgement.rollbackOdds})${onePod(one, bench)}${clumps(one)}`,
+  explanation: `${accusation(one, bench)}: ${withOthers(others)}${likelier(one, odds, bench)} (limit ${bench.judgement.rollbackOdds})${onePod(one, bench)}${clumps(one)}${meanLatency(one, bench)}`,
 });
 
 /** A label of a metric says which pod it was, and anybody can write one: only what can be a name is reported. */
@@ -159,6 +179,10 @@ const onePod = (one: Weighed, { subject, canaryPods }: Bench): string => {
 };
 
 export const held = (one: Weighed, odds: number, others: number, bench: Bench): MetricVerdict => {
+  if (one.slowdown?.kind === 'warming') {
+    const wait = `The pods may still be cold, so ${stands(one, bench)} until they are faster or have warmed up`;
+    return { kind: 'held', odds, explanation: `${accusation(one, bench)}${meanLatency(one, bench)}. ${wait}` };
+  }
   const { rollbackOdds, minFailures } = bench.judgement;
   const until =
     odds < rollbackOdds
@@ -185,8 +209,8 @@ const ceilingComparison = (one: Weighed, shared: Stream, bench: Bench): string =
 
 /** Nothing speaks for a rollback or a hold: it passes, or there is too little to say so. */
 export const going = (one: Weighed, others: number, bench: Bench): MetricVerdict => {
-  const lack = tooLittle(one, bench);
-  if (lack !== null) return { kind: 'pending', odds: null, explanation: lack };
+  const lack = lackOfRequests({ ...one, evidence: one.telling.evidence }, bench);
+  if (lack !== null) return lack;
   const isSuspect = one.odds >= bench.judgement.holdOdds;
   const told = isSuspect ? accusation(one, bench) : comparison(one, one.telling, one.telling.evidence, bench);
   const lacks = bench.isLast ? lacking(one, bench) : null;
@@ -203,24 +227,6 @@ export const going = (one: Weighed, others: number, bench: Bench): MetricVerdict
 const isolated = (others: number, { isHeldLongEnough }: Bench): string => {
   if (isHeldLongEnough) return 'but the weight has stood for it as long as it may';
   return `counted together with the other ${others === 1 ? 'metric' : 'metrics'}`;
-};
-
-/** A step needs requests of both arms that were compared. */
-const tooLittle = (one: Weighed, { subject, judgement, step }: Bench): string | null => {
-  const { minRequests, ignoreFirstMs } = judgement;
-  const had = one.state.step[subject].requests;
-  const needed = (some: number): string =>
-    `${called(subject)} had ${formatCount(some)} of the ${formatCount(minRequests)} requests that a step needs`;
-  if (had < minRequests) return needed(had);
-  const { evidence } = one.telling;
-  if (evidence.reference.requests === 0) return `${called(other(subject))} had no requests to compare with`;
-  const current = step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.step === step);
-  const judged = current?.subject.requests ?? 0;
-  if (judged >= minRequests) return null;
-  if (ignoreFirstMs > 0)
-    return `${needed(judged)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
-  const some = judged === 0 ? 'none' : `only ${formatCount(judged)}`;
-  return `${some} of the ${formatCount(had)} requests that ${called(subject)} had in this step could be compared with ${called(other(subject))} yet`;
 };
 
 /** What `require-evidence` still asks for; null when it is there. */
@@ -250,6 +256,10 @@ const assurance = (one: Weighed, bench: Bench): string => {
   const { telling, calibration, spec, settings, loudest } = one;
   const { subject, judgement } = bench;
   const { evidence } = telling;
+  if (one.slowdown?.kind === 'none' && oddsOf(loudest.evidence, settings) >= judgement.holdOdds)
+    return spec.kind === 'latency' && spec.bound !== null
+      ? 'it no longer exceeds the bound more often'
+      : `no lasting slowdown of at least ${formatRatio(MATTERS.factor - 1)} and ${MATTERS.ms} ms`;
   const isGated =
     settings.floor !== null && oddsOf(loudest.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
   if (isGated)

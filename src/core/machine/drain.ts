@@ -1,7 +1,7 @@
+import { knownPart } from '../judgement/step-traffic.ts';
 import type { Rollout } from '../rollout.ts';
 import type { Ms } from '../units.ts';
 import { emptyScrapes, readsArrivals } from './arrivals.ts';
-import { knownPart } from './share.ts';
 
 /**
  * Whether the canary's path is empty (V4): null when it is, else what is waited for. Seen in a counted metric, two

@@ -234,6 +234,7 @@ const judgementOf = (asked: JudgementSpec, { metrics, calibrations }: Facts): Pl
     ...ODDS[odds],
     minFailures: MIN_FAILURES,
     minRequests,
+    ...(asked.isPerStep !== true && { carriesOver: true }),
     requireEvidence,
     ignoreFirstMs,
     mode,

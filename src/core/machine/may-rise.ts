@@ -3,7 +3,7 @@ import type { PlannedStep } from '../plan.ts';
 import type { Reason } from '../reason.ts';
 import type { MetricState, Rollout, Wait } from '../rollout.ts';
 import type { MetricSpec } from '../spec.ts';
-import { formatDuration } from '../text/format.ts';
+import { formatCount, formatDuration } from '../text/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../units.ts';
 import { hasToldOfWeight, isSettlingStill, settledAt, untold } from './lateness.ts';
 import { ENOUGH_REQUESTS, wrongShare } from './share.ts';
@@ -141,7 +141,9 @@ export const clockStands = (rollout: Rollout): boolean =>
 export const badVerdict = (rollout: Rollout, now: Ms): Reason | null => {
   for (const [spec, state] of deciding(rollout)) {
     if (state.verdict.kind === 'failed') {
-      return { code: 'metric-failed', metric: spec.name, text: `${spec.name}: ${state.verdict.explanation}` };
+      const { explanation, cause } = state.verdict;
+      const code = cause === 'no-users' ? 'metric-no-data' : 'metric-failed';
+      return { code, metric: spec.name, text: `${spec.name}: ${explanation}`, ...(cause && { cause }) };
     }
   }
   if (rollout.phase !== 'progressing' || rollout.stage.name !== 'bake') return null;
@@ -165,7 +167,8 @@ const missingData = (rollout: Rollout, now: Ms): Reason | null => {
     if (wait.kind === 'no-data') {
       const spec = rollout.plan.metrics.find(({ name }) => name === wait.metric);
       const patience = spec?.onNoData === 'fail' ? rollout.plan.timings.minWindowMs : noDataMs;
-      if (now - wait.since >= patience) return couldNotJudge(wait.metric, wait.why, now - wait.since);
+      if (now - wait.since >= patience)
+        return withCauses(rollout, couldNotJudge(wait.metric, wait.why, now - wait.since));
     }
     // The clock ran out and there is still too little to judge by: the same patience, counted from then. A suspicion is no
     // lack of data: it has an end of its own.
@@ -182,3 +185,16 @@ const couldNotJudge = (metric: string, why: string, waited: Ms): Reason => ({
   metric,
   text: `could not be judged: ${why}, for ${formatDuration(waited)}`,
 });
+
+/** A preset's selectors are known to be right, so a canary without any series has one of few causes. */
+const withCauses = (rollout: Rollout, reason: Reason): Reason => {
+  const [spec, state] = deciding(rollout).find(([{ name }]) => name === reason.metric) ?? [];
+  const isPreset = spec !== undefined && spec.kind !== 'measured' && spec.signals !== undefined;
+  if (!isPreset || state === undefined || state.total.canary.requests > 0 || state.step.stable.requests === 0)
+    return reason;
+  const causes = 'no user reaches the canary, it answers none, it is not scraped, or its metrics were renamed';
+  return {
+    ...reason,
+    text: `${reason.text}. Stable had ${formatCount(state.step.stable.requests)} requests meanwhile, so ${causes}`,
+  };
+};

@@ -1,13 +1,16 @@
 import { countsCohort } from '../cohort.ts';
 import { aheadPace } from '../judgement/ahead.ts';
 import { judgeCohort } from '../judgement/cohort.ts';
-import { evidenceStep, type Folded, foldCounted, stepsOf } from '../judgement/counted.ts';
+import { evidenceStep, stepsOf } from '../judgement/comparing.ts';
+import { type Folded, foldCounted } from '../judgement/counted.ts';
 import { countedPods, withLives } from '../judgement/counting.ts';
 import { inherited } from '../judgement/inherited.ts';
 import { type Case, judge } from '../judgement/judgement.ts';
+import { isQuietStep } from '../judgement/low-traffic.ts';
 import { type Answers, noData, other, subjectOf, unusable } from '../judgement/metric-state.ts';
 import { ofOwnPods } from '../judgement/own-pods.ts';
 import { makesUpMin, withoutEarlier } from '../judgement/own-range.ts';
+import { withSignals } from '../judgement/preset-verdicts.ts';
 import { judgeMeasured, measure } from '../judgement/threshold.ts';
 import { POD_NAME } from '../judgement/verdict-text.ts';
 import type { MetricState, Observation, Rollout, StageName } from '../rollout.ts';
@@ -74,7 +77,7 @@ const FELL = 'counters went down although no container began anew';
 const withWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
   if (pod === undefined || rollout.warnings.some((text) => text.startsWith(FELL))) return rollout;
   const whose = POD_NAME.test(pod) ? `those of ${pod}` : 'those without a known pod';
-  const text = `${FELL}: ${whose}; two stores tell them differently, or a process in the pod restarted, and until that is clear only what rises above the highest count is judged`;
+  const text = `${FELL}: ${whose}; several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only what rises above the highest count is analysed, so the counts are too low`;
   return { ...rollout, warnings: [...rollout.warnings, text] };
 };
 
@@ -129,7 +132,9 @@ const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const subject = subjectOf(rollout);
   const cases = metrics.flatMap((state): readonly Case[] => {
     const spec = specOf(state);
-    return spec === undefined || spec.kind === 'measured' || state.subject !== subject ? [] : [{ spec, state }];
+    return spec === undefined || spec.kind === 'measured' || state.subject !== subject
+      ? []
+      : [{ spec, state, isQuiet: isQuietStep(rollout, state) }];
   });
   const verdicts = judge(cases, {
     judgement: plan.judgement,
@@ -141,7 +146,11 @@ const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
     canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countedPods))),
   });
   const byName = new Map(cases.map(({ spec }, index) => [spec.name, verdicts[index]]));
-  return metrics.map((metric) => ({ ...metric, verdict: byName.get(metric.name) ?? metric.verdict }));
+  return metrics.map((metric) => {
+    const [spec, verdict] = [specOf(metric), byName.get(metric.name)];
+    if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
+    return { ...metric, verdict: withSignals(rollout, spec, metric, verdict) };
+  });
 };
 
 /** What a metric that may not decide would have done, the first time. */

@@ -1,3 +1,5 @@
+import { requestSeries } from '../judgement/new-series.ts';
+import { ofUsers } from '../judgement/user-history.ts';
 import type { Plan, Target } from '../plan.ts';
 import type { Rollout, StepRecord } from '../rollout.ts';
 import type { Sample, Series } from '../sample.ts';
@@ -39,11 +41,6 @@ export const outsideDue = ({ stage, plan }: Rollout): Ms =>
 /** Where a question about it has to begin. */
 export const outsideFrom = (rollout: Rollout, now: Ms): Ms => Math.min(now, emptySince(rollout, now));
 
-const requestsOf = (sample: Sample): readonly Series[] => {
-  if (sample.kind === 'counters') return sample.requests;
-  return sample.kind === 'buckets' ? sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) : [];
-};
-
 /** Increases between neighbouring points; where a counter begins anew, what it shows is not counted. */
 const increase = (points: Series['points']): number =>
   points.reduce((sum, [, value], index) => sum + Math.max(0, value - (points[index - 1]?.[1] ?? value)), 0);
@@ -58,7 +55,8 @@ export const foldOutside = (rollout: Rollout, samples: readonly Sample[], now: M
     ...rollout,
     metrics: rollout.metrics.map((metric) => (metric.name === name ? { ...metric, nextAt: now + every } : metric)),
   };
-  const series = sample === undefined ? [] : requestsOf(sample);
+  const spec = countedMetric(rollout.plan);
+  const series = requestSeries(sample && ofUsers(sample, spec?.kind === 'measured' ? undefined : spec?.signals));
   const points = series.map((one) => one.points.filter(([at]) => at >= since));
   const instants = points.flatMap((some) => some.map(([at]) => at));
   const ms = instants.length === 0 ? 0 : Math.max(...instants) - Math.min(...instants);

@@ -1,4 +1,5 @@
 import { hasUsers } from '../cohort.ts';
+import { withoutReadings } from '../judgement/comparing.ts';
 import type { Reason } from '../reason.ts';
 import type { OpenPhase, Rollout, StageName, Unwatched } from '../rollout.ts';
 import type { Ms } from '../units.ts';
@@ -24,7 +25,7 @@ export const reopen = (saved: Rollout, why: Reason | null, now: Ms): Rollout => 
     leftMs: saved.leftMs + (saved.phase === 'left' ? Math.max(0, now - (saved.finishedAt ?? now)) : 0),
     unwatched: [...saved.unwatched, ...gap(saved, now)],
     stage: newStage(saved.stage.name, now),
-    metrics: saved.metrics.map((metric) => ({ ...metric, cursors: {}, nextAt: now })),
+    metrics: saved.metrics.map((metric) => ({ ...withoutReadings(metric), cursors: {}, nextAt: now })),
     // What was saved before a weight was written does not know yet that the canary had traffic by it.
     traffic: {
       ...saved.traffic,

@@ -1,19 +1,13 @@
 // The share of the traffic that was counted, and whether it fits the weight.
 import { countsCohort, hasMatch } from '../cohort.ts';
+import { knownPart } from '../judgement/step-traffic.ts';
 import type { Reason } from '../reason.ts';
 import type { MetricState, Rollout } from '../rollout.ts';
 import { formatWeight } from '../text/format.ts';
-import { ALL_TRAFFIC, type Arm, type BasisPoints } from '../units.ts';
+import { ALL_TRAFFIC, type BasisPoints } from '../units.ts';
 
 /** As many requests show a fault that matters, and as many that were due make their absence mean something. */
 export const ENOUGH_REQUESTS = 20;
-
-/** The part of an arm's ready pods that a metric has counts of. 1 where its series do not name these pods: nobody can say. */
-export const knownPart = ({ plan: { target }, observation }: Rollout, { cursors }: MetricState, arm: Arm): number => {
-  const own = `pod|${arm}|${arm === 'canary' ? target.canaryDeployment : target.deployment}-`;
-  const known = Object.keys(cursors).filter((key) => key.startsWith(own)).length;
-  return known === 0 ? 1 : Math.min(1, known / (observation?.[arm]?.ready ?? 0));
-};
 
 /** The first counted metric is where the share of traffic is seen. */
 const countingOf = ({ plan, metrics }: Rollout): MetricState | undefined => {
@@ -61,6 +55,9 @@ const leastShare = (rollout: Rollout, state: MetricState): number => {
   return share / (share + (1 - share) / knownPart(rollout, state, 'stable'));
 };
 
+/** What one client that keeps its connection to the canary may add to its share. */
+const STICKY_CLIENT = 0.08;
+
 /**
  * V3. More than asked, or nothing where at least 20 requests were due, means that the weight is not in force. Less is
  * only reported: traffic may reach stable outside the route. The tolerance is three points or four standard errors, and
@@ -72,16 +69,21 @@ export const wrongShare = (rollout: Rollout): Reason | null => {
   if ((steps[rollout.step]?.mirror ?? 0) > 0 || countsCohort(rollout) || state === undefined) return null;
   // Testers whom the canary's pods answer come beside the share.
   if (seen === null || abilities.unit === 'pods' || (target.preview?.own === null && !hasMatch(target))) return null;
+  const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
+  const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;
+  // Worker processes that take turns behind a metrics port give no share.
+  if (isPreset && state.isPartial === true) return null;
   const asked = rollout.traffic.wanted.canary / ALL_TRAFFIC;
   const error = Math.sqrt((asked * (1 - asked)) / seen.requests);
-  const tolerance = Math.max(0.03, 4 * error) + (1.5 * asked * (1 - asked)) / seen.scrapes;
+  const tolerance = Math.max(isPreset ? STICKY_CLIENT : 0.03, 4 * error) + (1.5 * asked * (1 - asked)) / seen.scrapes;
   const unconfirmed = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
   if (leastShare(rollout, state) > asked + tolerance) {
     return unconfirmed(
       `${formatWeight(rollout.traffic.wanted.canary)} asked, but ${formatWeight(seen.share)} of ${seen.requests} requests reached the canary`,
     );
   }
-  if (seen.canary === 0 && asked * seen.requests >= ENOUGH_REQUESTS) {
+  // A preset has a signal of its own for this, which names the other causes.
+  if (!isPreset && seen.canary === 0 && asked * seen.requests >= ENOUGH_REQUESTS) {
     return unconfirmed(
       `${formatWeight(rollout.traffic.wanted.canary)} asked, but none of ${seen.requests} requests reached the canary`,
     );

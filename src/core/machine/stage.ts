@@ -1,5 +1,5 @@
 import { countsCohort } from '../cohort.ts';
-import { boundsOf, newMetric, newStep, newStream } from '../judgement/metric-state.ts';
+import { boundsOf, NOT_COMPARED, newMetric, newStep, newStream } from '../judgement/metric-state.ts';
 import type { Effect, Phase, Rollout, Stage, StageName, StepRecord, TerminalPhase } from '../rollout.ts';
 import type { Ms } from '../units.ts';
 import { readsArrivals } from './arrivals.ts';
@@ -92,6 +92,7 @@ const forgotten = (rollout: Rollout, now: Ms): Rollout['metrics'] => {
   return countsCohort(rollout)
     ? next.map((metric) => ({
         ...metric,
+        ...NOT_COMPARED,
         failedInAll: 0,
         failuresByPod: {},
         streams: metric.streams.map(({ bound }) => newStream(bound)),

@@ -17,6 +17,8 @@ const variant = (
     requests: `istio_requests_total{${all}}`,
     failures: `istio_requests_total{${all}, ${failed}}`,
     histogram: `istio_request_duration_milliseconds_bucket{${all}}`,
+    // Envoy has no status for a request that ended before a response began.
+    ...(calls === 'http' && { unanswered: '0' }),
     unit: 'ms',
   };
 };

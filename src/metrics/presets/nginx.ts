@@ -28,6 +28,8 @@ const variant = (namespace: string, service: string): PresetVariant => ({
   calls: 'http',
   ...selected(`${namespace}="{{namespace}}", ${service}="{{service}}", canary=""`),
   canary: selected(`${namespace}="{{namespace}}", canary=~"${UPSTREAM}"`),
+  // NGX_HTTP_CLIENT_CLOSED_REQUEST in nginx, src/http/ngx_http_request.h.
+  unanswered: '499',
   unit: 's',
 });
 

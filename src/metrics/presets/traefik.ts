@@ -16,6 +16,8 @@ const variant = (name: string): PresetVariant => {
     requests: `traefik_service_requests_total{${labels}}`,
     failures: `traefik_service_requests_total{${labels}, code=~"${HTTP_ERRORS}"}`,
     histogram: `traefik_service_request_duration_seconds_bucket{${labels}}`,
+    // StatusClientClosedRequest in pkg/proxy/httputil/proxy.go.
+    unanswered: '499',
     unit: 's',
   };
 };

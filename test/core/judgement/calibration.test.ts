@@ -166,11 +166,11 @@ describe('bounds of a latency', () => {
     expect(calibrate(LATENCY, bucketsOf(past, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1).bounds).toEqual([0.5]);
   });
 
-  test('have the metric’s own in front, once, whatever stable’s share is', () => {
+  test('are the metric’s own alone, where it has one', () => {
     const history = bucketsOf(past, slower);
 
-    expect(calibrate({ ...LATENCY, bound: 5 }, history, 1).bounds).toEqual([5, 0.05, 0.1, 0.25, 0.5, 1, 2.5]);
-    expect(calibrate({ ...LATENCY, bound: 0.5 }, history, 1).bounds).toEqual([0.5, 0.05, 0.1, 0.25, 1, 2.5]);
+    expect(calibrate({ ...LATENCY, bound: 5 }, history, 1).bounds).toEqual([5]);
+    expect(calibrate({ ...LATENCY, bound: 0.5 }, history, 1).bounds).toEqual([0.5]);
   });
 
   test('leave out those that the same requests exceed', () => {
@@ -231,8 +231,8 @@ describe('the history', () => {
 
     const { bounds, history } = calibrate({ ...LATENCY, bound: 0.7 }, bucketsOf(past, { 0.1: 0.2 }), 1);
 
-    expect(bounds).toEqual([0.7, 0.1]);
-    expect(history?.failureRatio).toBeCloseTo(0.2, 3);
+    expect(bounds).toEqual([0.7]);
+    expect(history?.requestsPerSecond).toBeCloseTo(300, -1);
   });
 
   test.each<[string, Sample | null]>([

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { withLives } from '../../../src/core/judgement/counting.ts';
 import { newMetric } from '../../../src/core/judgement/metric-state.ts';
-import { buckets, countAll, counters, living, NEW, type Points, seen } from '../counting.ts';
+import { analysed, buckets, countAll, counters, living, NEW, type Points, seen } from '../counting.ts';
 
 const rising: Points = [
   [1_000, 50],
@@ -15,21 +15,38 @@ describe('what an arm counted', () => {
       [counters({ a: [[[2_000, 510]], [[2_000, 10]]], b: [[[2_000, 700]], [[2_000, 70]]] })],
     ]);
 
-    expect(first?.judged).toEqual([null]);
-    expect(second?.judged).toEqual([{ requests: 10, failures: 1 }]);
+    expect(analysed(first)).toEqual([]);
+    expect(analysed(second)).toEqual([{ requests: 10, failures: 1 }]);
   });
 
   test('before it was first seen is harm all the same, when the pods are the canary’s own', () => {
     const stable = countAll([[counters({ a: [rising] }, 'stable'), { arm: 'stable' }]]);
 
-    expect(countAll([[counters({ a: [rising] })]])[0]?.all).toEqual({ requests: 60, failures: 0 });
+    expect(countAll([[counters({ a: [rising] }), { isNew: () => true }]])[0]?.all).toEqual({
+      requests: 60,
+      failures: 0,
+    });
     expect(stable[0]?.all).toEqual({ requests: 10, failures: 0 });
+  });
+
+  test('before the rollout began is no harm, as that of an earlier canary', () => {
+    const [counted] = countAll([[counters({ a: [rising] }), { since: 1_500, isNew: () => true }]]);
+
+    expect(counted?.all).toEqual({ requests: 10, failures: 0 });
+  });
+
+  test('in its first scrape is analysed by a preset', () => {
+    const [counted] = countAll([
+      [counters({ a: [[[1_000, 21]], [[1_000, 21]]] }), { isNew: () => true, firstSince: 0 }],
+    ]);
+
+    expect(analysed(counted)).toEqual([{ requests: 21, failures: 21 }]);
   });
 
   test('is nothing new when no point is', () => {
     const again = countAll([[counters({ a: [rising] })], [counters({ a: [rising] })]]);
 
-    expect(again[1]?.judged).toEqual([null]);
+    expect(analysed(again[1])).toEqual([]);
   });
 
   test('has failures whose requests come with the next answer', () => {
@@ -38,7 +55,7 @@ describe('what an arm counted', () => {
       [counters({ a: [rising, [...rising, [3_000, 62]]] })],
     ]);
 
-    expect(late?.judged).toEqual([{ requests: 0, failures: 2 }]);
+    expect(analysed(late)).toEqual([{ requests: 0, failures: 2 }]);
   });
 
   test('in the first seconds of each pod is not judged, but counted', () => {
@@ -46,7 +63,7 @@ describe('what an arm counted', () => {
       [0, 1, 2, 3].map((second) => [from + second * 10_000, second * 10] as const);
     const [all] = countAll([[counters({ a: [every(10_000)], b: [every(30_000)] }), { ignoreFirstMs: 15_000 }]]);
 
-    expect(all?.judged).toEqual([{ requests: 40, failures: 0 }]);
+    expect(analysed(all)).toEqual([{ requests: 40, failures: 0 }]);
     expect(all?.step).toEqual({ requests: 60, failures: 0 });
   });
 
@@ -78,7 +95,7 @@ describe('what an arm counted', () => {
       [counters(low), { seen: seen({}), seenAt: 20, now: 30 }],
     ]);
 
-    expect(all?.judged).toEqual([{ requests: 10, failures: 10 }]);
+    expect(analysed(all)).toEqual([{ requests: 10, failures: 10 }]);
     expect(Object.entries(all?.failuresByPod ?? {})).toEqual([[name, 10]]);
     expect(fell?.doubts.map(({ pod }) => pod)).toEqual([name]);
     expect(known?.dropped).toEqual([name]);
@@ -94,7 +111,7 @@ describe('a counter that went down', () => {
   test('keeps its pod waiting until the pod was looked at, and no other', () => {
     const [, fell] = countAll([[before], [after, fall]], living({ a: 'uid/0/' }));
 
-    expect(fell?.judged).toEqual([{ requests: 6, failures: 0 }]);
+    expect(analysed(fell)).toEqual([{ requests: 6, failures: 0 }]);
     expect(fell?.doubts).toEqual([{ arm: 'canary', pod: 'a', since: 3_100 }]);
   });
 
@@ -116,7 +133,7 @@ describe('a counter that went down', () => {
     const look = { seen: seen({ a: 'uid/1/' }), seenAt: 3_200, now: 8_100 };
     const [, , known] = countAll([[before], [after, fall], [after, look]], living({ a: 'uid/0/' }));
 
-    expect(known?.judged).toEqual([{ requests: 7, failures: 2 }]);
+    expect(analysed(known)).toEqual([{ requests: 7, failures: 2 }]);
     expect([known?.doubts, known?.dropped]).toEqual([[], []]);
     expect(known?.lives).toEqual({ 'canary|a': 'uid/1/' });
   });
@@ -131,8 +148,8 @@ describe('a counter that went down', () => {
       living({ a: 'uid/0/' }),
     );
 
-    expect(counted[2]?.judged).toEqual([{ requests: 0, failures: 0 }]);
-    expect(counted[4]?.judged).toEqual([{ requests: 3, failures: 1 }]);
+    expect(analysed(counted[2])).toEqual([{ requests: 0, failures: 0 }]);
+    expect(analysed(counted[4])).toEqual([{ requests: 3, failures: 1 }]);
   });
 
   test.each([
@@ -143,7 +160,7 @@ describe('a counter that went down', () => {
     const look = { seen: seen(lives), seenAt: 3_200, now: 8_100 };
     const counted = countAll([[before], [after, fall], [after, look]], metric);
 
-    expect(counted[2]?.judged).toEqual([null]);
+    expect(analysed(counted[2])).toEqual([]);
     expect(counted[2]?.dropped).toEqual(['a']);
   });
 
@@ -166,7 +183,7 @@ describe('a counter that went down', () => {
       living({ a: 'uid/0/' }),
     );
 
-    expect(counted[3]?.judged).toEqual([{ requests: 3, failures: 1 }]);
+    expect(analysed(counted[3])).toEqual([{ requests: 3, failures: 1 }]);
     expect(counted[3]?.doubts).toEqual([]);
   });
 
@@ -244,7 +261,7 @@ describe('a latency', () => {
     );
     const [counted] = countAll([[answer, { bounds }]], latency);
 
-    expect(counted?.judged).toEqual([
+    expect(analysed(counted)).toEqual([
       { requests: 100, failures: 20 },
       { requests: 100, failures: 1 },
     ]);
@@ -262,7 +279,7 @@ describe('a latency', () => {
     );
     const [counted] = countAll([[answer, { bounds: [] }]], newMetric('latency', []));
 
-    expect([counted?.judged, counted?.step]).toEqual([[], { requests: 0, failures: 0 }]);
+    expect([analysed(counted), counted?.step]).toEqual([[], { requests: 0, failures: 0 }]);
   });
 
   test('waits as a whole when one of its buckets went down', () => {
@@ -276,7 +293,7 @@ describe('a latency', () => {
       latency,
     );
 
-    expect(counted[1]?.judged).toEqual([null, null]);
+    expect(analysed(counted[1])).toEqual([]);
     expect(counted[1]?.doubts.map(({ pod }) => pod)).toEqual(['p']);
   });
 });

@@ -23,8 +23,25 @@ const past = (perMinute: number, minutes = 15): Sample => ({
 const { judgement } = aSpec({});
 const plan = (minRequests = 20) => ({
   steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, approval: false })),
-  judgement: { ...judgement, minRequests },
+  judgement: { ...judgement, minRequests, isPerStep: true as const },
   noDataTimeoutMs: 5 * MINUTE,
+});
+
+describe('without `min-requests`', () => {
+  const byDefault = { ...plan(), judgement };
+
+  test('a step with too little traffic is no finding', () => {
+    expect(thinTraffic('metric "errors"', past(12), byDefault)).toBeNull();
+  });
+
+  test.each([0, 4])('%i requests a minute are too few for the whole rollout', (perMinute) => {
+    expect(thinTraffic('metric "errors"', past(perMinute), byDefault)).toMatchObject({
+      severity: 'warning',
+      code: 'metric-no-data',
+      cannotSucceed: true,
+      advice: expect.stringContaining('`on-no-data: ignore`'),
+    });
+  });
 });
 
 describe('traffic that cannot fill a step', () => {

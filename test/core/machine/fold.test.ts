@@ -51,7 +51,7 @@ describe('both versions are judged over the same time', () => {
     const both = fold(alone, 15, { canary: [3, 90], stable: [6, 1_410] });
 
     expect(evidenceOf(alone)).toBe(evidenceOf(first));
-    expect(metricOf(alone).streams[0]?.pending.canary).toEqual({ requests: 30, failures: 1 });
+    expect(metricOf(alone).recent?.uncovered).toMatchObject([{ requests: 30, failures: [1] }]);
     expect(evidenceOf(both).subject).toEqual({ requests: 90, failures: 3 });
     expect(evidenceOf(both).reference).toEqual({ requests: 1_410, failures: 6 });
     expect(metricOf(both).streams[0]?.pending).toEqual({ stable: null, canary: null });
@@ -232,12 +232,15 @@ describe('a latency', () => {
       kind: 'buckets' as const,
       buckets: bounds.map((bound) => ({ id: arm, pod: arm, bound, points: [[START + 1_000, 5]] as const })),
     }));
-  const why = (bounds: readonly number[]): string | null =>
-    metricOf(foldSamples(baking(plan), ['latency'], answer(bounds), START + 1_000)).noDataWhy;
+  const why = (bounds: readonly number[], bound: number | null = 0.5): string | null =>
+    metricOf(
+      foldSamples(baking({ ...plan, metrics: [{ ...SLOW, bound }] }), ['latency'], answer(bounds), START + 1_000),
+    ).noDataWhy;
 
-  test('has no data where its histogram lost a bound that is judged', () => {
+  test('has no data where its histogram lost the user’s bound, and has where it lost another', () => {
     expect(why([0.1, 0.5, Number.POSITIVE_INFINITY])).toBeNull();
     expect(why([0.1, Number.POSITIVE_INFINITY])).toBe('no bucket of 0.5 from the canary');
+    expect(why([0.1, Number.POSITIVE_INFINITY], null)).toBeNull();
     expect(why([0.1, 0.5])).toBe('no bucket of +Inf from the canary');
   });
 

@@ -29,11 +29,13 @@ const running = (): Rollout => {
 describe('evidence', () => {
   test('is read back as it was, and so is what waits for the other version', () => {
     const before = running();
-    const [stream] = metricOf(before).streams;
+    const [stream] = metricOf(readBack(before)).streams;
 
     expect(stream?.pending.canary).toEqual({ requests: 30, failures: 0 });
     expect(metricOf(readBack(before))).toEqual({
       ...metricOf(before),
+      streams: [{ ...metricOf(before).streams[0], pending: stream?.pending }],
+      recent: undefined,
       cursors: {},
       lives: {},
       doubts: [],

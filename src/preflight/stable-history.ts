@@ -1,0 +1,96 @@
+// What stable counted before the rollout, and the calibration of the analysis by it.
+import { calibrate } from '../core/judgement/calibration.ts';
+import type { EvidenceSpec } from '../core/judgement/judgement.ts';
+import { requestsPerMs } from '../core/judgement/thin-traffic.ts';
+import { ofUsers } from '../core/judgement/user-history.ts';
+import type { Facts } from '../core/machine/make-plan.ts';
+import type { Finding } from '../core/reason.ts';
+import type { BoundQuery, Sample } from '../core/sample.ts';
+import type { Ms } from '../core/units.ts';
+import type { MetricSource } from '../ports/metric-source.ts';
+import { readHistory } from './history.ts';
+import { whereOf } from './preset-findings.ts';
+import { withBaseline } from './preset-signals.ts';
+
+/** Of stable, before the start: long enough to know how its failures come. */
+export const HISTORY_MS: Ms = 15 * 60_000;
+
+/** What stable counted before the start. */
+export interface Past {
+  readonly history: readonly Sample[];
+  /** What its counters show now, where that is needed too: of latencies, and where nothing is remembered. */
+  readonly current: readonly Sample[];
+}
+
+export const sampleOf = (samples: readonly Sample[], { name }: EvidenceSpec): Sample | null =>
+  samples.find(({ metric }) => metric === name) ?? null;
+
+export const pastOf = (
+  { history, current }: Past,
+  metric: EvidenceSpec,
+): Readonly<Record<keyof Past, Sample | null>> => ({
+  history: sampleOf(history, metric),
+  current: sampleOf(current, metric),
+});
+
+export const withoutProbes = ({ history, current }: Past, metrics: readonly EvidenceSpec[]): Past => {
+  const users = (sample: Sample): Sample =>
+    ofUsers(sample, metrics.find(({ name }) => name === sample.metric)?.signals);
+  return { history: history.map(users), current: current.map(users) };
+};
+
+export const readPast = async (
+  { now, signal }: { readonly now: Ms; readonly signal: AbortSignal },
+  source: MetricSource,
+  queries: readonly BoundQuery[],
+): Promise<Past> => {
+  const asked = queries.filter(({ kind }) => kind !== 'measured');
+  if (asked.length === 0) return { history: [], current: [] };
+  const history = await readHistory(source, asked, now - HISTORY_MS, now, signal);
+  const isTold = ({ metric }: BoundQuery): boolean =>
+    history.some((one) => one.metric === metric && one.kind === 'counters');
+  const open = asked.filter((query) => query.kind === 'latency' || !isTold(query));
+  return { history, current: await source.sample(open, now - 60_000, now, signal) };
+};
+
+export const calibrateAll = (
+  judged: readonly EvidenceSpec[],
+  { history, current }: Past,
+  canaryPods: number,
+): Pick<Facts, 'metrics' | 'calibrations'> & { readonly findings: readonly Finding[] } => {
+  const found = judged.map((metric) => {
+    const calibration = calibrate(metric, sampleOf(history, metric), canaryPods, sampleOf(current, metric));
+    return { metric, calibration };
+  });
+  return {
+    metrics: found.map(({ metric, calibration }) =>
+      withBaseline(metric, sampleOf(history, metric), metric.kind === 'counted' ? [null] : calibration.bounds),
+    ),
+    calibrations: Object.fromEntries(found.map(({ metric, calibration }) => [metric.name, calibration])),
+    findings: found.flatMap(({ metric, calibration }) => [
+      ...(calibration.history === null && !hasNoUsers(metric, history) ? [withoutHistory(metric)] : []),
+      ...(metric.kind === 'latency' && calibration.bounds.length === 0 ? [noBounds(metric)] : []),
+    ]),
+  };
+};
+
+/** A preset's history of probes alone: `thinTraffic` warns of that. */
+const hasNoUsers = (metric: EvidenceSpec, history: Past['history']): boolean =>
+  metric.signals !== undefined && requestsPerMs(sampleOf(history, metric)) === 0;
+
+const withoutHistory = ({ name }: EvidenceSpec): Finding => ({
+  severity: 'warning',
+  code: 'metric-no-data',
+  where: whereOf({ name }),
+  message: 'Stable has no history in the source: whether its failures come in clumps is learnt while the steps run.',
+  advice:
+    'Until stable has failed a few times, a rollback takes a few more failures. A store with 15 minutes of history spares these.',
+});
+
+const noBounds = ({ name }: EvidenceSpec): Finding => ({
+  severity: 'error',
+  code: 'metric-invalid',
+  where: whereOf({ name }),
+  message: 'The histogram has no finite bound of stable to judge by.',
+  advice: 'See that its `_bucket` series are selected.',
+});
