@@ -1,4 +1,4 @@
-import { adviceLine, adviceOf, nextStep } from '../core/next-step.ts';
+import { adviceLine, adviceOf, nextStep, nextStepAfter } from '../core/next-step.ts';
 import type { Outcome } from '../core/outcome.ts';
 import type { ReasonCode } from '../core/reason.ts';
 import type { Ms } from '../core/units.ts';
@@ -60,7 +60,8 @@ const annotateRejected = (outcome: Outcome & { readonly kind: 'rejected' }, prin
 };
 
 const annotateEnd = (outcome: Outcome, { now, cluster, fails }: Annotated, print: Sink): void => {
-  const next = statusOf(outcome) === 'halted' ? 'What to do stands in the job summary' : after(reasonOf(outcome).code);
+  const next =
+    statusOf(outcome) === 'halted' ? 'What to do stands in the job summary' : (nextStepAfter(reasonOf(outcome)) ?? '');
   const line = toPlain(headline(outcome, now, cluster ?? null));
   print(command(fails ? 'error' : 'warning', withNext(line, next)));
 };

@@ -18,6 +18,7 @@ import { overviewSections } from './overview.ts';
 import { planSections } from './plan.ts';
 import { previewLine } from './preview.ts';
 import { findingSections, rejectedSections } from './rejected.ts';
+import { responseSection } from './responses.ts';
 import { dryRunLines, storyLines, subjectLine } from './sections.ts';
 import { signSections, whatNowLine } from './signs.ts';
 import { leftBlocks, steeringLine } from './steer.ts';
@@ -97,6 +98,7 @@ const firstSections = (
 const rolloutSections = (rollout: Rollout, extras: Extras, signs: Signs | undefined): readonly (Section | null)[] => [
   section(null, [subjectLine(rollout, extras.now)]),
   section(null, storyLines(rollout, extras.now)),
+  responseSection(rollout),
   ...signSections(rollout, signs, extras.podLines),
   section(null, [previewLine(rollout)]),
   section(null, testingLines(rollout)),

@@ -3,7 +3,7 @@ import { startTrouble } from '../core/machine/describe-pods.ts';
 import { allTrafficOf } from '../core/machine/outside.ts';
 import { isInPlace } from '../core/machine/phases/in-place.ts';
 import { isKeeping } from '../core/machine/phases/promoting.ts';
-import type { FirstRelease, Outcome, PlanDetails } from '../core/outcome.ts';
+import type { FirstRelease, Outcome } from '../core/outcome.ts';
 import type { Plan } from '../core/plan.ts';
 import type { Reason } from '../core/reason.ts';
 import type { Rollout, StageName, Wait } from '../core/rollout.ts';
@@ -15,6 +15,7 @@ import { followedLine } from './follow/headline.ts';
 import { code, type Inline, linkedRuns, prose, say, toMarkdown, toPlain } from './inline.ts';
 import { instant } from './numbers.ts';
 import { acceptedLine, unchangedLine } from './overview.ts';
+import { plannedLine } from './plan-headline.ts';
 import {
   approvalEnd,
   currentStep,
@@ -171,7 +172,7 @@ const promoting = (rollout: Rollout): Inline => {
 const because = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, now: Ms): Inline => {
   if (reason === null) return say``;
   if (reason.code === 'metric-failed' && reason.metric !== null)
-    return say`: ${failedText(plan.metrics, reason.metric)}`;
+    return say`: ${failedText(plan.metrics, reason.metric, reason.cause)}`;
   const namesRun = reason.code === 'lock-lost' || /\/actions\/runs\/\d/.test(reason.text);
   return namesRun ? say`: ${linkedRuns(reason.text, now)}` : say`: ${sentence(reason)}`;
 };
@@ -193,7 +194,7 @@ const finishedLine = (rollout: Rollout, now: Ms): Inline => {
       : say`${countsCohort(rollout) ? 'on the cohort' : `at ${share(weight)}`} after ${took}`;
   switch (rollout.phase) {
     case 'promoted':
-      return say`🟢 ${deployment}: ${to} serves ${allTrafficOf(rollout)} · ${took}${skipped(rollout)}`;
+      return say`🟢 ${deployment}: ${to} serves ${allTrafficOf(rollout)} · ${took}${skipped(rollout)}${unanalysed(rollout)}`;
     case 'rolled-back':
       if (wasAborted(rollout)) {
         return say`⏹️ ${deployment}: ${to} aborted ${at}${because(rollout, now)}${isReturned(rollout) ? say` · all traffic is on ${from}` : say``}`;
@@ -204,6 +205,12 @@ const finishedLine = (rollout: Rollout, now: Ms): Inline => {
     default:
       return say`⛔ ${deployment}: halted${rollout.committedAt === null ? '' : ' while promoting'}: ${whereTraffic(rollout)}${because(rollout, now)}`;
   }
+};
+
+/** `on-no-data: ignore` let it through. */
+const unanalysed = ({ steps, skipsSteps }: Rollout): string => {
+  const verdicts = steps.flatMap(({ metrics }) => metrics.map(({ verdict }) => verdict));
+  return verdicts.length > 0 && !verdicts.includes('pass') && !skipsSteps ? ' · not analysed: too little data' : '';
 };
 
 const skipped = (rollout: Rollout): string => {
@@ -245,28 +252,6 @@ const restOf = (rollout: Rollout): Inline => {
   if (rollout.committedAt === null || !isInPlace(rollout.plan) || isOldStable(rollout))
     return versions(rollout.plan).from;
   return isNewStable(rollout) ? say`the updated stable` : say`stable, which is updated in part`;
-};
-
-/** The first thing that somebody should see to before the release; null: nothing. */
-const planDoubt = ({ plan, foresight, findings }: PlanDetails): string | null => {
-  const { placebo = null, metrics = [] } = foresight ?? {};
-  const deciding = metrics.filter(({ dryRun }) => !dryRun);
-  if (plan.metrics.length === 0 && !plan.engine) return 'but nothing judges it beyond the readiness of its pods';
-  if (placebo?.kind === 'replayed' && 30 * placebo.rolledBack > placebo.releases)
-    return 'but good releases would be rolled back by chance';
-  if (deciding.length > 0 && deciding.every((metric) => metric.kind === 'known' && metric.cost === null))
-    return 'but not even a total failure would be noticed';
-  const warnings = findings.filter(({ severity }) => severity === 'warning').length;
-  return warnings === 0 ? null : `with ${warnings === 1 ? '1 warning' : `${warnings} warnings`}`;
-};
-
-const plannedLine = (outcome: Outcome & { readonly kind: 'planned' }): Inline => {
-  const { plan, durationMs } = outcome.details;
-  const steps = plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
-  const { to } = versions(plan);
-  const doubt = planDoubt(outcome.details);
-  const [sign, but] = doubt === null ? ['🟢', ''] : ['⚠️', `, ${doubt}`];
-  return say`${sign} ${deploymentOf(plan)}: plan: ${to} can be released${but}: ${steps}, at least ${duration(durationMs)}; nothing was written`;
 };
 
 const FIRST_SIGNS = { 'rolled-back': '🔴', aborted: '⏹️', halted: '⛔' } as const;

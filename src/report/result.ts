@@ -3,9 +3,10 @@ import { REASONS, type Reason } from '../core/reason.ts';
 import type { Rollout, StepRecord } from '../core/rollout.ts';
 import { unreachable } from '../core/units.ts';
 import { type ResultForesight, resultForesight } from './foresight-result.ts';
+import { harmOf } from './harm.ts';
 import { isoTime } from './numbers.ts';
 import { type ResultRollout, resultRollouts } from './overview.ts';
-import { harmOf, routeNames, shareOfNew, wasAborted } from './subject.ts';
+import { routeNames, shareOfNew, wasAborted } from './subject.ts';
 import { type ResultWorkflow, resultWorkflows } from './workflows.ts';
 
 /** The `result` output. Users parse it: fields are added, never changed or removed, within one version. */
@@ -31,7 +32,14 @@ export interface ResultJson {
   } | null;
   readonly steps: readonly ResultStep[];
   /** null when no metric counts requests. */
-  readonly harm: { readonly canaryRequests: number | null; readonly canaryFailures: number | null };
+  readonly harm: {
+    readonly canaryRequests: number | null;
+    readonly canaryFailures: number | null;
+    /** Some of the canary's requests are in no counter; absent: nothing suggests that. */
+    readonly isLowerBound?: true;
+    /** An estimate of those that it never answered; absent: that was not why it was rolled back. */
+    readonly canaryUnanswered?: number;
+  };
   readonly warnings: readonly string[];
   /** The user's own workflows that tested the canary; absent: none did. */
   readonly workflows?: readonly ResultWorkflow[];
@@ -170,7 +178,12 @@ const stepPart = (step: StepRecord): ResultStep => ({
 const harmPart = (rollout: Rollout | null): ResultJson['harm'] => {
   if (rollout === null) return { canaryRequests: 0, canaryFailures: 0 };
   const harm = harmOf(rollout);
-  return { canaryRequests: harm?.requests ?? null, canaryFailures: harm?.failures ?? null };
+  return {
+    canaryRequests: harm?.requests ?? null,
+    canaryFailures: harm?.failures ?? null,
+    ...(harm?.isLowerBound && { isLowerBound: true }),
+    ...(harm?.unanswered != null && { canaryUnanswered: harm.unanswered }),
+  };
 };
 
 const warningsOf = (outcome: Outcome): readonly string[] => {

@@ -1,13 +1,13 @@
-import { nextStep } from '../core/next-step.ts';
+import { nextStepAfter } from '../core/next-step.ts';
 import { isSameImage } from '../core/objects/image-name.ts';
 import type { ContainerImage } from '../core/plan.ts';
 import type { Rollout } from '../core/rollout.ts';
-import { lateCounter } from '../core/stores/planned.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../core/text/format.ts';
 import type { Ms } from '../core/units.ts';
+import { harmLine } from './harm.ts';
 import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from './inline.ts';
 import { clockMinute, exactDuration, instant } from './numbers.ts';
-import { currentStep, elapsed, harmOf, isReturned, metricOf, RUNGS, versions, wasAborted } from './subject.ts';
+import { currentStep, elapsed, isReturned, metricOf, RUNGS, versions, wasAborted } from './subject.ts';
 import { unwatchedLines, waitingLines } from './waiting.ts';
 
 /** `shop/checkout` · `1.4.1` → `1.4.2` · since 10:02 UTC · run 812 */
@@ -64,7 +64,7 @@ const story = (rollout: Rollout): readonly (Inline | null)[] => {
 
 /** What leads on from a rollback. Before it has ended there is nothing to do. */
 const nextLine = ({ phase, reason }: Rollout): Inline | null => {
-  const next = phase !== 'rolled-back' || reason === null ? null : nextStep(reason.code);
+  const next = phase !== 'rolled-back' || reason === null ? null : nextStepAfter(reason);
   return next === null ? null : say`${strong(say`What to do next`)}: ${prose(next)}.`;
 };
 
@@ -107,15 +107,6 @@ const trafficReturn = (rollout: Rollout): Inline | null => {
   return say`All traffic is on ${from} again, returned at ${when}, and confirmed${rung}.`;
 };
 
-export const harmLine = (rollout: Rollout): Inline | null => {
-  if (rollout.traffic.firstAt === null) return null;
-  const harm = harmOf(rollout);
-  if (harm === null) return say`How many user requests failed on the canary is not known: no metric counts them.`;
-  const requests = harm.failures === 1 ? 'user request' : 'user requests';
-  const least = lateCounter(rollout.plan) === null ? '' : 'At least ';
-  return say`${strong(say`${least}${formatCount(harm.failures)} ${requests} failed`)} on the canary, of ${formatCount(harm.requests)} that it had.`;
-};
-
 /** Both arms of each metric judged on evidence: what is known of them now, and what was counted over the whole rollout. */
 const comparison = (rollout: Rollout): readonly Inline[] => {
   const kindOf = (name: string) => rollout.plan.metrics.find((spec) => spec.name === name)?.kind ?? 'measured';
@@ -124,6 +115,8 @@ const comparison = (rollout: Rollout): readonly Inline[] => {
     const judged = rollout.steps.at(-1)?.metrics.find((metric) => metric.name === name);
     if (judged?.verdict === 'pass' && judged.odds !== null)
       return [say`${strong(say`${name}`)}: ${prose(judged.explanation)}.`];
+    if (judged?.verdict === 'pending' && rollout.phase === 'promoted')
+      return [say`${strong(say`${name}`)} was not analysed: ${prose(judged.explanation)}.`];
     if (kindOf(name) !== 'counted') return [];
     const canary = `${formatCount(total.canary.failures)} of ${formatCount(total.canary.requests)}`;
     const stable = `${formatCount(total.stable.failures)} of ${formatCount(total.stable.requests)}`;

@@ -88,22 +88,6 @@ export const RUNGS: Readonly<Record<Rung, string>> = {
 
 export const currentStep = (rollout: Rollout): StepRecord | null => rollout.steps.at(-1) ?? null;
 
-/** Requests and failures of the canary over the whole rollout, by the metric that counted most failures; null: nothing counts them. */
-export const harmOf = (rollout: Rollout): { readonly requests: number; readonly failures: number } | null => {
-  if (rollout.traffic.firstAt === null) return { requests: 0, failures: 0 };
-  const counted = new Set(rollout.plan.metrics.filter((metric) => metric.kind === 'counted').map(({ name }) => name));
-  const tallies = rollout.metrics.filter(({ name }) => counted.has(name)).map(({ total }) => total.canary);
-  const [first, ...rest] = tallies;
-  if (first === undefined) return null;
-  return rest.reduce(
-    (worst, next) =>
-      next.failures > worst.failures || (next.failures === worst.failures && next.requests > worst.requests)
-        ? next
-        : worst,
-    first,
-  );
-};
-
 export const metricOf = (step: StepRecord | null, name: string | null): StepMetric | null =>
   step?.metrics.find((metric) => metric.name === name) ?? null;
 

@@ -1,6 +1,6 @@
 import { markdownTable } from 'markdown-table';
 import type { EngineCheck, PlannedEngine } from '../../core/follow/followed.ts';
-import { nextStep } from '../../core/next-step.ts';
+import { nextStepAfter } from '../../core/next-step.ts';
 import { groupOf, refText } from '../../core/objects/objects.ts';
 import type { Plan } from '../../core/plan.ts';
 import type { Rollout } from '../../core/rollout.ts';
@@ -8,9 +8,10 @@ import { formatWeight } from '../../core/text/format.ts';
 import type { Ms } from '../../core/units.ts';
 import { metricBlocks } from '../details.ts';
 import { type Section, section } from '../document.ts';
+import { harmLine } from '../harm.ts';
 import { code, type Inline, joined, prose, say, strong, toMarkdown } from '../inline.ts';
 import { instant } from '../numbers.ts';
-import { dryRunLines, harmLine, subjectLine } from '../sections.ts';
+import { dryRunLines, subjectLine } from '../sections.ts';
 import { isPlainName, ways } from '../steer.ts';
 import { versions } from '../subject.ts';
 import { stepTable } from '../table.ts';
@@ -58,7 +59,7 @@ const rolledBack = (rollout: Rollout, title: string): readonly (Inline | null)[]
     plan.metrics.some(({ name }) => name === reason.metric) ? say`${prose(reason.text)}.` : null,
     say`${title} reports all traffic on ${versions(plan).from} again. The pod template keeps the new version until the next release.`,
     metrics.some(({ sampledAt }) => sampledAt !== null) ? harmLine(rollout) : null,
-    next(nextStep(reason.code)),
+    next(nextStepAfter(reason)),
   ];
 };
 

@@ -1,0 +1,29 @@
+import type { Outcome, PlanDetails } from '../core/outcome.ts';
+import { formatDuration } from '../core/text/format.ts';
+import { type Inline, say } from './inline.ts';
+import { deploymentIn, versions } from './subject.ts';
+
+/** The first thing that somebody should see to before the release; null: nothing. */
+const planDoubt = ({ plan, foresight, findings }: PlanDetails): string | null => {
+  const { placebo = null, metrics = [] } = foresight ?? {};
+  const deciding = metrics.filter(({ dryRun }) => !dryRun);
+  if (plan.metrics.length === 0 && !plan.engine) return 'but nothing judges it beyond the readiness of its pods';
+  if (placebo?.kind === 'replayed' && 30 * placebo.rolledBack > placebo.releases)
+    return 'but good releases would be rolled back by chance';
+  if (deciding.length > 0 && deciding.every((metric) => metric.kind === 'known' && metric.cost === null))
+    return 'but not even a total failure would be noticed';
+  const warnings = findings.filter(({ severity }) => severity === 'warning').length;
+  return warnings === 0 ? null : `with ${warnings === 1 ? '1 warning' : `${warnings} warnings`}`;
+};
+
+export const plannedLine = (outcome: Outcome & { readonly kind: 'planned' }): Inline => {
+  const { plan, durationMs } = outcome.details;
+  const steps = plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
+  const { to } = versions(plan);
+  const deployment = deploymentIn(plan.target.deployment, plan.run.cluster);
+  if (outcome.details.findings.some(({ cannotSucceed }) => cannotSucceed))
+    return say`⚠️ ${deployment}: plan: ${to} would be rolled back: too little user traffic to analyse it; nothing was written`;
+  const doubt = planDoubt(outcome.details);
+  const [sign, but] = doubt === null ? ['🟢', ''] : ['⚠️', `, ${doubt}`];
+  return say`${sign} ${deployment}: plan: ${to} can be released${but}: ${steps}, at least ${formatDuration(durationMs)}; nothing was written`;
+};

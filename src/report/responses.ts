@@ -1,0 +1,149 @@
+// What both versions answered, whether or not it decided anything.
+import { MATTERS, meanSlowdown, msPerUnit } from '../core/judgement/slowdown.ts';
+import { answeredAndDue } from '../core/judgement/unanswered.ts';
+import {
+  boundsIn,
+  type Counts,
+  countIn,
+  FAILED,
+  isClientError,
+  isHttpStatus,
+  isUnanswered,
+  partsOfKey,
+  REQUESTS,
+  routesIn,
+  SUM,
+  slowerThan,
+  totalIn,
+  totalOf,
+} from '../core/readings.ts';
+import type { MetricState, Rollout } from '../core/rollout.ts';
+import type { LatencySpec } from '../core/spec.ts';
+import { formatCount, formatNumber, formatRatio } from '../core/text/format.ts';
+import type { Arm } from '../core/units.ts';
+import { type Section, section } from './document.ts';
+import { code, type Inline, joined, say, strong, toMarkdown } from './inline.ts';
+
+type Arms = Readonly<Record<Arm, Counts>>;
+
+const MOST_STATUSES = 5;
+const MOST_ROUTES = 3;
+/** With fewer requests a remark would be about chance. */
+const ENOUGH = 20;
+
+const statusMix = (counts: Counts): string => {
+  const statuses = [...new Set(Object.keys(counts).map((key) => partsOfKey(key)[0]))].filter(isHttpStatus);
+  const all = statuses.map((status) => ({ status, count: totalOf(counts, status) })).filter(({ count }) => count > 0);
+  return all
+    .sort((a, b) => b.count - a.count)
+    .slice(0, MOST_STATUSES)
+    .map(({ status, count }) => {
+      const name = isUnanswered(status) ? `${status} (no answer)` : status;
+      return `${formatRatio(count / totalOf(counts, REQUESTS))} ${name}`;
+    })
+    .join(', ');
+};
+
+const statusLine = ({ canary, stable }: Arms): Inline | null =>
+  statusMix(canary) === ''
+    ? null
+    : say`${strong(say`Statuses`)}: canary ${statusMix(canary)} · stable ${statusMix(stable) || 'none'}`;
+
+const errorsOn = (counts: Counts, route: string): number =>
+  totalIn(counts, (what, own) => own === route && (what === FAILED || isClientError(what)));
+
+/** Routes on which the canary has far more errors than stable's rate explains. A route that only the canary has is among them. */
+const routesLine = ({ canary, stable }: Arms): Inline | null => {
+  const rateOn = (counts: Counts, route: string): number =>
+    errorsOn(counts, route) / Math.max(1, countIn(counts, REQUESTS, route));
+  const text = (counts: Counts, route: string): string =>
+    countIn(counts, REQUESTS, route) === 0
+      ? 'no requests'
+      : `${formatRatio(rateOn(counts, route))} (${formatCount(errorsOn(counts, route))}/${formatCount(countIn(counts, REQUESTS, route))})`;
+  const worst = routesIn(canary)
+    .map((route) => ({
+      route,
+      excess: errorsOn(canary, route) - 2 * rateOn(stable, route) * countIn(canary, REQUESTS, route),
+    }))
+    .filter(({ route, excess }) => route !== '' && excess >= 3)
+    .sort((a, b) => b.excess - a.excess)
+    .slice(0, MOST_ROUTES)
+    .map(({ route }) => say`${code(route)} canary ${text(canary, route)}, stable ${text(stable, route)}`);
+  return worst.length === 0 ? null : say`${strong(say`Worst routes`)}, by 3xx, 4xx and 5xx: ${joined(worst, ' · ')}`;
+};
+
+/** As `histogram_quantile` interpolates, but for the first and the last bucket, of which only one end is known. */
+const quantile = (counts: Counts, rank: number, ms: number): string => {
+  const slower = (1 - rank) * totalOf(counts, REQUESTS);
+  const bounds = boundsIn(counts).map((bound) => ({ bound: bound * ms, above: totalOf(counts, slowerThan(bound)) }));
+  const index = bounds.findIndex(({ above }) => above <= slower);
+  const [lower, upper] = index < 0 ? [bounds.at(-1), undefined] : [bounds[index - 1], bounds[index]];
+  if (upper === undefined) return `over ${formatNumber(lower?.bound ?? 0, 'ms')}`;
+  if (lower === undefined) return `under ${formatNumber(upper.bound, 'ms')}`;
+  const part = (lower.above - slower) / (lower.above - upper.above);
+  return formatNumber(Number((lower.bound + part * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
+};
+
+const meanOf = (counts: Counts): number => totalOf(counts, SUM) / totalOf(counts, REQUESTS);
+
+const latencyText = (counts: Counts, ms: number): string => {
+  if (totalOf(counts, REQUESTS) === 0) return 'no requests';
+  const mean = meanOf(counts) > 0 ? `, mean ${formatNumber(Number((meanOf(counts) * ms).toPrecision(2)), 'ms')}` : '';
+  return `p50 ${quantile(counts, 0.5, ms)}, p99 ${quantile(counts, 0.99, ms)}${mean}`;
+};
+
+const latencyLines = (
+  { phase }: Rollout,
+  spec: LatencySpec,
+  { latency, counts }: MetricState,
+): readonly (Inline | null)[] => {
+  const ms = msPerUnit(spec);
+  if (ms === null || counts === undefined || totalOf(counts.canary, REQUESTS) === 0) return [];
+  const { canary, stable } = counts;
+  const isFaster =
+    totalOf(canary, REQUESTS) >= ENOUGH &&
+    meanOf(canary) > 0 &&
+    meanOf(stable) >= MATTERS.gross * meanOf(canary) &&
+    (meanOf(stable) - meanOf(canary)) * ms >= 10;
+  const isSlower =
+    phase === 'promoted' && spec.bound === null && latency !== undefined && meanSlowdown(spec, latency) !== null;
+  return [
+    say`${strong(say`Latency`)}: canary ${latencyText(canary, ms)} · stable ${latencyText(stable, ms)}`,
+    isFaster && phase === 'promoted'
+      ? say`⚠️ The canary is much faster than stable. A cache explains that, and so do empty responses: check what it returns.`
+      : null,
+    isSlower
+      ? say`⚠️ The canary's mean latency is clearly higher. The histogram cannot tell whether that lasts, or its buckets are too wide to show it.`
+      : null,
+  ];
+};
+
+const shareLine = ({ plan, phase, reason }: Rollout, { traffic, isPartial }: MetricState): Inline | null => {
+  if (traffic === undefined || isPartial === true || reason?.cause === 'unanswered' || reason?.cause === 'no-users')
+    return null;
+  const { answered, due } = answeredAndDue(traffic, plan);
+  const isClear = Math.abs(answered - due) >= Math.max(ENOUGH, 4 * Math.sqrt(due));
+  const counts = `${formatCount(answered)} requests where its weight should bring about ${formatCount(due)}`;
+  if (isClear && answered < 0.75 * due)
+    return say`⚠️ The canary answered ${counts}. The others bypass the route, stay on stable by a session or a connection, or get no answer.`;
+  return isClear && answered > 1.25 * due && phase !== 'promoted'
+    ? say`⚠️ The canary answered ${counts}. One client that keeps its connection to it may have caused the failures.`
+    : null;
+};
+
+/** Of the first counted metric that has statuses or routes, and of the first latency. */
+export const responseSection = (rollout: Rollout): Section | null => {
+  if (rollout.finishedAt === null) return null;
+  const all = rollout.plan.metrics.flatMap((spec) => {
+    const metric = rollout.metrics.find(({ name }) => name === spec.name);
+    return metric?.counts === undefined ? [] : [{ spec, metric, counts: metric.counts }];
+  });
+  const counted = all.find(({ spec }) => spec.kind === 'counted' && spec.signals !== undefined);
+  const timed = all.find(({ spec }) => spec.kind === 'latency');
+  const lines = [
+    ...(counted === undefined ? [] : [statusLine(counted.counts), routesLine(counted.counts)]),
+    ...(timed?.spec.kind === 'latency' ? latencyLines(rollout, timed.spec, timed.metric) : []),
+    counted === undefined ? null : shareLine(rollout, counted.metric),
+  ].filter((line) => line !== null);
+  return section(null, [lines.map((line) => `- ${toMarkdown(line)}`).join('\n')]);
+};
