@@ -1,18 +1,18 @@
 import { spawn } from 'node:child_process';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
-import { kubeconfig } from '../stack/identity.ts';
-import { BIN } from '../stack/settings.ts';
+import { BIN, PORT } from '../stack/settings.ts';
 import { type ActionRun, type Inputs, startAction, tailOf } from './action.ts';
 import { at, type KubeObject, listAt, textAt } from './json.ts';
 import { paths } from './kube.ts';
 import { serviceAccount } from './objects.ts';
 import type { Context, Shop } from './shop.ts';
 
-// The stack has no kubelet: what one would start of the watchdog's pod is started here, as a process of this machine, with
-// a token of the pod's ServiceAccount and with nothing else.
+// The stack has no kubelet, so the watchdog's container runs here as a process. It gets what a kubelet provides and no more:
+// the ServiceAccount's files at their usual path, the API server's address, and only `sh`, `sleep` and `kubectl` on its PATH.
+// kwok reports the pod as ready without running its probe; e2e/real-node runs the real pod.
 
 export const ACCOUNT = 'watchdog';
 /** Nobody pulls it. */
@@ -82,12 +82,30 @@ export interface WatchdogPod {
   kill(): void;
 }
 
-/** The token of the pod's own account, as the kubelet would mount it. */
-const kubeconfigFor = async ({ kube, stack }: Context, namespace: string, account: string): Promise<string> => {
+/** The files of the pod's ServiceAccount, as the kubelet would mount them. */
+const writeAccount = async (
+  { kube, stack }: Context,
+  folder: string,
+  namespace: string,
+  account: string,
+): Promise<void> => {
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 7200 } };
   const answer = await kube.create(`${paths.serviceAccounts(namespace)}/${account}/token`, request);
-  return kubeconfig(stack.certificate, textAt(answer, 'status', 'token'), namespace, account);
+  const files = { token: textAt(answer, 'status', 'token'), 'ca.crt': stack.certificate, namespace };
+  fs.mkdirSync(folder);
+  for (const [name, text] of Object.entries(files)) fs.writeFileSync(join(folder, name), text, { mode: 0o600 });
 };
+
+/** The programs that docs/watchdog.md asks of the image. */
+const writeImage = (folder: string): void => {
+  fs.mkdirSync(folder);
+  for (const path of ['/bin/sh', '/bin/sleep', join(BIN, 'kubectl')])
+    fs.symlinkSync(path, join(folder, basename(path)));
+};
+
+/** Run in a mount namespace of its own, with the account's folder, the container's PATH and the container's command. */
+const KUBELET = `mount -t tmpfs tmpfs /var/run && mkdir -p /var/run/secrets/kubernetes.io &&
+  ln -s "$1" /var/run/secrets/kubernetes.io/serviceaccount && export PATH="$2" && shift 2 && exec "$@"`;
 
 const jobPath = (namespace: string, deployment: string): string =>
   `${paths.jobs(namespace)}/${deployment}-canary-watchdog`;
@@ -101,7 +119,7 @@ export const watchdogJob = async (
   return status === 200 ? (body as KubeObject) : null;
 };
 
-/** Runs what the Job's pod would run: its command, arguments and variables, and nothing of this process' own but the PATH. */
+/** Runs what the Job's pod would run: its command, arguments and variables, and nothing of this process' own. */
 export const startWatchdogPod = async (
   context: Context,
   namespace: string,
@@ -111,19 +129,18 @@ export const startWatchdogPod = async (
   const template = at(job, 'spec', 'template');
   const { words, env, mounts } = containerOf(template);
   const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-watchdog-'));
-  const config = join(folder, 'kubeconfig');
-  fs.writeFileSync(config, await kubeconfigFor(context, namespace, textAt(template, 'spec', 'serviceAccountName')), {
-    mode: 0o600,
-  });
+  const [account, image] = [join(folder, 'account'), join(folder, 'bin')];
+  await writeAccount(context, account, namespace, textAt(template, 'spec', 'serviceAccountName'));
+  writeImage(image);
   const mounted = ([name, value]: readonly [string, string]) => [name, mounts.includes(value) ? folder : value];
-  const [program = '', ...rest] = words;
-  const child = spawn(program, rest, {
-    cwd: folder,
+  const child = spawn('unshare', ['--mount', 'sh', '-c', KUBELET, 'kubelet', account, image, ...words], {
+    cwd: '/',
     detached: true,
     env: {
       ...Object.fromEntries(Object.entries(env).map(mounted)),
-      PATH: `${BIN}:${process.env['PATH']}`,
-      KUBECONFIG: config,
+      PATH: process.env['PATH'],
+      KUBERNETES_SERVICE_HOST: '127.0.0.1',
+      KUBERNETES_SERVICE_PORT: String(PORT.api),
     },
   });
   let log = '';

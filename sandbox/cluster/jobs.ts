@@ -1,3 +1,4 @@
+import { hasAccount } from './admission.ts';
 import type { Context } from './context.ts';
 import { JOBS, PODS, timestamp } from './context.ts';
 import { isReady } from './kubelet.ts';
@@ -6,12 +7,16 @@ import { isObject, sameJson, viewSpec } from './objects.ts';
 import { createPod, livePods } from './replica-sets.ts';
 import { find, update } from './store.ts';
 
-/** One pod, which never ends by itself: enough of a Job for what waits and watches. Nothing runs in it. */
+const accountOf = (job: KubeObject): string =>
+  viewSpec<{ template?: { spec?: { serviceAccountName?: string } } }>(job).template?.spec?.serviceAccountName ??
+  'default';
+
+/** One pod, which never ends by itself; none without its ServiceAccount. Nothing runs in it: e2e/real-node runs real Jobs. */
 export const reconcileJob = (context: Context, known: KubeObject): void => {
   const { namespace = '', name, uid = '' } = known.metadata;
   const job = find(context.store, JOBS, namespace, name);
   if (job === undefined || job.metadata.uid !== uid || job.metadata.deletionTimestamp !== undefined) return;
-  if (livePods(context, job).length === 0) {
+  if (livePods(context, job).length === 0 && hasAccount(context.store, namespace, accountOf(job))) {
     createPod(context, job, {
       'job-name': name,
       'batch.kubernetes.io/job-name': name,

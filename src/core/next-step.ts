@@ -16,6 +16,8 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'metric-no-data':
     'See that the canary gets requests and the store its series (`command: plan` asks for each metric). With little traffic take longer intervals or larger weights; `on-no-data: ignore` lets a version pass that the metric cannot judge',
   'canary-not-ready': 'Mend what its pods say (`pod-logs: summary` shows their last lines), and release again',
+  'watchdog-not-ready':
+    "Check the watchdog's image, ServiceAccount and Role, and that its pod can reach the API server. Then release again",
   'weight-not-confirmed': 'Look at the status of the route and at the log of its controller, and release again',
   'stable-changed': 'Let nothing but the release write the Deployment meanwhile, and release again',
   'route-changed': 'Let the tool that owns the route leave the weights alone, and release again',

@@ -45,7 +45,7 @@ export interface Observation {
   readonly asWanted: boolean;
   /** Of the traffic the observe effect asked about. */
   readonly verification: Verification | null;
-  /** Of the workload stage the observe effect asked about. */
+  /** Of the workload stage the observe effect asked about, or of the watchdog while it starts. */
   readonly progress: Progress | null;
   /** The route's own fields are as they were found. */
   readonly restored: boolean;

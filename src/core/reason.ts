@@ -7,6 +7,7 @@ export const REASONS = {
   'check-failed': 'The canary did not pass one of `checks`, or could not be asked.',
   'metric-no-data': 'A metric had no data for longer than `no-data-timeout`.',
   'canary-not-ready': 'The canary did not become ready, or lost its last ready pod.',
+  'watchdog-not-ready': 'The watchdog did not start or could not read the Lease, so no traffic was shifted.',
   'weight-not-confirmed': 'The router did not confirm a weight, or the traffic does not fit it.',
   'stable-changed': 'Somebody changed the stable Deployment during the rollout.',
   'route-changed': 'Somebody changed our entries of the route during the rollout.',

@@ -18,7 +18,7 @@ import { seenWithNodes } from './platforms.ts';
 import { mergeSeen, NOTHING_SEEN, readAll } from './read.ts';
 import { bindQueries, counted } from './sampling.ts';
 import { askPods } from './smoke.ts';
-import { keepWatchdog } from './watchdog.ts';
+import { keepWatchdog, watchdogStartup } from './watchdog.ts';
 import { askWorkflow } from './workflows.ts';
 import { write } from './write.ts';
 
@@ -187,7 +187,11 @@ const answerTo = async (
       const first = observe(context, rollout, effect, memory.seen, at);
       const told = await seenWithNodes(cluster, first, effect, memory.seen, signal);
       const observation = told === null ? first : observe(context, rollout, effect, told, at);
-      return { ...answered, kind: 'observed', now: clock.now(), observation };
+      const progress =
+        rollout.stage.name === 'watchdog'
+          ? await watchdogStartup(context, rollout.plan, memory.seen, signal)
+          : observation.progress;
+      return { ...answered, kind: 'observed', now: clock.now(), observation: { ...observation, progress } };
     }
     case 'query':
       return {

@@ -1,9 +1,10 @@
 import { hasMatch } from '../core/cohort.ts';
-import { type Request, refText, type Seen } from '../core/objects/objects.ts';
+import { podsOfJob } from '../core/objects/check-job.ts';
+import { objectIn, objectRef, POD, type Request, refText, type Seen } from '../core/objects/objects.ts';
 import type { Plan } from '../core/plan.ts';
-import type { Rollout } from '../core/rollout.ts';
+import type { Progress, Rollout } from '../core/rollout.ts';
 import type { Ms } from '../core/units.ts';
-import type { WatchdogHealth } from '../ports/watchdog.ts';
+import type { WatchdogHealth, WatchdogPods } from '../ports/watchdog.ts';
 import type { DriveContext } from './context.ts';
 import { refsOf } from './look.ts';
 import { lastResortRequest } from './marking.ts';
@@ -38,6 +39,42 @@ export const watchdogCreation = (
 ): readonly Request[] => {
   const orders = { plan, guard, returns: router.returns(seen, plan.target, guard), lastResort: null };
   return watchdog?.creation(orders, 'dry-run') ?? [];
+};
+
+/** Pods of the Job as it is now: those of a Job that it replaced have the same label. */
+const podsOf = async (
+  { cluster, watchdog, readsLogs = true }: DriveContext,
+  { target }: Plan,
+  seen: Seen,
+  signal: AbortSignal,
+): Promise<WatchdogPods> => {
+  const uid = watchdog === null ? undefined : objectIn(seen, watchdog.ref(target))?.metadata.uid;
+  if (watchdog === null || uid === undefined) return { pods: [], log: '' };
+  const listed = await cluster.list(podsOfJob(watchdog.ref(target)), signal);
+  const all = listed.kind === 'ok' ? listed.value : [];
+  const pods = all.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
+  const pod = pods.at(-1);
+  if (pod === undefined || !readsLogs) return { pods, log: '' };
+  const log = await cluster.logs(objectRef(POD, target.namespace, pod.metadata.name), 'watchdog', 1, false, signal);
+  return { pods, log: log.kind === 'ok' ? log.value : '' };
+};
+
+/** Whether the watchdog has read the Lease, so that traffic may shift. `routes`: a read of `refsOf(…, 'full')`. */
+export const watchdogStartup = async (
+  context: DriveContext,
+  plan: Plan,
+  routes: Seen,
+  signal: AbortSignal,
+): Promise<Progress> => {
+  const { watchdog, cluster } = context;
+  if (watchdog === null) return { kind: 'done' };
+  const read = await readAll(cluster, watchdogReads(context, plan), signal);
+  if (read.kind === 'failed') return { kind: 'pending', waitingFor: `${read.what}: ${read.problem.message}` };
+  const health = watchdog.health(read.seen, plan.target);
+  // A command without the watchdog's inputs starts none. `keepWatchdog` warns of that.
+  const startsNone = health.kind !== 'unready' && watchdogCreation(context, plan, routes).length === 0;
+  if (health.kind === 'alive' || startsNone) return { kind: 'done' };
+  return watchdog.startup(plan, health, await podsOf(context, plan, read.seen, signal));
 };
 
 /** From the first weight on, until the traffic is on its way back or the point of no return is passed. */

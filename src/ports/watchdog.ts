@@ -1,6 +1,7 @@
 import type { Guard } from '../core/objects/marks.ts';
-import type { ObjectRef, Permission, Request, Seen } from '../core/objects/objects.ts';
+import type { KubeObject, ObjectRef, Permission, Request, Seen } from '../core/objects/objects.ts';
 import type { Plan, Target } from '../core/plan.ts';
+import type { Progress } from '../core/rollout.ts';
 
 /** What a watchdog is to do when the runner falls silent, as the adapters planned it at the time it is started. */
 export interface WatchdogOrders {
@@ -21,6 +22,12 @@ export type WatchdogHealth =
   /** It will not come back by itself. */
   | { readonly kind: 'dead'; readonly reason: string };
 
+export interface WatchdogPods {
+  readonly pods: readonly KubeObject[];
+  /** The end of the log of a pod that is not ready; empty when it cannot be read. Hostile text. */
+  readonly log: string;
+}
+
 /**
  * The dead man's switch: a Job in the cluster that returns the traffic when nobody has renewed the Lease for a while.
  * Pure: it turns objects into requests and statements.
@@ -40,6 +47,8 @@ export interface Watchdog {
   remove(seen: Seen, target: Target): readonly Request[];
   /** What the Job's status says. A Job that an earlier rollout left is `absent`. */
   health(seen: Seen, target: Target): WatchdogHealth;
+  /** Whether a watchdog that was just started has read the Lease, and if not, why. */
+  startup(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): Progress;
   /** What the user gives its service account: Role and RoleBinding as YAML. null where no watchdog is asked for. */
   role(plan: Plan): string | null;
 }

@@ -7,6 +7,7 @@ import type { Json } from '../core/units.ts';
 import type { Watchdog, WatchdogHealth } from '../ports/watchdog.ts';
 import { jobOf, jobRef, MANAGED_BY, stateRef } from './job.ts';
 import { roleOf } from './role.ts';
+import { startupOf } from './startup.ts';
 
 const isOurs = (job: KubeObject): boolean =>
   Object.entries(MANAGED_BY).every(([key, value]) => job.metadata.labels?.[key] === value);
@@ -88,5 +89,6 @@ export const jobWatchdog = (own: WatchdogSpec | null): Watchdog => ({
     const job = currentJob(seen, target);
     return job === null ? { kind: 'absent' } : healthOf(job);
   },
+  startup: startupOf,
   role: roleOf,
 });

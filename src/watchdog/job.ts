@@ -28,6 +28,9 @@ const RESTARTS = 100;
 /** Any number but 0: many images with kubectl run as root unless they are told not to. */
 const USER = 65_532;
 const HOME = '/tmp';
+const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** The first weight waits for the readiness probe. */
+const PROBE_EVERY_SECONDS = 2;
 
 export const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
 
@@ -90,6 +93,7 @@ const variablesOf = (orders: WatchdogOrders, stateUid: string, afterMs: Ms): Rea
   // Since the machine's start: monotonic.
   CLOCK: '/proc/uptime',
   HOME,
+  ACCOUNT,
 });
 
 const seconds = (ms: Ms): number => Math.ceil(ms / 1000);
@@ -100,7 +104,11 @@ const containerOf = (orders: WatchdogOrders, stateUid: string, { image, afterMs 
   command: ['sh', '-c', WATCHDOG_SCRIPT],
   args: ['watchdog', ...argumentsOf(orders).map(literal)],
   env: Object.entries(variablesOf(orders, stateUid, afterMs)).map(([name, value]) => ({ name, value: literal(value) })),
-  readinessProbe: { exec: { command: ['sh', '-c', SEES_SCRIPT] }, periodSeconds: 10, timeoutSeconds: 5 },
+  readinessProbe: {
+    exec: { command: ['sh', '-c', SEES_SCRIPT] },
+    periodSeconds: PROBE_EVERY_SECONDS,
+    timeoutSeconds: 5,
+  },
   resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '500m', memory: '128Mi' } },
   securityContext: {
     allowPrivilegeEscalation: false,

@@ -6,7 +6,12 @@
  * Variables: NAMESPACE; STORE, the name of Lease and ConfigMap; STATE, the ConfigMap's uid; ROLLOUT, the value of the
  * way-back marks; AFTER and EVERY, seconds; LAST_NAME, LAST_MARK and LAST_PATCH, the last resort, empty when there is none;
  * CLOCK, a file that begins with seconds since some instant; HOME, a folder that can be written, for kubectl's cache and for
- * `sees`, which the readiness probe reads.
+ * `sees`, which the readiness probe reads; ACCOUNT, the folder in which the kubelet mounts the ServiceAccount's token and CA.
+ * The kubelet adds KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT.
+ *
+ * The script writes its own kubeconfig. kubectl uses the in-cluster configuration only while no flag changes its defaults, and
+ * `--request-timeout` does: it would dial localhost:8080 (k8s.io/client-go v0.34.3, tools/clientcmd/merged_client_builder.go,
+ * `ClientConfig`). `tokenFile` is read on every call, so a rotated token is picked up.
  *
  * Kubernetes expands `$(NAME)` and `$$` in commands: there is no `$$` here, and no variable has the name of a command.
  */
@@ -19,6 +24,14 @@ say() { printf '%s\\n' "$*"; }
 tick() {
   if { read -r up _ < "$CLOCK"; } 2>/dev/null; then clock=\${up%%.*}; else clock=$(date +%s); fi
 }
+
+printf 'no\\n' > "$HOME/sees"
+case $KUBERNETES_SERVICE_HOST in *:*) host=[$KUBERNETES_SERVICE_HOST] ;; *) host=$KUBERNETES_SERVICE_HOST ;; esac
+export KUBECONFIG="$HOME/kubeconfig"
+printf '%s\\n' 'apiVersion: v1' 'kind: Config' 'current-context: pod' \\
+  'contexts: [{ name: pod, context: { cluster: pod, user: pod } }]' \\
+  "clusters: [{ name: pod, cluster: { server: 'https://$host:$KUBERNETES_SERVICE_PORT', certificate-authority: '$ACCOUNT/ca.crt' } }]" \\
+  "users: [{ name: pod, user: { tokenFile: '$ACCOUNT/token' } }]" > "$KUBECONFIG" || exit 1
 
 kube() { kubectl --namespace "$NAMESPACE" --request-timeout=10s "$@"; }
 

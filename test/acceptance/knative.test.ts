@@ -3,11 +3,8 @@ import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectUnharmed, INPUTS, imageIn, inKsvc, isReady, serviceIn, specIn } from './ksvc.ts';
 import { BAD, GOOD, type Shop, STABLE, when } from './shop.ts';
 import { expectStatus, give, HOLDING } from './steering.ts';
+import { withWatchdog } from './watchdog-account.ts';
 
-const WATCHDOG = {
-  'watchdog-image': `registry.example/kubectl@sha256:${'0'.repeat(64)}`,
-  'watchdog-service-account': 'watchdog',
-};
 const SLOW_METRIC = `- name: slow
   histogram: http_request_duration_seconds_bucket{namespace="{{namespace}}", pod=~"{{pods}}"}
   bound: 0.5
@@ -188,7 +185,7 @@ describe('a Service of Knative', () => {
   test(
     'is watched by a Job that could return its traffic',
     inKsvc({ rps: 50 }, async (shop) => {
-      const release = await shop.release({ ...INPUTS, ...WATCHDOG });
+      const release = await shop.release({ ...INPUTS, ...withWatchdog(shop) });
 
       expectStatus(release, 'promoted', 'completed', 0);
       const [job] = shop.cluster.writes().filter(({ verb, resource }) => verb === 'create' && resource === 'jobs');
@@ -221,7 +218,7 @@ describe('a Service of Knative', () => {
   test(
     'is planned without being touched, with its rights and what would be written',
     inKsvc({ rps: 50 }, async (shop) => {
-      const plan = await shop.release({ ...INPUTS, ...WATCHDOG, command: 'plan' });
+      const plan = await shop.release({ ...INPUTS, ...withWatchdog(shop), command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
       for (const text of [

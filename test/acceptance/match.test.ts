@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectClean, expectRejected, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';
+import { withWatchdog } from './watchdog-account.ts';
 
 const MATCH = {
   match: 'header x-plan=beta',
@@ -117,8 +118,7 @@ describe.concurrent('a cohort', () => {
   test(
     'is returned by the orders of the watchdog, and who goes on judges the canary again',
     withCohort(async (shop) => {
-      const image = `registry.example/kubectl@sha256:${'0'.repeat(64)}`;
-      await shop.release({ ...MATCH, until: '0', 'watchdog-image': image, 'watchdog-service-account': 'watchdog' });
+      await shop.release({ ...MATCH, until: '0', ...withWatchdog(shop) });
       const [job] = shop.cluster.list('batch/v1', 'Job', 'shop');
       const [resource, name, , patch] = JSON.parse(JSON.stringify(job)).spec.template.spec.containers[0].args.slice(-4);
       expect([resource, name]).toEqual(['services', 'checkout-canary']);

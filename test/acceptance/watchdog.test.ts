@@ -2,9 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import type { Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, expectUntouched, inShop, of, weightsIn } from './shop.ts';
-
-const IMAGE = `registry.example/kubectl@sha256:${'0'.repeat(64)}`;
-const WATCHDOG = { 'watchdog-image': IMAGE, 'watchdog-service-account': 'watchdog' } as const;
+import { WATCHDOG, withWatchdog } from './watchdog-account.ts';
 
 const jobs = (shop: Shop): readonly string[] =>
   shop.cluster.list('batch/v1', 'Job', 'shop').map(({ metadata }) => metadata.name);
@@ -13,7 +11,7 @@ describe.concurrent('a release with a watchdog', () => {
   test(
     'starts it before the first request can reach the canary, and leaves nothing of it',
     inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ ...WATCHDOG, metrics: ERRORS_METRIC });
+      const release = await shop.release({ ...withWatchdog(shop), metrics: ERRORS_METRIC });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       const calls = shop.cluster.calls.filter(({ dryRun, code }) => !dryRun && code < 300);
@@ -30,9 +28,31 @@ describe.concurrent('a release with a watchdog', () => {
   );
 
   test(
+    'shifts no traffic when the watchdog never reads the Lease, and names the cause',
+    inShop({ rps: 100 }, async (shop) => {
+      const release = await shop.release({ ...WATCHDOG, metrics: ERRORS_METRIC, 'ready-timeout': '20s' });
+
+      expect(release.outputs, release.stdout).toMatchObject({
+        status: 'rolled-back',
+        'reason-code': 'watchdog-not-ready',
+      });
+      expect(release.summary).toContain('Check that the ServiceAccount watchdog exists');
+      expect(release.summary).toContain('The canary never had traffic');
+      expect(new Set(shop.traffic.records.map(({ version }) => version))).toEqual(new Set(['1.4.1']));
+      expect(jobs(shop)).toEqual([]);
+      await expectClean(shop);
+    }),
+  );
+
+  test(
     'that is rolled back leaves nothing of it either',
     inShop({ rps: 200 }, async (shop) => {
-      const release = await shop.release({ ...WATCHDOG, image: BAD, metrics: ERRORS_METRIC, interval: '20s' });
+      const release = await shop.release({
+        ...withWatchdog(shop),
+        image: BAD,
+        metrics: ERRORS_METRIC,
+        interval: '20s',
+      });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
       expect(of(shop.cluster.calls, 'create', 'jobs')).toHaveLength(1);
@@ -44,7 +64,7 @@ describe.concurrent('a release with a watchdog', () => {
   test(
     'is planned with the Role of its account, and its Job is sent dry',
     inShop({ rps: 100 }, async (shop) => {
-      const plan = await shop.release({ ...WATCHDOG, metrics: ERRORS_METRIC, command: 'plan' });
+      const plan = await shop.release({ ...withWatchdog(shop), metrics: ERRORS_METRIC, command: 'plan' });
 
       expect(plan.outputs, plan.stdout).toMatchObject({ status: 'planned' });
       for (const text of [
@@ -77,7 +97,7 @@ describe.concurrent('a release with a watchdog', () => {
         'policy',
       ];
       const token = shop.cluster.token('deployer', [{ apiGroups: groups, resources: ['*'], verbs: ['*'] }]);
-      const release = await shop.release({ ...WATCHDOG, kubeconfig: shop.cluster.kubeconfig(token) });
+      const release = await shop.release({ ...withWatchdog(shop), kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
       expect(release.everything).toContain('get, create, delete jobs in the namespace shop');

@@ -4,7 +4,7 @@ import { CONFIG_MAP, type KubeObject, objectRef, SERVICE } from '../../src/core/
 import type { Rollout } from '../../src/core/rollout.ts';
 import type { DriveContext } from '../../src/drive/context.ts';
 import { NOTHING_SEEN } from '../../src/drive/read.ts';
-import { keepWatchdog, removeWatchdog } from '../../src/drive/watchdog.ts';
+import { keepWatchdog, removeWatchdog, watchdogStartup } from '../../src/drive/watchdog.ts';
 import { write } from '../../src/drive/write.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import { jobWatchdog as watchdogFor } from '../../src/watchdog/index.ts';
@@ -121,6 +121,25 @@ describe('starting the watchdog', () => {
     cluster.interfere((verb) => (verb === 'create' ? { kind: 'forbidden', message: 'no' } : undefined));
 
     expect(await start(cluster)).toMatchObject({ kind: 'refused', code: 'forbidden' });
+  });
+});
+
+describe('waiting for it', () => {
+  const startup = (cluster: FakeCluster, watchdog = jobWatchdog) =>
+    watchdogStartup(aContext(cluster, { watchdog }), PLAN, NOTHING_SEEN, signal());
+
+  test('ends when its pod is ready', async () => {
+    const cluster = aCluster();
+    await start(cluster);
+    expect(await startup(cluster)).toMatchObject({ kind: 'pending' });
+
+    statusOf(cluster, { ready: 1 });
+    expect(await startup(cluster)).toEqual({ kind: 'done' });
+  });
+
+  test('does not hold up a command that has no inputs to start one', async () => {
+    expect(await startup(aCluster(), watchdogFor(null))).toEqual({ kind: 'done' });
+    expect(await startup(aCluster())).toMatchObject({ kind: 'failed', code: 'watchdog-not-ready' });
   });
 });
 

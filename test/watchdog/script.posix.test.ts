@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { orders, podOrders } from './orders.ts';
 import {
   accepting,
@@ -27,6 +28,20 @@ const CANARY = 'deployments.v1.apps-checkout-canary';
 
 const objects = ({ patches }: Told): readonly string[] => patches.map(({ object }) => object);
 const TERMINATED = 143;
+
+test.each([
+  ['10.96.0.1', 'https://10.96.0.1:443'],
+  ['fd00:10:96::1', 'https://[fd00:10:96::1]:443'],
+])('kubectl gets a kubeconfig for the API server at %s, with the mounted token', (host, server) => {
+  const account = '/var/run/secrets/kubernetes.io/serviceaccount';
+  const told = tell(orders(), [renewed()], 5, host);
+
+  expect(told).toMatchObject({ errors: '', sees: 'yes' });
+  expect(parse(told.kubeconfig)).toMatchObject({
+    clusters: [{ cluster: { server, 'certificate-authority': `${account}/ca.crt` } }],
+    users: [{ user: { tokenFile: `${account}/token` } }],
+  });
+});
 
 describe('a live holder', () => {
   test('is left alone for as long as it renews the Lease', () => {

@@ -11,8 +11,12 @@ import { asKubelet } from './pod.ts';
  * script sleeps, so a run takes as long as its processes do.
  */
 
+/** As the real one, it ignores the in-cluster configuration when it gets `--request-timeout`. */
 const KUBECTL = `#!/bin/sh
-while [ $# -gt 0 ]; do case $1 in --namespace) shift 2 ;; --request-timeout=*) shift ;; *) break ;; esac; done
+limit=
+while [ $# -gt 0 ]; do case $1 in --namespace) shift 2 ;; --request-timeout=*) limit=$1; shift ;; *) break ;; esac; done
+if [ -z "$limit" ]; then echo 'a call without a time limit' >&2; exit 64; fi
+if [ ! -s "\${KUBECONFIG:-}" ]; then echo 'The connection to the server localhost:8080 was refused' >&2; exit 1; fi
 if [ -e "$WORLD/down" ]; then echo 'Unable to connect to the server' >&2; exit 1; fi
 read -r now < "$WORLD/clock"
 case "$1 $2" in
@@ -68,13 +72,18 @@ export interface Told {
   readonly errors: string;
   /** What the readiness probe would read. */
   readonly sees: string;
+  /** The kubeconfig that the script wrote. */
+  readonly kubeconfig: string;
 }
 
 const write = (folder: string, name: string, text: string, mode = 0o644): void =>
   fs.writeFileSync(join(folder, name), text, { mode });
 
+const read = (folder: string, name: string): string =>
+  fs.existsSync(join(folder, name)) ? fs.readFileSync(join(folder, name), 'utf8').trim() : '';
+
 /** Runs the Job's container from second 0 to `end`; the Lease was renewed at 0. */
-export const tell = (orders: WatchdogOrders, story: readonly string[], end = 200): Told => {
+export const tell = (orders: WatchdogOrders, story: readonly string[], end = 200, host = '10.96.0.1'): Told => {
   const { command, args, env } = asKubelet(jobFor(orders));
   const world = fs.mkdtempSync(join(tmpdir(), 'canary-watchdog-'));
   try {
@@ -92,6 +101,8 @@ export const tell = (orders: WatchdogOrders, story: readonly string[], end = 200
       encoding: 'utf8',
       env: {
         ...env,
+        KUBERNETES_SERVICE_HOST: host,
+        KUBERNETES_SERVICE_PORT: '443',
         HOME: world,
         CLOCK: join(world, 'clock'),
         WORLD: world,
@@ -111,7 +122,8 @@ export const tell = (orders: WatchdogOrders, story: readonly string[], end = 200
       }),
       log: run.stdout,
       errors: run.stderr,
-      sees: fs.existsSync(join(world, 'sees')) ? fs.readFileSync(join(world, 'sees'), 'utf8').trim() : '',
+      sees: read(world, 'sees'),
+      kubeconfig: read(world, 'kubeconfig'),
     };
   } finally {
     fs.rmSync(world, { recursive: true });

@@ -59,17 +59,25 @@ const besideProxy = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome |
     : null;
 };
 
-/** A test that has not begun says nothing about the canary. */
-const underWay = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
-  const waiting = statusesOf(pods)
+const waitingOf = (pods: readonly KubeObject[]): Fields | undefined =>
+  statusesOf(pods)
     .map((one) => stateOf(one, 'waiting'))
     .find(({ reason }) => reason !== undefined && !STARTING.includes(reason));
-  if (waiting !== undefined && HOPELESS.includes(waiting['reason'])) return told('unasked', wordsOf(waiting));
+
+/** Why a Job's pod does not run: a container's waiting reason, or the scheduler's. Hostile text. */
+export const podTrouble = (pods: readonly KubeObject[]): string | null => {
   const unplaced = pods
     .map(({ status }) => conditionOf(status, 'PodScheduled'))
     .find((one) => one?.['status'] === 'False');
-  const trouble = waiting ?? unplaced ?? null;
-  const why = fieldsOf(job['spec'])['suspend'] === true ? 'it is suspended' : trouble && wordsOf(trouble);
+  const trouble = waitingOf(pods) ?? unplaced ?? null;
+  return trouble && wordsOf(trouble);
+};
+
+/** A test that has not begun says nothing about the canary. */
+const underWay = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
+  const waiting = waitingOf(pods);
+  if (waiting !== undefined && HOPELESS.includes(waiting['reason'])) return told('unasked', wordsOf(waiting));
+  const why = fieldsOf(job['spec'])['suspend'] === true ? 'it is suspended' : podTrouble(pods);
   const hasBegun = pods.some(({ status }) => (fieldsOf(status)['phase'] ?? 'Pending') !== 'Pending');
   return told(hasBegun ? 'started' : 'asked', why);
 };

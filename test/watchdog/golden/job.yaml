@@ -57,6 +57,14 @@ spec:
                 if { read -r up _ < "$CLOCK"; } 2>/dev/null; then clock=${up%%.*}; else clock=$(date +%s); fi
               }
 
+              printf 'no\n' > "$HOME/sees"
+              case $KUBERNETES_SERVICE_HOST in *:*) host=[$KUBERNETES_SERVICE_HOST] ;; *) host=$KUBERNETES_SERVICE_HOST ;; esac
+              export KUBECONFIG="$HOME/kubeconfig"
+              printf '%s\n' 'apiVersion: v1' 'kind: Config' 'current-context: pod' \
+                'contexts: [{ name: pod, context: { cluster: pod, user: pod } }]' \
+                "clusters: [{ name: pod, cluster: { server: 'https://$host:$KUBERNETES_SERVICE_PORT', certificate-authority: '$ACCOUNT/ca.crt' } }]" \
+                "users: [{ name: pod, user: { tokenFile: '$ACCOUNT/token' } }]" > "$KUBECONFIG" || exit 1
+
               kube() { kubectl --namespace "$NAMESPACE" --request-timeout=10s "$@"; }
 
               # What only a living holder changes. Empty: there is no Lease.
@@ -180,13 +188,15 @@ spec:
               value: /proc/uptime
             - name: HOME
               value: /tmp
+            - name: ACCOUNT
+              value: /var/run/secrets/kubernetes.io/serviceaccount
           readinessProbe:
             exec:
               command:
                 - sh
                 - -c
                 - read -r sees < "$HOME/sees" && [ "$sees" = yes ]
-            periodSeconds: 10
+            periodSeconds: 2
             timeoutSeconds: 5
           resources:
             requests:

@@ -117,9 +117,11 @@ export const preparing: readonly StageRule[] = [
   }),
   // When the canary can be reached by all ways that it will have.
   workflows,
-  // Before the first request: from here on the runner may die.
-  stage('watchdog', 'refused-by-cluster', {
+  // The first weight waits until it has read the Lease: from here on the runner may die.
+  stage('watchdog', 'watchdog-not-ready', {
     applies: ({ plan }) => plan.watchdog !== null,
     intent: () => ({ kind: 'watchdog' }),
+    waitingFor: unfinished,
+    deadlineMs: ({ timings }) => timings.readyMs,
   }),
 ];

@@ -1,0 +1,12 @@
+import type { Shop } from './shop.ts';
+
+export const WATCHDOG = {
+  'watchdog-image': `registry.example/kubectl@sha256:${'0'.repeat(64)}`,
+  'watchdog-service-account': 'watchdog',
+} as const;
+
+/** Creates the watchdog's ServiceAccount, as docs/watchdog.md asks, and returns the inputs. */
+export const withWatchdog = (shop: Shop): typeof WATCHDOG => {
+  shop.cluster.apply([{ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'watchdog', namespace: 'shop' } }]);
+  return WATCHDOG;
+};
