@@ -14,7 +14,8 @@ export const shopObjects = (options: ShopOptions = {}): object[] => {
   const { namespace = 'shop', name = 'checkout', image = 'registry.example/checkout:1.4.1', replicas = 3 } = options;
   const { route = name, annotations = {}, templateAnnotations = {} } = options;
   const labels = { app: name };
-  const container = { name, image, ports: [{ name: 'http', containerPort: 8080 }] };
+  const ports = [{ name: 'http', containerPort: 8080 }];
+  const container = { name, image, ports, readinessProbe: { tcpSocket: { port: 'http' } } };
   const template = { metadata: { labels, annotations: templateAnnotations }, spec: { containers: [container] } };
   const deployment = {
     apiVersion: 'apps/v1',

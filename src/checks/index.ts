@@ -12,6 +12,7 @@ import { meshPolicies } from './policies/mesh.ts';
 import { networkPlugins } from './policies/network-plugins.ts';
 import { previewPolicies } from './policies/preview.ts';
 import { gatewayPolicies } from './policies/services.ts';
+import { readinessProbe } from './readiness-probe.ts';
 import { rounding } from './rounding.ts';
 import { sidecars } from './sidecars.ts';
 import { strategy } from './strategy.ts';
@@ -22,6 +23,7 @@ import { volumes } from './volumes.ts';
 export const CHECKS: readonly Check[] = [
   manifest,
   strategy,
+  readinessProbe,
   volumes,
   hostPorts,
   capacity,

@@ -105,6 +105,15 @@ const HOST_PORT: Shape = {
   container: { ports: [{ name: 'http', containerPort: 8080, hostPort: 18_080 }] },
 };
 
+const noProbe = (context: CheckContext): Promise<Outcome> =>
+  released(context, {
+    objects: shop(context.namespace, { container: { readinessProbe: undefined } }),
+    version: '2.0',
+    expect: 'promoted',
+    does: 'warns',
+    text: 'has no readinessProbe',
+  });
+
 const statefulSet = (context: CheckContext): Promise<Outcome> => {
   const { namespace } = context;
   const { spec, metadata } = checkout(namespace, { replicas: 1 });
@@ -203,6 +212,12 @@ export const cases: readonly CheckCase[] = [
     name: 'host-port',
     what: 'two pods with a hostPort, on two nodes',
     run: unsafe(HOST_PORT, 'the plan needs 5, and 2 can take it', 'hostPort'),
+  },
+  {
+    check: 'readiness-probe',
+    name: 'no-readiness-probe',
+    what: 'a container without a readiness probe',
+    run: noProbe,
   },
   ...room,
 ];
