@@ -51,6 +51,8 @@ export interface Observation {
   readonly restored: boolean;
   readonly stable: ArmSeen | null;
   readonly canary: ArmSeen | null;
+  /** Canary pods that may still run, terminating ones included. Absent: this look did not read pods. */
+  readonly canaryPods?: number;
   /** Absent: this look did not read pods. */
   readonly health?: Readonly<Record<Arm, readonly PodHealth[]>>;
 }

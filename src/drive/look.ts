@@ -1,7 +1,7 @@
 import type { ReadRef, Seen } from '../core/objects/objects.ts';
 import { isListRef } from '../core/objects/objects.ts';
 import type { Plan, Target } from '../core/plan.ts';
-import { healthOf, type PodHealth } from '../core/pods/health.ts';
+import { healthOf, mayRun, type PodHealth } from '../core/pods/health.ts';
 import type { ArmSeen, Effect, Observation, Rollout } from '../core/rollout.ts';
 import type { Traffic } from '../core/traffic.ts';
 import type { Arm, Ms } from '../core/units.ts';
@@ -46,6 +46,7 @@ export const observe = (adapters: Adapters, rollout: Rollout, look: Look, seen: 
   return {
     at,
     ...(look.depth === 'pods' && { health: { stable: health('stable'), canary: health('canary') } }),
+    ...(look.depth === 'pods' && { canaryPods: workload.pods(seen, target, 'canary').filter(mayRun).length }),
     asked: look.want,
     traffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
 import type { Shop, ShopOptions } from './shop.ts';
 import { BAD, expectClean, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
+import { as } from './steering.ts';
 
 const WORKER: ShopOptions = { objects: shopObjects({ route: null }).slice(0, 1) };
 /** Pods that a Service can select together with the canary's: its selector asks for less than the Deployment's. */
@@ -35,6 +36,47 @@ const image = (shop: Shop): unknown => {
   return (spec as { template?: { spec?: { containers?: { image?: string }[] } } }).template?.spec?.containers?.[0]
     ?.image;
 };
+
+/** A bad release whose pods take so long to exit. */
+const slowToStop = (delay: string): ShopOptions => ({
+  objects: shopObjects({ route: null, templateAnnotations: { 'sandbox/stop-delay': delay } }).slice(0, 2),
+});
+
+const abortAtFirstStep = async (shop: Shop) => {
+  await shop.ready('shop', 'checkout');
+  await shop.release({ ...SPLIT, until: '25' });
+  return shop.release(
+    { command: 'abort', image: '', weights: '', interval: '', drain: '', route: '' },
+    { ...as('mona'), timeoutMs: 600_000 },
+  );
+};
+
+describe.concurrent('a rollback by the number of pods', () => {
+  test(
+    'reports the traffic as back only when the canary pods are gone',
+    inShop(slowToStop('30s'), async (shop) => {
+      const release = await abortAtFirstStep(shop);
+
+      expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted' });
+      expect(release.summary).toMatch(/returned at .*, 3[01](\.\d)? s after it was asked for, and confirmed/);
+      expect(shop.cluster.list('v1', 'Pod', 'shop')).toHaveLength(3);
+    }),
+  );
+
+  test(
+    'does not confirm the return while pods outlast the wait, and still cleans up',
+    inShop(slowToStop('60m'), async (shop) => {
+      const release = await abortAtFirstStep(shop);
+
+      expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted' });
+      expect(release.stdout).not.toContain('seen to be empty');
+      expect(release.summary).toContain('1 canary pod is still terminating after 5 min');
+      expect(release.summary).toContain('not confirmed yet');
+      expect(release.summary).not.toContain('All traffic is on');
+      expect(shop.cluster.list('apps/v1', 'Deployment', 'shop')).toHaveLength(1);
+    }),
+  );
+});
 
 describe.concurrent('a release by the number of pods', () => {
   test(

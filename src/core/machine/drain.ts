@@ -28,7 +28,11 @@ export const drainedAt = ({ stage, traffic, plan: { timings } }: Rollout): Ms =>
 
 /** Whether the drain was seen rather than waited for. */
 export const drainWasSeen = (rollout: Rollout, now: Ms): boolean =>
-  now < drainedAt(rollout) && isDrained(rollout, now) === null;
+  now < drainedAt(rollout) && isDrained(rollout, now) === null && !leavesPods(rollout);
+
+/** A rollback by pods stopped waiting for them to terminate. */
+const leavesPods = ({ phase, plan, observation }: Rollout): boolean =>
+  phase === 'rolling-back' && plan.abilities.unit === 'pods' && (observation?.canaryPods ?? 0) > 0;
 
 const isCounted = (rollout: Rollout, name: string): boolean =>
   rollout.plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured');

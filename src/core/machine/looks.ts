@@ -73,6 +73,6 @@ export const depthOf = (rollout: Rollout, now: Ms): Extract<Effect, { kind: 'obs
     hasDoubts(rollout) ||
     arePodsDue(rollout, now) ||
     WITH_PODS.includes(name) ||
-    (name === 'shift' && rollout.plan.abilities.unit === 'pods');
+    ((name === 'shift' || name === 'way-back') && rollout.plan.abilities.unit === 'pods');
   return needsPods ? 'pods' : name === 'bake' && !isInDoubt(rollout) ? 'light' : 'full';
 };

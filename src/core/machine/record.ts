@@ -7,8 +7,8 @@ import { foldLives, foldSamples } from './metrics.ts';
 import { foldOutside, outsideMetrics } from './outside.ts';
 import { fullReplicas } from './phases/in-place.ts';
 import { stepReplicas } from './phases/progressing.ts';
-import { usesLastResort } from './phases/rolling-back.ts';
-import { freshLook, unverified } from './phases/rule.ts';
+import { outlastingPods, usesLastResort } from './phases/rolling-back.ts';
+import { freshLook, splitsRequests, unverified } from './phases/rule.ts';
 import { recordWorkflow } from './phases/workflows.ts';
 import { withLook, withPodsDue } from './pods.ts';
 import { foldPoints } from './scrapes.ts';
@@ -42,7 +42,7 @@ export const record = (rollout: Rollout, event: Event): Rollout => {
 const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout => {
   switch (event.kind) {
     case 'observed':
-      return repaired(answered(looked(rollout, event.observation, event.now)), event.now);
+      return withOutlastingPods(repaired(answered(looked(rollout, event.observation, event.now)), event.now));
     case 'observe-failed':
       return {
         ...rollout,
@@ -103,6 +103,13 @@ const looked = (rollout: Rollout, observation: NonNullable<Rollout['observation'
   lookedAt: now,
   metrics: foldLives(rollout.metrics, observation),
 });
+
+const withOutlastingPods = (rollout: Rollout): Rollout => {
+  const text = outlastingPods(rollout);
+  return text === null || rollout.warnings.includes(text)
+    ? rollout
+    : { ...rollout, warnings: [...rollout.warnings, text] };
+};
 
 const acknowledged = (rollout: Rollout, raw: string): Rollout => ({
   ...rollout,
@@ -204,9 +211,12 @@ const held = (rollout: Rollout, now: Ms): Rollout => {
   if (!shifts || rollout.stage.verifiedAt !== null || unverified(rollout, now) !== null) return rollout;
   const verification = rollout.observation?.verification;
   const rung = verification?.kind === 'reached' ? verification.rung : rollout.traffic.rung;
+  // Where pods are the weight, traffic is back when they are gone, not when the write was accepted.
+  const isBackNow = rollout.stage.name === 'way-back' && !splitsRequests(rollout);
+  const wayBackDoneAt = isBackNow ? now : rollout.traffic.wayBackDoneAt;
   return {
     ...rollout,
     stage: { ...rollout.stage, verifiedAt: now },
-    traffic: { ...rollout.traffic, verified: rollout.traffic.wanted, rung },
+    traffic: { ...rollout.traffic, verified: rollout.traffic.wanted, rung, wayBackDoneAt },
   };
 };

@@ -68,7 +68,10 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
       ? 'sending all traffic to the canary'
       : `the canary gets ${formatWeight(traffic.wanted.canary)}, which it has the pods for`,
   'keep-capacity': () => 'scaling the canary for all traffic',
-  'way-back': () => 'returning all traffic to stable',
+  'way-back': ({ plan, traffic }) =>
+    plan.abilities.unit === 'pods' && traffic.firstAt !== null
+      ? 'returning all traffic to stable: scaling the canary to 0 and waiting for its pods to terminate'
+      : 'returning all traffic to stable',
   drain: () => 'waiting until the canary gets no request any more',
   'restore-route': () => 'putting the route back as it was',
   'remove-canary': ({ plan }) => `removing the Deployment ${plan.target.canaryDeployment}`,

@@ -25,11 +25,15 @@ const endOf = (status: unknown): string => {
   return reason === 'OOMKilled' ? reason : typeof exitCode === 'number' ? `exit code ${exitCode}` : '';
 };
 
+/** Its containers may still run, also while it terminates. */
+export const mayRun = ({ status }: KubeObject): boolean =>
+  !['Failed', 'Succeeded'].includes(textOf(fieldsOf(status)['phase']) ?? '');
+
 /** One that is deleted, evicted or shut down with its node says nothing about its version. */
-const stays = ({ metadata, status }: KubeObject): boolean =>
-  metadata.deletionTimestamp === undefined &&
-  !['Failed', 'Succeeded'].includes(textOf(fieldsOf(status)['phase']) ?? '') &&
-  !isTrue(conditionOf(status, 'DisruptionTarget'));
+const stays = (pod: KubeObject): boolean =>
+  pod.metadata.deletionTimestamp === undefined &&
+  mayRun(pod) &&
+  !isTrue(conditionOf(pod['status'], 'DisruptionTarget'));
 
 export const healthOf = (pods: readonly KubeObject[]): readonly PodHealth[] =>
   pods

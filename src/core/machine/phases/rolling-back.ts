@@ -1,8 +1,20 @@
 import type { Observation, Rollout } from '../../rollout.ts';
+import { formatDuration } from '../../text/format.ts';
 import { weightOnly } from '../../traffic.ts';
+import type { Ms } from '../../units.ts';
 import { isDrained } from '../drain.ts';
 import { cleaning } from './cleaning.ts';
-import { freshLook, type StageRule, splitsRequests, stage, succeeds, unfinished, unverified } from './rule.ts';
+import {
+  freshLook,
+  lingeringPods,
+  type StageRule,
+  splitsRequests,
+  stage,
+  succeeds,
+  unfinished,
+  unreached,
+  unverified,
+} from './rule.ts';
 
 /** The weight patch may be refused this often before the canary Service is pointed at stable's pods. */
 export const REFUSALS_BEFORE_LAST_RESORT = 3;
@@ -19,12 +31,26 @@ const stillInFlight = ({ open }: Rollout): boolean =>
 const isTaken = ({ verification }: Observation): boolean =>
   verification?.kind === 'refused' || (verification?.kind === 'pending' && verification.taken === true);
 
+/** A grace period may be hours, and a pod on a lost node never exits. A cancelled job has five minutes for everything. */
+const terminationLimit = ({ reason }: Rollout): Ms => (reason?.code === 'cancelled' ? 60_000 : 5 * 60_000);
+
+/** The warning for canary pods that are no longer waited for; null while they are, or when there are none. */
+export const outlastingPods = (rollout: Rollout): string | null => {
+  const { stage, observation } = rollout;
+  const [pods, limit] = [lingeringPods(rollout), terminationLimit(rollout)];
+  if (pods === 0 || stage.write.kind !== 'done' || (observation?.at ?? 0) - stage.since < limit) return null;
+  const count = pods === 1 ? '1 canary pod is' : `${pods} canary pods are`;
+  return `${count} still terminating after ${formatDuration(limit)}. Clients with open connections may reach the new version until then`;
+};
+
 /** After the last resort the weights stand as they are, and every one of them leads to stable. */
 const notReturned = (rollout: Rollout, now: number): string | null => {
   if (stillInFlight(rollout)) return 'a write that was under way';
   if (usesLastResort(rollout) && rollout.stage.write.kind === 'done') return null;
   const look = freshLook(rollout);
   if (look?.asWanted !== true) return unverified(rollout, now) ?? 'the weights to be back';
+  if (lingeringPods(rollout) > 0)
+    return outlastingPods(rollout) === null ? unverified(rollout, now) : unreached(rollout);
   // Others took our entries out of the route: nothing leads to the canary, and no status will ever name our weights.
   const hasSettled = now - rollout.stage.since >= rollout.plan.timings.settleMs;
   return hasSettled && (look.trafficProblem !== null || isTaken(look)) ? null : unverified(rollout, now);

@@ -80,11 +80,19 @@ export const unreached = (rollout: Rollout): string | null => {
   return verification.kind === 'refused' ? verification.reason : null;
 };
 
+/**
+ * Canary pods that a rollback still waits for where pods are the weight. A pod that has left the Service's endpoints keeps
+ * serving its open connections until it exits.
+ */
+export const lingeringPods = (rollout: Rollout): number =>
+  rollout.stage.name === 'way-back' && !splitsRequests(rollout) ? (freshLook(rollout)?.canaryPods ?? 0) : 0;
+
 /** Whether the traffic wanted is in force, on the highest rung that the router reaches without traffic, or settled. */
 export const unverified = (rollout: Rollout, now: Ms): string | null => {
   const open = unreached(rollout);
   const verification = freshLook(rollout)?.verification;
   if (open !== null || verification?.kind !== 'reached') return open ?? 'the router';
+  if (lingeringPods(rollout) > 0) return 'the canary pods to terminate';
   // A router that only shows what was written tells nothing about its proxies.
   if (verification.rung === rollout.plan.abilities.rung && verification.rung !== 'V0') return null;
   const writtenAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : now;
