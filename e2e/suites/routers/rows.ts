@@ -23,7 +23,7 @@ const TRAEFIK = 'official, github.com/traefik/traefik/v3 3.7.10';
 const F5 = 'official of 2021, github.com/nginxinc/kubernetes-ingress 1.12.5';
 const ARGO = 'official, as in github.com/argoproj/argo-rollouts 1.9.1';
 
-const BY_TRAEFIK = 'Traefik 3.7.10';
+const BY_TRAEFIK = 'Traefik 3.7.1';
 const BY_ISTIO = 'istiod 1.31 + Envoy';
 
 const NGINX = 'nginx 1.22, configured as its controller does';
@@ -54,7 +54,7 @@ export const ROWS: readonly RouterRow[] = [
   row('virtualservice-host', 'istio', 'VirtualService', ISTIO, BY_ISTIO, 'by host'),
   row('virtualservice-subset', 'istio', 'VirtualService', ISTIO, BY_ISTIO, 'by subset'),
   row('virtualservice-shared', 'istio', 'VirtualService', ISTIO, BY_ISTIO, 'by subset, beside another Deployment'),
-  row('replicas', 'replicas', 'Deployment', BUILT_IN, 'Deployments, behind Traefik 3.7.10'),
+  row('replicas', 'replicas', 'Deployment', BUILT_IN, 'Deployments, behind Traefik 3.7.1'),
   row('alb', 'alb', 'Ingress', BUILT_IN, null, 'with action annotations'),
   row('nginx', 'nginx', 'Ingress', BUILT_IN, `${BY_TRAEFIK} (its nginx provider)`, 'with canary annotations'),
   row('ingressroute', 'traefik', 'IngressRoute', TRAEFIK, BY_TRAEFIK),
