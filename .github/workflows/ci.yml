@@ -52,5 +52,10 @@ jobs:
         with:
           path: ~/.cache/canary-rollout-stack
           key: stack-${{ runner.os }}-${{ hashFiles('e2e/stack/build.sh') }}
+      # The runner has cgroup v2, so the cases of e2e/real-node run on kind.
+      - run: e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
       # Root, because the stack lives in a network namespace of its own.
-      - run: sudo --preserve-env=PATH,HOME .ci/run
+      - run: sudo --preserve-env=PATH,HOME,CANARY_E2E_KUBECONFIG,CANARY_E2E_REGISTRY .ci/run
+        env:
+          CANARY_E2E_KUBECONFIG: ${{ runner.temp }}/kind.yaml
+          CANARY_E2E_REGISTRY: localhost:5001

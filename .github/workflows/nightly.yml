@@ -53,6 +53,26 @@ jobs:
       - if: always()
         run: sudo --preserve-env=PATH,HOME npm run page
 
+  real-apps:
+    name: e2e, real apps on kind
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: npm ci
+      - run: e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
+      # Root, because missing Debian packages are installed.
+      - run: sudo --preserve-env=PATH,HOME npm run e2e:node -- --kubeconfig "$RUNNER_TEMP/kind.yaml" --registry localhost:5001
+
   explore:
     name: random releases and planted defects
     runs-on: ubuntu-latest

@@ -1,0 +1,20 @@
+// Express and express-prom-bundle with their defaults, and no SIGTERM handler. The image sets VERSION and FAULT.
+const express = require('express');
+const promBundle = require('express-prom-bundle');
+
+/** @type {Record<string, string | undefined>} */
+const { VERSION, FAULT } = process.env;
+
+const app = express();
+app.use(promBundle());
+app.get('/healthz', (_, response) => response.send('ok'));
+app.get('/api/:resource', (request, response) => {
+  response.set('x-version', VERSION);
+  if (FAULT === 'hang') return;
+  if (FAULT === 'unauthorized') return void response.sendStatus(401);
+  const isBroken = FAULT === 'fail100' || (FAULT === 'fail50' && Math.random() < 0.5);
+  if (isBroken || (FAULT === 'fail-pay' && request.params.resource === 'pay'))
+    throw new TypeError('total is undefined');
+  setTimeout(() => response.json({ ok: true }), 20);
+});
+app.listen(8080, () => console.log('listening on 8080'));

@@ -1,0 +1,71 @@
+import { tailOf } from '../harness/action.ts';
+import { at, listAt } from '../harness/json.ts';
+import type { Sample } from './apps/client/client.ts';
+import type { Release, Scene } from './scene.ts';
+
+export const failedOf = (samples: readonly Sample[]): readonly Sample[] =>
+  samples.filter(({ result }) => result !== '200');
+
+/** As in `44 of 2400 (timeout: 40, 502: 4)`. */
+export const failuresText = (samples: readonly Sample[]): string => {
+  const failed = failedOf(samples);
+  const kinds = [...Map.groupBy(failed, ({ result }) => result)].map(([result, all]) => `${result}: ${all.length}`);
+  return `${failed.length} of ${samples.length}${kinds.length === 0 ? '' : ` (${kinds.join(', ')})`}`;
+};
+
+export const outcomeOf = ({ run: { outputs } }: Release): string =>
+  outputs['status'] === undefined ? 'killed' : `${outputs['status']}, ${outputs['reason-code']}`;
+
+export const stepsOf = ({ run }: Release): number => listAt(run.result, 'steps').length;
+
+/** `result.harm` of the report; null where it has no count. */
+export const harmOf = ({ run }: Release, field: 'canaryFailures' | 'canaryRequests'): number | null => {
+  const count = at(run.result, 'harm', field);
+  return typeof count === 'number' ? count : null;
+};
+
+/** The report gives its count of failed requests as a lower bound. */
+export const isLowerBound = ({ run }: Release): boolean =>
+  /at least [\d ,\u202f\u00a0]+ user requests? failed/i.test(run.summary);
+
+export const assertOutcome = ({ claim }: Scene, release: Release, expected: string): void => {
+  const outcome = outcomeOf(release);
+  claim(
+    `${release.label} ends as ${expected}`,
+    outcome === expected,
+    outcome === expected ? outcome : `${outcome}: ${tailOf(release.run)}`,
+  );
+};
+
+export const assertRolledBack = (scene: Scene, release: Release, mostSteps: number): void => {
+  assertOutcome(scene, release, 'rolled-back, metric-failed');
+  const steps = stepsOf(release);
+  scene.claim(`${release.label} gets no further than step ${mostSteps}`, steps <= mostSteps, `step ${steps}`);
+};
+
+export const assertNoFailures = ({ claim }: Scene, { label, samples }: Release): void =>
+  claim(
+    `no request fails during ${label}`,
+    samples.length > 0 && failedOf(samples).length === 0,
+    failuresText(samples),
+  );
+
+/** The count equals the clients' own, or is marked as a lower bound and is one. */
+export const assertTrueHarm = ({ claim }: Scene, release: Release): void => {
+  const [reported, seen] = [harmOf(release, 'canaryFailures'), failedOf(release.samples).length];
+  const isTrue = reported !== null && (isLowerBound(release) ? reported <= seen : reported === seen);
+  const text = `report: ${isLowerBound(release) ? 'at least ' : ''}${reported}, clients: ${seen}`;
+  claim(`the failed-request count of ${release.label} is true`, seen > 0 && isTrue, text);
+};
+
+export const assertReports = ({ claim }: Scene, { run }: Release, what: string, pattern: RegExp): void =>
+  claim(`the report ${what}`, pattern.test(run.summary), pattern.exec(run.summary)?.[0] ?? `no match for ${pattern}`);
+
+export const assertAllOn = ({ claim }: Scene, what: string, samples: readonly Sample[], version: string): void => {
+  const others = samples.filter((sample) => sample.version !== version || sample.result !== '200');
+  claim(
+    what,
+    samples.length > 0 && others.length === 0,
+    `${samples.length - others.length} of ${samples.length} answered by ${version}`,
+  );
+};

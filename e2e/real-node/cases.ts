@@ -1,0 +1,161 @@
+import type { Inputs } from '../harness/action.ts';
+import {
+  assertAllOn,
+  assertNoFailures,
+  assertOutcome,
+  assertReports,
+  assertRolledBack,
+  assertTrueHarm,
+  outcomeOf,
+} from './assertions.ts';
+import { manifest } from './cluster.ts';
+import type { Scene, Setup } from './scene.ts';
+import { lostRunner, missingRole } from './watchdog.ts';
+
+export interface Case extends Setup {
+  /** For the command line, and the end of its namespace's name. */
+  readonly name: string;
+  readonly title: string;
+  /** Whether `--short`, and so `.ci/run`, plays it. */
+  readonly isShort?: boolean;
+  readonly play: (scene: Scene) => Promise<void>;
+}
+
+const PROMOTED = 'promoted, completed';
+const QUICK: Inputs = { interval: '20s' };
+/** `auto` finds Traefik's counters first. */
+const BY_PODS: Inputs = { metrics: '- preset: http' };
+const REPLICAS: Inputs = { route: 'replicas', weights: '25, 50' };
+
+const good = async (scene: Scene): Promise<void> => {
+  const release = await scene.release('v2', QUICK);
+  assertOutcome(scene, release, PROMOTED);
+  assertNoFailures(scene, release);
+  const { endedAt } = release.run;
+  assertAllOn(scene, 'the new version serves everything', await scene.samples(endedAt, endedAt + 2_000), 'v2');
+};
+
+const coldStart = async (scene: Scene): Promise<void> =>
+  assertOutcome(scene, await scene.release('v2', QUICK), PROMOTED);
+
+const workers = async (scene: Scene): Promise<void> => {
+  const release = await scene.release('v2', { ...QUICK, ...BY_PODS, weights: '20, 50' });
+  assertOutcome(scene, release, PROMOTED);
+  assertReports(scene, release, 'mentions the workers', /.*\bworker.*/i);
+};
+
+const bad =
+  (tag: string, mostSteps: number, inputs: Inputs = {}) =>
+  async (scene: Scene): Promise<void> => {
+    const release = await scene.release(tag, inputs);
+    assertRolledBack(scene, release, mostSteps);
+    assertTrueHarm(scene, release);
+  };
+
+/** The second canary has the Service name of the first, so Traefik may continue the first one's series. */
+const twiceBad = async (scene: Scene): Promise<void> => {
+  for (const tag of ['fail50', 'fail100']) await bad(tag, 1, { weights: '20, 50' })(scene);
+};
+
+const oneRoute = async (scene: Scene): Promise<void> => {
+  const release = await scene.release('fail-pay', BY_PODS);
+  assertOutcome(scene, release, 'rolled-back, metric-failed');
+  assertReports(scene, release, 'names the route', /.*\/api\/pay.*/);
+};
+
+const keepAlive = async (scene: Scene): Promise<void> => {
+  const release = await scene.release('fail50', { ...REPLICAS, ...QUICK });
+  assertAllOn(scene, 'the pool stays on stable', release.samples, 'v1');
+  scene.claim('it is not promoted', release.run.outputs['status'] === 'rolled-back', outcomeOf(release));
+  assertReports(scene, release, 'names the cause', /.*keep-alive.*/i);
+};
+
+/** The report gives a time of day in UTC, in whole seconds. */
+const returnedAt = (summary: string, endedAt: number): number => {
+  const [, time] = /returned at (\d\d:\d\d:\d\d)/.exec(summary) ?? [];
+  const sameDay = Date.parse(`${new Date(endedAt).toISOString().slice(0, 10)}T${time}Z`);
+  return (sameDay > endedAt ? sameDay - 86_400_000 : sameDay) + 1_000;
+};
+
+const replicasRollback = async (scene: Scene): Promise<void> => {
+  const release = await scene.release('fail50', REPLICAS);
+  assertOutcome(scene, release, 'rolled-back, metric-failed');
+  const { summary, endedAt } = release.run;
+  const later = await scene.samples(returnedAt(summary, endedAt), endedAt + 5_000);
+  assertAllOn(scene, 'the canary serves nobody after the reported return', later, 'v1');
+};
+
+const noProbe = async (scene: Scene): Promise<void> => {
+  const plan = await scene.release('v2', { command: 'plan' });
+  assertOutcome(scene, plan, 'planned, planned');
+  assertReports(scene, plan, 'warns', /has no readinessProbe on container app/);
+};
+
+const checks = async (scene: Scene): Promise<void> => {
+  const rule = { apiGroups: ['batch', ''], resources: ['jobs', 'pods/proxy'], verbs: ['get', 'create', 'delete'] };
+  const patch = JSON.stringify([{ op: 'add', path: '/rules/-', value: rule }]);
+  await scene.kubectl(['patch', 'role/canary-rollout', '--type=json', '-p', patch]);
+  const files = { 'smoke-test.yaml': manifest('smoke-test.yaml', { image: scene.images.byDigest('kubectl') }) };
+  const inputs = { ...QUICK, weights: '50, 80', until: '50', checks: '- /healthz\n- job: smoke-test.yaml' };
+  const broken = await scene.release('fail-pay', inputs, files);
+  assertOutcome(scene, broken, 'rolled-back, check-failed');
+  assertAllOn(scene, 'no user reaches the broken canary', broken.samples, 'v1');
+  assertOutcome(scene, await scene.release('v2', inputs, files), 'paused, paused');
+};
+
+/** Longest first: they start in this order. */
+export const CASES: readonly Case[] = [
+  {
+    name: 'cold-spring',
+    title: 'a good release of a JVM that starts cold, with half a CPU',
+    app: 'spring',
+    cpuLimit: '500m',
+    loads: [{ rps: 60 }],
+    play: coldStart,
+  },
+  { name: 'good', title: 'a good release', app: 'express', isShort: true, play: good },
+  {
+    name: 'keep-alive',
+    title: '`route: replicas`; a connection pool never reaches the bad canary',
+    app: 'express',
+    replicas: 3,
+    loads: [{ direct: true, maxSockets: 4 }],
+    play: keepAlive,
+  },
+  {
+    name: 'workers',
+    title: 'a good release; three workers share one metrics port',
+    app: 'fastapi',
+    workers: 3,
+    play: workers,
+  },
+  {
+    name: 'one-route',
+    title: "a route with 2% of the traffic fails; the pods' counters",
+    app: 'fastapi',
+    play: oneRoute,
+  },
+  { name: 'twice-bad', title: 'two bad releases in a row', app: 'express', play: twiceBad },
+  { name: 'hang', title: "never answers; Traefik's counters", app: 'express', isShort: true, play: bad('hang', 2) },
+  { name: 'hang-pods', title: "never answers; the pods' counters", app: 'fastapi', play: bad('hang', 2, BY_PODS) },
+  { name: 'checks', title: 'a Job in `checks` fails one release and passes the next', app: 'express', play: checks },
+  {
+    name: 'replicas',
+    title: '`route: replicas`; bad pods keep serving open connections',
+    app: 'express',
+    replicas: 3,
+    loads: [{ direct: true, clients: 19, reconnectMs: 60_000 }],
+    play: replicasRollback,
+  },
+  { name: 'watchdog', title: 'the runner is killed at 50%', app: 'express', isShort: true, play: lostRunner },
+  { name: 'unauthorized', title: 'answers 401 to everyone', app: 'express', play: bad('unauthorized', 1) },
+  { name: 'watchdog-rbac', title: "the watchdog's Role is missing", app: 'express', play: missingRole },
+  { name: 'no-probe', title: 'no readiness probe', app: 'fastapi', hasProbe: false, play: noProbe },
+];
+
+export const casesNamed = (names: readonly string[]): readonly Case[] => {
+  const unknown = names.filter((name) => !CASES.some((one) => one.name === name));
+  if (unknown.length > 0)
+    throw new Error(`unknown case: ${unknown.join(', ')} (known: ${CASES.map(({ name }) => name).join(' ')})`);
+  return CASES.filter(({ name }) => names.includes(name));
+};

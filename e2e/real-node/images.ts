@@ -1,0 +1,107 @@
+// Assembles OCI images from the layers of build.sh, and pushes them to a registry over plain HTTP.
+import { createHash } from 'node:crypto';
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { BIN } from '../stack/settings.ts';
+
+const OCI = 'application/vnd.oci.image';
+
+interface Image {
+  /** On top of `base`; steps of build.sh. */
+  readonly layers: readonly string[];
+  readonly command: readonly string[];
+  /** A tag is the container's VERSION and its FAULT. The apps know no fault `v1` or `v2`. */
+  readonly tags: readonly string[];
+}
+
+const IMAGES = {
+  pause: { layers: [], command: ['sh', '-c', 'trap exit TERM INT; sleep 2147483647 & wait'], tags: ['1'] },
+  kubectl: { layers: ['kubectl'], command: ['sh'], tags: ['1'] },
+  traefik: { layers: ['traefik'], command: ['traefik'], tags: ['1'] },
+  prometheus: { layers: ['prometheus'], command: ['prometheus'], tags: ['1'] },
+  client: { layers: ['nodejs', 'client'], command: ['node', 'client.ts'], tags: ['1'] },
+  express: {
+    layers: ['nodejs', 'express'],
+    command: ['node', 'server.js'],
+    tags: ['v1', 'v2', 'hang', 'unauthorized', 'fail50', 'fail100', 'fail-pay'],
+  },
+  fastapi: {
+    layers: ['fastapi'],
+    command: ['python3', '-m', 'uvicorn', 'main:app', '--host', '0.0.0.0', '--port', '8080'],
+    tags: ['v1', 'v2', 'hang', 'fail-pay'],
+  },
+  spring: { layers: ['spring'], command: ['/opt/java/bin/java', '-jar', 'app.jar'], tags: ['v1', 'v2'] },
+} as const satisfies Readonly<Record<string, Image>>;
+
+export type ImageName = keyof typeof IMAGES;
+
+/** What every run needs beside its apps. */
+export const PLATFORM_IMAGES: readonly ImageName[] = ['pause', 'kubectl', 'traefik', 'prometheus', 'client'];
+
+export const layersOf = (names: readonly ImageName[]): readonly string[] => [
+  ...new Set(['base', ...names.flatMap((name) => IMAGES[name].layers)]),
+];
+
+interface Descriptor {
+  readonly mediaType: string;
+  readonly digest: string;
+  readonly size: number;
+}
+
+const digestOf = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+
+const send = async (url: URL, options: RequestInit): Promise<Response> => {
+  const response = await fetch(url, options);
+  if (!response.ok) throw new Error(`${options.method} ${url}: ${response.status} ${await response.text()}`);
+  return response;
+};
+
+/** A monolithic upload: https://github.com/opencontainers/distribution-spec/blob/v1.1.0/spec.md#post-then-put */
+const pushBlob = async (repository: URL, body: Buffer<ArrayBuffer>, mediaType: string): Promise<Descriptor> => {
+  const digest = digestOf(body);
+  if (!(await fetch(new URL(`blobs/${digest}`, repository), { method: 'HEAD' })).ok) {
+    const session = await send(new URL('blobs/uploads/', repository), { method: 'POST' });
+    const upload = new URL(session.headers.get('location') ?? '', repository);
+    upload.searchParams.set('digest', digest);
+    await send(upload, { method: 'PUT', body, headers: { 'content-type': 'application/octet-stream' } });
+  }
+  return { mediaType, digest, size: body.length };
+};
+
+const pushTag = async (repository: URL, image: Image, layers: readonly Descriptor[], tag: string): Promise<string> => {
+  const env = ['PATH=/usr/local/bin:/usr/bin:/bin', `VERSION=${tag}`, `FAULT=${tag}`];
+  const description = {
+    architecture: 'amd64',
+    os: 'linux',
+    config: { Cmd: image.command, WorkingDir: '/app', Env: env },
+    rootfs: { type: 'layers', diff_ids: layers.map(({ digest }) => digest) },
+  };
+  const config = await pushBlob(repository, Buffer.from(JSON.stringify(description)), `${OCI}.config.v1+json`);
+  const mediaType = `${OCI}.manifest.v1+json`;
+  const body = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, config, layers }));
+  await send(new URL(`manifests/${tag}`, repository), { method: 'PUT', body, headers: { 'content-type': mediaType } });
+  return digestOf(body);
+};
+
+export interface Images {
+  byTag(name: ImageName, tag: string): string;
+  /** Of an image that has only the tag `1`. */
+  byDigest(name: ImageName): string;
+}
+
+export const pushImages = async (registry: string, names: readonly ImageName[]): Promise<Images> => {
+  const digests = new Map<string, string>();
+  for (const name of names) {
+    const repository = new URL(`http://${registry}/v2/${name}/`);
+    const layers: Descriptor[] = [];
+    for (const layer of layersOf([name])) {
+      const tar = fs.readFileSync(join(BIN, 'real-node/layers', `${layer}.tar`));
+      layers.push(await pushBlob(repository, tar, `${OCI}.layer.v1.tar`));
+    }
+    for (const tag of IMAGES[name].tags) digests.set(name, await pushTag(repository, IMAGES[name], layers, tag));
+  }
+  return {
+    byTag: (name, tag) => `${registry}/${name}:${tag}`,
+    byDigest: (name) => `${registry}/${name}@${digests.get(name)}`,
+  };
+};

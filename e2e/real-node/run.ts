@@ -1,0 +1,67 @@
+// The shipped bundle against a real kubelet and real apps, with the failures counted by the clients.
+//
+//   npm run e2e:node [-- CASE... --short --list --logs FOLDER --kubeconfig FILE --registry HOST:PORT]
+
+import { execFileSync, spawn } from 'node:child_process';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { keepBundle } from '../harness/bundle.ts';
+import { CASES, type Case, casesNamed } from './cases.ts';
+import { layersOf, PLATFORM_IMAGES } from './images.ts';
+
+/** Of the local node, as in env.sh. */
+const REGISTRY = 'localhost:5000';
+
+interface Options {
+  readonly cases: readonly Case[];
+  readonly logs: string;
+  /** null: start the local node. */
+  readonly cluster: { readonly kubeconfig: string; readonly registry: string } | null;
+}
+
+const here = (file: string): string => join(import.meta.dirname, file);
+
+const readOptions = (): Options => {
+  const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
+  const options = { short: flag, list: flag, logs: text, kubeconfig: text, registry: text };
+  const { values, positionals } = parseArgs({ allowPositionals: true, options });
+  if (values.list) {
+    for (const { name, app, title } of CASES) console.log(`${name.padEnd(14)} ${app.padEnd(8)} ${title}`);
+    process.exit(0);
+  }
+  const { kubeconfig = process.env['CANARY_E2E_KUBECONFIG'], registry = process.env['CANARY_E2E_REGISTRY'] } = values;
+  if ((kubeconfig === undefined) !== (registry === undefined))
+    throw new Error("--kubeconfig and --registry go together: the cluster pulls the suite's images from that registry");
+  return {
+    cases: positionals.length > 0 ? casesNamed(positionals) : CASES.filter(({ isShort }) => isShort || !values.short),
+    logs: resolve(values.logs ?? fs.mkdtempSync(join(tmpdir(), 'canary-rollout-e2e-node-'))),
+    cluster: kubeconfig === undefined || registry === undefined ? null : { kubeconfig: resolve(kubeconfig), registry },
+  };
+};
+
+const main = ({ cases, logs, cluster }: Options): void => {
+  keepBundle();
+  const layers = layersOf([...PLATFORM_IMAGES, ...cases.map(({ app }) => app)]);
+  execFileSync(here('build.sh'), cluster === null ? ['runtime', ...layers] : layers, { stdio: 'inherit' });
+  const play = [here('play.ts'), cluster?.registry ?? REGISTRY, logs, ...cases.map(({ name }) => name)];
+  const child =
+    cluster === null
+      ? spawn(here('node.sh'), [process.execPath, ...play], {
+          stdio: 'inherit',
+          env: { ...process.env, NODE_LOGS: join(logs, 'node') },
+        })
+      : spawn(process.execPath, play, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: cluster.kubeconfig } });
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill('SIGTERM'));
+  child.on('exit', (code) => {
+    process.exitCode = code ?? 1;
+  });
+};
+
+try {
+  main(readOptions());
+} catch (error) {
+  console.error(error instanceof Error ? error.message : error);
+  process.exit(1);
+}

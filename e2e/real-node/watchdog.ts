@@ -1,0 +1,75 @@
+import type { Inputs } from '../harness/action.ts';
+import { assertAllOn, assertOutcome, failedOf, failuresText } from './assertions.ts';
+import { until } from './cluster.ts';
+import type { Scene } from './scene.ts';
+
+const AFTER_MS = 30_000;
+/** One poll of the watchdog, kubectl under its CPU limit, and Traefik's throttle of 2 s. */
+const SLACK_MS = 25_000;
+
+const inputsOf = ({ images }: Scene): Inputs => ({
+  weights: '50',
+  interval: '5m',
+  'watchdog-image': images.byDigest('kubectl'),
+  'watchdog-service-account': 'canary-watchdog',
+  'watchdog-after': `${AFTER_MS / 1000}s`,
+});
+
+/** The steps of docs/watchdog.md. Returns the watchdog's own Role and RoleBinding, not yet applied. */
+const setUp = async (scene: Scene): Promise<string> => {
+  await scene.kubectl(['create', 'serviceaccount', 'canary-watchdog']);
+  const { summary } = await scene.start('v2', { ...inputsOf(scene), command: 'plan' }).done;
+  const blocksIn = (text: string): readonly string[] =>
+    [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, yaml = '']) => yaml);
+  // The first plan is refused, and prints the runner's Role with Jobs.
+  for (const yaml of blocksIn(summary)) await scene.kubectl(['apply', '-f', '-'], yaml);
+  const plan = await scene.start('v2', { ...inputsOf(scene), command: 'plan' }).done;
+  const role = blocksIn(plan.summary).find((yaml) => yaml.includes('name: "canary-watchdog"'));
+  if (role === undefined) throw new Error(`the plan prints no Role for the watchdog: ${plan.summary}`);
+  return role;
+};
+
+const canaryWeight = async (scene: Scene): Promise<number> => {
+  const path = '{.spec.rules[0].backendRefs[?(@.name=="checkout-canary")].weight}';
+  return Number(await scene.kubectl(['get', 'httproute/checkout', '-o', `jsonpath=${path}`]));
+};
+
+export const lostRunner = async (scene: Scene): Promise<void> => {
+  await scene.kubectl(['apply', '-f', '-'], await setUp(scene));
+  const action = scene.start('v2', inputsOf(scene));
+  try {
+    await until('the first weight', 180_000, async () => (await canaryWeight(scene)) > 0);
+    const ready = await scene.kubectl(['get', 'job/checkout-canary-watchdog', '-o', 'jsonpath={.status.ready}']);
+    scene.claim('the watchdog is ready when traffic shifts', ready === '1', `${ready} ready pods`);
+  } finally {
+    action.kill('SIGKILL');
+    await scene.finish('v2', action);
+  }
+  const { endedAt } = await action.done;
+  const due = endedAt + AFTER_MS + SLACK_MS;
+  const samples = await scene.samples(endedAt, due + 10_000);
+  const lastMs = Math.max(0, ...samples.filter(({ version }) => version === 'v2').map(({ at }) => at - endedAt));
+  // The Lease was last renewed up to 10 s before the kill.
+  const isInTime = lastMs >= AFTER_MS - 12_000 && lastMs <= AFTER_MS + SLACK_MS;
+  scene.claim(
+    'the canary loses its traffic after `watchdog-after`',
+    isInTime,
+    `last request ${lastMs / 1000} s after the kill`,
+  );
+  assertAllOn(
+    scene,
+    'all traffic is on stable afterwards',
+    samples.filter(({ at }) => at > due),
+    'v1',
+  );
+  scene.claim('no request fails', failedOf(samples).length === 0, failuresText(samples));
+};
+
+export const missingRole = async (scene: Scene): Promise<void> => {
+  await setUp(scene);
+  const release = await scene.release('v2', { ...inputsOf(scene), interval: '10s' });
+  assertOutcome(scene, release, 'rolled-back, watchdog-not-ready');
+  const reason = release.run.outputs['reason'] ?? '';
+  scene.claim('the reason names RBAC', reason.includes('lacks RBAC permissions to read the Lease'), reason);
+  assertAllOn(scene, 'no traffic shifts', release.samples, 'v1');
+};
