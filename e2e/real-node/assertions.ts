@@ -58,8 +58,11 @@ export const assertTrueHarm = ({ claim }: Scene, release: Release): void => {
   claim(`the failed-request count of ${release.label} is true`, seen > 0 && isTrue, text);
 };
 
-export const assertReports = ({ claim }: Scene, { run }: Release, what: string, pattern: RegExp): void =>
-  claim(`the report ${what}`, pattern.test(run.summary), pattern.exec(run.summary)?.[0] ?? `no match for ${pattern}`);
+/** The namespace contains the case's name, so it is no match. */
+export const assertReports = ({ claim }: Scene, { run }: Release, what: string, pattern: RegExp): void => {
+  const match = pattern.exec(run.summary.replaceAll(/canary-e2e[\w-]*/g, ''));
+  claim(`the report ${what}`, match !== null, match?.[0] ?? `no match for ${pattern}`);
+};
 
 export const assertAllOn = ({ claim }: Scene, what: string, samples: readonly Sample[], version: string): void => {
   const others = samples.filter((sample) => sample.version !== version || sample.result !== '200');

@@ -79,8 +79,12 @@ step_kubectl() {
   layer kubectl
 }
 
+# Without a default certificate, Traefik generates an RSA key on every change of a route or pod (see ../stack/objects.ts).
 step_traefik() {
   program traefik
+  mkdir tls
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj /CN=unused -keyout tls/key -out tls/crt 2>/dev/null
+  echo 'tls: { stores: { default: { defaultCertificate: { certFile: /tls/crt, keyFile: /tls/key } } } }' >tls/store.yaml
   layer traefik
 }
 

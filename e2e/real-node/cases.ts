@@ -6,6 +6,7 @@ import {
   assertReports,
   assertRolledBack,
   assertTrueHarm,
+  harmOf,
   outcomeOf,
 } from './assertions.ts';
 import { manifest } from './cluster.ts';
@@ -18,6 +19,8 @@ export interface Case extends Setup {
   readonly title: string;
   /** Whether `--short`, and so `.ci/run`, plays it. */
   readonly isShort?: boolean;
+  /** It needs the CPU for itself: a JVM that shares it fails its probes. */
+  readonly isAlone?: boolean;
   readonly play: (scene: Scene) => Promise<void>;
 }
 
@@ -54,7 +57,18 @@ const bad =
 
 /** The second canary has the Service name of the first, so Traefik may continue the first one's series. */
 const twiceBad = async (scene: Scene): Promise<void> => {
-  for (const tag of ['fail50', 'fail100']) await bad(tag, 1, { weights: '20, 50' })(scene);
+  const inputs = { weights: '20, 50' };
+  const first = scene.start('fail50', inputs);
+  await first.done;
+  const second = scene.start('fail100', inputs);
+  for (const release of [await scene.finish('fail50', first), await scene.finish('fail100', second)]) {
+    assertRolledBack(scene, release, 1);
+    assertTrueHarm(scene, release);
+    const reported = harmOf(release, 'canaryRequests');
+    const served = release.samples.filter(({ version }) => version === release.label).length;
+    const isOwn = reported !== null && reported > 0 && reported <= served;
+    scene.claim(`${release.label} counts only its own requests`, isOwn, `report: ${reported}, clients: ${served}`);
+  }
 };
 
 const oneRoute = async (scene: Scene): Promise<void> => {
@@ -103,14 +117,16 @@ const checks = async (scene: Scene): Promise<void> => {
   assertOutcome(scene, await scene.release('v2', inputs, files), 'paused, paused');
 };
 
-/** Longest first: they start in this order. */
+/** They start in this order, longest first. Those that run alone come last. */
 export const CASES: readonly Case[] = [
   {
     name: 'cold-spring',
     title: 'a good release of a JVM that starts cold, with half a CPU',
     app: 'spring',
     cpuLimit: '500m',
-    loads: [{ rps: 60 }],
+    replicas: 1,
+    loads: [{ rps: 30 }],
+    isAlone: true,
     play: coldStart,
   },
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: good },

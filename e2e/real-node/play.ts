@@ -61,12 +61,12 @@ const main = async ([registry = '', folder = '', ...names]: readonly string[]): 
   const ledger = createLedger(console.log);
   const gate = createGate(PARALLEL);
   const stage = { images, github: github.url, folder };
-  const rows = await Promise.all(
-    cases.map(async (one) => {
-      const leave = await gate.enter();
-      return playCase(stage, ledger, one).finally(leave);
-    }),
-  );
+  const play = async (one: Case): Promise<readonly (readonly string[])[]> => {
+    const leave = await gate.enter();
+    return playCase(stage, ledger, one).finally(leave);
+  };
+  const rows = await Promise.all(cases.filter(({ isAlone }) => isAlone !== true).map(play));
+  for (const one of cases.filter(({ isAlone }) => isAlone)) rows.push(await play(one));
   github.stop();
   await removePlatform(images);
   console.log(`\n${aligned([HEAD, ...rows.flat()])}\n\nlogs: ${folder}`);

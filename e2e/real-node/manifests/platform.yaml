@@ -82,6 +82,7 @@ spec:
             - --entrypoints.web.address=:8000
             - --entrypoints.metrics.address=:9100
             - --metrics.prometheus.entrypoint=metrics
+            - --providers.file.filename=/tls/store.yaml
             - --providers.kubernetesgateway=true
             - --providers.kubernetesgateway.labelselector=canary-e2e
             - --global.checknewversion=false
