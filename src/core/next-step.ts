@@ -17,6 +17,8 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'metric-no-data':
     'Check that users reach the canary and that it is scraped (`command: plan` tries each metric). With little traffic, use longer intervals or larger weights. To release without analysis while there are no users, as on a staging cluster, add `on-no-data: ignore` to the metric',
   'canary-not-ready': 'Mend what its pods say (`pod-logs: summary` shows their last lines), and release again',
+  'watchdog-not-ready':
+    "Check the watchdog's image, ServiceAccount and Role, and that its pod can reach the API server. Then release again",
   'weight-not-confirmed': 'Look at the status of the route and at the log of its controller, and release again',
   'stable-changed': 'Let nothing but the release write the Deployment meanwhile, and release again',
   'route-changed': 'Let the tool that owns the route leave the weights alone, and release again',

@@ -45,12 +45,14 @@ export interface Observation {
   readonly asWanted: boolean;
   /** Of the traffic the observe effect asked about. */
   readonly verification: Verification | null;
-  /** Of the workload stage the observe effect asked about. */
+  /** Of the workload stage the observe effect asked about, or of the watchdog while it starts. */
   readonly progress: Progress | null;
   /** The route's own fields are as they were found. */
   readonly restored: boolean;
   readonly stable: ArmSeen | null;
   readonly canary: ArmSeen | null;
+  /** Canary pods that may still run, terminating ones included. Absent: this look did not read pods. */
+  readonly canaryPods?: number;
   /** Absent: this look did not read pods. */
   readonly health?: Readonly<Record<Arm, readonly PodHealth[]>>;
 }
