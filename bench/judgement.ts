@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { equalVersions } from './judgement/app/equal.ts';
 import { cellsOf, FULL, SHORT } from './judgement/cells.ts';
 import { type Goal, goalsOf } from './judgement/goals.ts';
 import { simulateAll } from './judgement/pool.ts';
@@ -12,12 +13,14 @@ const VERDICTS = ['met', 'missed', 'open', 'impossible'] as const satisfies read
 const OPTIONS = {
   short: { type: 'boolean', default: false },
   seed: { type: 'string', default: SEED },
-  /** The noises whose name has this text. */
+  /** The noises whose name has this text, or `realistic` for the realistic application alone. */
   only: { type: 'string', default: '' },
 } as const;
 
-const main = async (): Promise<void> => {
-  const { short: isShort, seed, only } = parseArgs({ options: OPTIONS }).values;
+/** Releases of the realistic application for each kind of traffic and exporter. */
+const REALISTIC = { short: 1, full: 120 } as const;
+
+const simulateNoises = async (isShort: boolean, seed: string, only: string): Promise<void> => {
   const runs = isShort ? SHORT : FULL;
   const cells = cellsOf(runs).filter(({ noise }) => noise.includes(only));
   if (cells.length === 0) throw new Error(`--only: no noise has "${only}" in its name; bench/judgement.md lists them`);
@@ -37,4 +40,7 @@ const main = async (): Promise<void> => {
   process.stdout.write(`\nOf ${goals.length} goals: ${counts.join(', ')}.\n`);
 };
 
-await main();
+const { short, seed, only } = parseArgs({ options: OPTIONS }).values;
+if (only !== 'realistic') await simulateNoises(short, seed, only);
+if (only === '' || only === 'realistic')
+  process.stdout.write(`\n${await equalVersions(REALISTIC[short ? 'short' : 'full'])}`);

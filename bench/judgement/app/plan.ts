@@ -1,0 +1,102 @@
+// The real pre-flight of `preset: auto` with the default inputs, on a Prometheus that is asked without HTTP.
+import type { Scenario } from '../../../sandbox/app/scenario.ts';
+import { evaluate } from '../../../sandbox/prometheus/promql.ts';
+import type { Samples } from '../../../sandbox/prometheus/samples.ts';
+import { DEFAULT_WEIGHTS, makePlan } from '../../../src/core/machine/make-plan.ts';
+import { type KubeObject, listRef, POD, type Seen } from '../../../src/core/objects/objects.ts';
+import type { Plan, Target } from '../../../src/core/plan.ts';
+import type { ArmSeen } from '../../../src/core/rollout.ts';
+import type { Spec } from '../../../src/core/spec.ts';
+import { ok } from '../../../src/core/units.ts';
+import { PRESETS } from '../../../src/metrics/presets/index.ts';
+import type { Ask } from '../../../src/metrics/prometheus-answer.ts';
+import { checkQueries } from '../../../src/metrics/prometheus-check.ts';
+import { historyOf, sampleQuery } from '../../../src/metrics/prometheus-sample.ts';
+import type { MetricSource } from '../../../src/ports/metric-source.ts';
+import type { Workload } from '../../../src/ports/workload.ts';
+import { checkMetrics } from '../../../src/preflight/check-metrics.ts';
+import { deploymentWorkload } from '../../../src/workloads/deployment.ts';
+
+export const SEEN: Seen = { objects: new Map(), lists: new Map() };
+export const SIGNAL = new AbortController().signal;
+const MINUTE = 60_000;
+
+const TARGET: Target = {
+  ...{ rolloutId: 'bench', namespace: 'shop', deployment: 'checkout', canaryDeployment: 'checkout-canary' },
+  ...{ service: 'checkout', canaryService: 'checkout-canary', router: 'gateway-api', routes: [], images: [] },
+  ...{ relabel: {}, template: null, companions: [], autoscaler: null, pair: null, annotations: {} },
+};
+
+const SPEC: Spec = {
+  ...{ command: 'run', images: [], manifest: null, deployment: 'checkout', canaryDeployment: null, namespace: 'shop' },
+  ...{ service: null, route: null, podLogs: 'off', failOnRollback: true, lockWaitMs: 0, onExpired: 'rollback' },
+  ...{ timeoutMs: 60 * MINUTE, readyTimeoutMs: 5 * MINUTE, drainMs: 30_000, noDataTimeoutMs: 5 * MINUTE },
+  steps: DEFAULT_WEIGHTS.map((weight) => ({ weight, intervalMs: MINUTE, approval: false })),
+  metrics: [
+    {
+      ...{ kind: 'preset', preset: 'auto', name: 'auto', onNoData: 'wait', dryRun: false, replicaLabels: [] },
+      ...{ bound: null, ceiling: null, floor: null, slo: null },
+    },
+  ],
+  sources: { prometheus: null, scrape: null, scrapeRouter: null },
+  judgement: { odds: 'balanced', requireEvidence: null, ignoreFirstMs: 0, minRequests: 20, mode: 'decide' },
+  conduct: {
+    until: null,
+    holdMs: 0,
+    onCancel: 'rollback',
+    approval: { approvers: [], selfApproval: true, timeoutMs: 0 },
+  },
+  surroundings: { allow: [], copy: [], promoteAt: 'all-traffic' },
+  watchdog: null,
+  smoke: [],
+};
+
+export const armSeen = (ready: number): ArmSeen => ({
+  ...{ uid: '', replicas: ready, ready, endpoints: ready, rolledOut: true, template: '' },
+  ...{ images: [], imageIds: [], problem: null, lives: null },
+});
+
+export const workloadOf = ({ replicas = 3, probePath = '/healthz', probeSeconds = 10 }: Scenario): Workload => {
+  const probe = { httpGet: { path: probePath }, periodSeconds: probeSeconds };
+  const containers = [{ name: 'checkout', readinessProbe: probe, livenessProbe: probe }];
+  const pod: KubeObject = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'checkout-old-0' }, spec: { containers } };
+  return {
+    ...deploymentWorkload,
+    observe: () => ({ stable: armSeen(replicas), canary: null }),
+    pods: () => [pod],
+    podsOf: () => listRef(POD, 'shop', ''),
+    podsExpression: () => ({ stable: 'checkout-old-.+', canary: 'checkout-canary-.+' }),
+  };
+};
+
+export const sourceOf = (samples: Samples, now: () => number): MetricSource => {
+  const ask: Ask = async (query, asked) => {
+    const at = asked ?? now();
+    const value = evaluate(query, samples, at);
+    if (value.kind === 'matrix') return ok({ type: 'matrix', series: value.series });
+    const found = value.kind === 'vector' ? value.samples : [];
+    return ok({ type: 'vector', series: found.map(({ labels, value: one }) => ({ labels, points: [[at, one]] })) });
+  };
+  return {
+    check: (queries, signal) => checkQueries(ask, queries, signal),
+    sample: (queries, from, to, signal) => Promise.all(queries.map((one) => sampleQuery(ask, one, from, to, signal))),
+    history: async (queries, from, to, signal) =>
+      (await Promise.all(queries.map((one) => historyOf(ask, one, from, to, signal)))).flat(),
+  };
+};
+
+export const planOf = async (scenario: Scenario, source: MetricSource, now: number): Promise<Plan> => {
+  const input = { spec: SPEC, source, presets: PRESETS, workload: workloadOf(scenario), now, signal: SIGNAL };
+  const checked = await checkMetrics(input, TARGET, SEEN);
+  const planned = makePlan(SPEC, {
+    ...{ ...checked, target: TARGET, settleMs: 0, revertMs: 0, readsPerLook: 1, smoke: [], uids: {}, original: null },
+    ...{ stableReplicas: scenario.replicas ?? 3, stableTemplate: '', fromImages: [] },
+    run: { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null },
+    abilities: {
+      ...{ unit: 'requests', granularity: 10, rung: 'V1', settleMs: 0, zeroWeightEntry: true, allTraffic: true },
+      ...{ header: false, cookie: false, mirror: false },
+    },
+  });
+  if (!planned.ok || checked.metrics.length === 0) throw new Error(`${scenario.name}: ${checked.findings[0]?.message}`);
+  return planned.value.plan;
+};

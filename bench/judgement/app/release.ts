@@ -1,0 +1,137 @@
+// The steps of one release of the realistic application, through the real analysis but without a cluster. That is fast enough
+// for the thousands of releases that a false positive rate needs. `bench:releases` plays whole releases.
+import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts';
+import { scrapeMsOf } from '../../../sandbox/app/release.ts';
+import type { Scenario } from '../../../sandbox/app/scenario.ts';
+import type { Samples } from '../../../sandbox/prometheus/samples.ts';
+import { badVerdict, bakeWaits, clockStands, isSuspected } from '../../../src/core/machine/may-rise.ts';
+import { foldSamples } from '../../../src/core/machine/metrics.ts';
+import { enterNamed } from '../../../src/core/machine/stage.ts';
+import { startRollout } from '../../../src/core/machine/start.ts';
+import { refreshRecord } from '../../../src/core/machine/steps.ts';
+import type { Reason } from '../../../src/core/reason.ts';
+import type { Observation, Rollout } from '../../../src/core/rollout.ts';
+import { weightOnly } from '../../../src/core/traffic.ts';
+import { bindQueries } from '../../../src/drive/sampling.ts';
+import { armSeen, planOf, SEEN, SIGNAL, sourceOf, workloadOf } from './plan.ts';
+
+const START = Date.parse('2026-03-01T10:00:00Z');
+const HISTORY_MS = 15 * 60_000;
+const POLL_MS = 5_000;
+/** As in the state machine: the next step's pods start so long before this one ends. */
+const SCALE_AHEAD_MS = 30_000;
+
+export interface Ending {
+  /** null: the last step passed. */
+  readonly reason: Reason | null;
+  /** In percent. */
+  readonly weight: number;
+  readonly seconds: number;
+  readonly harmed: number;
+}
+
+const worldOf = (scenario: Scenario, seed: number) => {
+  const { replicas = 3, startSeconds = 10 } = scenario;
+  const samples: Samples = new Map();
+  const state = { now: START, weight: 0, readyAt: [] as number[] };
+  const stable = Array.from({ length: replicas }, (_, at) => ({
+    name: `checkout-old-${at}`,
+    isNew: false,
+    isReady: true,
+  }));
+  const canary = (): readonly PodStatus[] =>
+    state.readyAt.map((at, index) => ({ name: `checkout-canary-${index}`, isNew: true, isReady: at <= state.now }));
+  const ready = (pods: readonly PodStatus[]): readonly string[] => pods.flatMap((pod) => (pod.isReady ? pod.name : []));
+  const backends = () => [
+    { service: 'checkout', weight: 10_000 - state.weight, pods: ready(stable) },
+    { service: 'checkout-canary', weight: state.weight, pods: ready(canary()) },
+  ];
+  const platform = {
+    pods: () => [...stable, ...canary()],
+    backends,
+    restart: () => {},
+    samples,
+    scrapeMs: scrapeMsOf(seed),
+  };
+  const app = createApp(scenario, platform, seed);
+  return {
+    state,
+    app,
+    source: sourceOf(samples, () => state.now),
+    readyPods: (): number => ready(canary()).length,
+    scale: (pods: number): void => {
+      while (state.readyAt.length < pods) state.readyAt.push(state.now + startSeconds * 1000);
+    },
+    pass: (ms: number): void => {
+      for (const end = state.now + ms; state.now < end; app.tick(state.now)) state.now += TICK_MS;
+    },
+  };
+};
+
+type World = ReturnType<typeof worldOf>;
+
+const observationOf = ({ plan }: Rollout, world: World): Observation => ({
+  ...{
+    at: world.state.now,
+    asked: weightOnly(0),
+    traffic: null,
+    trafficProblem: null,
+    changedBy: null,
+    asWanted: true,
+  },
+  ...{ verification: null, progress: null, restored: false },
+  ...{ stable: armSeen(plan.stableReplicas), canary: armSeen(world.readyPods()) },
+});
+
+const atStep = (rollout: Rollout, step: number, now: number): Rollout => {
+  const traffic = { ...rollout.traffic, firstAt: rollout.traffic.firstAt ?? now };
+  const passed = refreshRecord(rollout, now, 'passed');
+  return enterNamed(enterNamed({ ...passed, phase: 'progressing', step, traffic }, 'shift', now), 'bake', now);
+};
+
+/** One poll, and the step's clock as core/machine/decide.ts keeps it. */
+const polled = async (rollout: Rollout, scenario: Scenario, world: World, intervalMs: number): Promise<Rollout> => {
+  const { plan, stage } = rollout;
+  const { now } = world.state;
+  const isUp = stage.heldMs >= intervalMs;
+  const clocked: Rollout = {
+    ...rollout,
+    observation: observationOf(rollout, world),
+    suspectedMs: rollout.suspectedMs + (isUp && isSuspected(rollout) ? POLL_MS : 0),
+    stage: isUp ? stage : { ...stage, heldMs: stage.heldMs + (clockStands(rollout) ? 0 : POLL_MS), countedUntil: now },
+  };
+  const queries = bindQueries(plan.metrics, workloadOf(scenario), SEEN, plan.target, { windowMs: intervalMs });
+  const from = Math.min(...rollout.metrics.map(({ sampledAt }) => sampledAt ?? stage.since)) - plan.timings.minWindowMs;
+  const samples = await world.source.sample(queries, from, now, SIGNAL);
+  const names = plan.metrics.map(({ name }) => name);
+  return refreshRecord(foldSamples(clocked, names, samples, now), now);
+};
+
+export const release = async (scenario: Scenario, seed: number): Promise<Ending> => {
+  const world = worldOf(scenario, seed);
+  const { state } = world;
+  world.pass(HISTORY_MS + (seed % 60) * TICK_MS);
+  const plan = await planOf(scenario, world.source, state.now);
+  let rollout = startRollout(plan, state.now);
+  const end = (reason: Reason | null): Ending => ({
+    reason,
+    weight: state.weight / 100,
+    seconds: (state.now - (rollout.traffic.firstAt ?? 0)) / 1000,
+    harmed: world.app.totals().harmed,
+  });
+  for (const [step, { weight, intervalMs, canaryReplicas }] of plan.steps.entries()) {
+    world.scale(canaryReplicas);
+    while (world.readyPods() < canaryReplicas) world.pass(TICK_MS);
+    state.weight = weight;
+    rollout = atStep(rollout, step, state.now);
+    while (rollout.stage.heldMs < intervalMs || bakeWaits(rollout).length > 0) {
+      world.pass(POLL_MS);
+      rollout = await polled(rollout, scenario, world, intervalMs);
+      const reason = badVerdict(rollout, state.now);
+      if (reason !== null) return end(reason);
+      if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !isSuspected(rollout))
+        world.scale(plan.steps[step + 1]?.canaryReplicas ?? plan.stableReplicas);
+    }
+  }
+  return end(null);
+};
