@@ -173,11 +173,14 @@ const compete = async (context: Context, options: Options): Promise<readonly Res
   return results;
 };
 
+/** Without them, Flagger and Argo Rollouts need not be compiled. */
+const hasRivals = ({ contenders }: Options): boolean => contenders.some(({ key }) => !key.startsWith('ours'));
+
 const main = async (options: Options): Promise<void> => {
   const { seed } = options;
   console.log(`seed ${seed}, ${RPS} requests/s to each app, both versions fail 0.5 % of them by themselves`);
-  const stack = await startStack(seed, { definitions: RIVAL_DEFINITIONS });
-  await startRivals(stack);
+  const stack = await startStack(seed, { definitions: hasRivals(options) ? RIVAL_DEFINITIONS : [] });
+  if (hasRivals(options)) await startRivals(stack);
   const github = await startGitHub();
   const claims = createLedger(console.log).of('rivals');
   const kube = createKube(stack.certificate, stack.token);
@@ -198,11 +201,12 @@ const main = async (options: Options): Promise<void> => {
   process.exit(0); // Watches and keep-alive connections would hold the process.
 };
 
-const prepare = ({ contenders }: Options): void => {
+const prepare = (options: Options): void => {
   keepBundle();
   const build = join(import.meta.dirname, '../e2e/stack/build.sh');
-  const meshes = contenders.some(({ plane }) => plane !== undefined) ? ['meshes'] : [];
-  execFileSync(build, ['tier1', 'rivals', ...meshes], { stdio: ['ignore', 'inherit', 'inherit'] });
+  const rivals = hasRivals(options) ? ['rivals'] : [];
+  const meshes = options.contenders.some(({ plane }) => plane !== undefined) ? ['meshes'] : [];
+  execFileSync(build, ['tier1', ...rivals, ...meshes], { stdio: ['ignore', 'inherit', 'inherit'] });
 };
 
 try {
