@@ -33,6 +33,8 @@ interface Selection {
 const LOST = { all: { part: 0.1, routed: 0.4 }, route: { part: 0.25, routed: 0.7 } } as const;
 /** The logarithm of the odds from which successes are missing, or errors follow the weight. */
 const CERTAIN = { lost: Math.log(100), followsWeight: Math.log(10), newStatus: Math.log(1 / 5) } as const;
+/** And how much more it takes where the errors are requests beyond the canary's weight. */
+const ON_TOP = Math.log(100);
 /** Errors that a step may have by chance where stable had none. */
 const STRAY = 0.1;
 const FEWEST = 5;
@@ -61,7 +63,7 @@ const sum = <Item>(items: readonly Item[], of: (item: Item) => number): number =
 const ratio = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
 
 /** Of all routes by the weight; of one route by the canary's other successes, which traffic that bypasses the route does not change. */
-const losesSuccesses = (steps: readonly StepResponses[], route: string | null): boolean => {
+const losesSuccesses = (steps: readonly StepResponses[], route: string | null, doubt: number): boolean => {
   const had = sum(steps, ({ canary }) => successesIn(canary, route));
   const due = sum(steps, ({ canary, stable, due: all }) => {
     const own = successesIn(stable, route);
@@ -69,7 +71,7 @@ const losesSuccesses = (steps: readonly StepResponses[], route: string | null): 
     return (successesIn(canary, null) - successesIn(canary, route)) * ratio(own, successesIn(stable, null) - own);
   });
   const { part, routed } = route === null ? LOST.all : LOST.route;
-  return had <= part * due && shortfall(had, routed * due) >= CERTAIN.lost;
+  return had <= part * due && shortfall(had, routed * due) >= doubt + CERTAIN.lost;
 };
 
 interface Dose {
@@ -119,7 +121,7 @@ const misfitOfBot = (doses: readonly Dose[], start: number): number => {
   );
 };
 
-const followsWeight = (steps: readonly StepResponses[], selection: Selection, phi: number): boolean => {
+const followsWeight = (steps: readonly StepResponses[], selection: Selection, phi: number, doubt: number): boolean => {
   const doses = steps.map((step) => doseOf(step, selection));
   const part = Math.max(
     0,
@@ -130,7 +132,14 @@ const followsWeight = (steps: readonly StepResponses[], selection: Selection, ph
   );
   const ofVersion = sum(doses, ({ errors, expected, users }) => misfit(errors, expected + part * users));
   const ofBot = Math.min(...doses.map((_, start) => misfitOfBot(doses, start)));
-  return (ofBot - ofVersion) / phi >= (isNewStatus(doses) ? CERTAIN.newStatus : CERTAIN.followsWeight);
+  return (ofBot - ofVersion) / phi >= doubt + (isNewStatus(doses) ? CERTAIN.newStatus : CERTAIN.followsWeight);
+};
+
+/** More requests than the weight brings speak for a bot. They do not prove one: clients also retry, and follow redirects. */
+const comeOnTop = (steps: readonly StepResponses[], errors: number): boolean => {
+  const due = sum(steps, (one) => one.due);
+  const extra = sum(steps, ({ canary }) => totalOf(canary, REQUESTS)) - due;
+  return extra >= Math.max(3 * Math.sqrt(due), errors / 2);
 };
 
 /**
@@ -185,7 +194,8 @@ export const clientErrors = (
     const compared = compareResponses(steps, tallyOf, { phi, tolerance: TOLERANCE });
     if (compared.odds < odds * selections.length) return [];
     if (status !== null && replacesAnother(steps, statuses, compared.canary.failures)) return [];
-    if (!losesSuccesses(steps, route) && !followsWeight(steps, selection, phi)) return [];
+    const doubt = comeOnTop(steps, compared.canary.failures) ? ON_TOP : 0;
+    if (!losesSuccesses(steps, route, doubt) && !followsWeight(steps, selection, phi, doubt)) return [];
     const [most = ''] = statusesIn(canary, route).find(([one]) => (status ?? groupOf(one)) === groupOf(one)) ?? [];
     return [{ ...compared, route, status: most }];
   });

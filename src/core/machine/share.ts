@@ -55,8 +55,13 @@ const leastShare = (rollout: Rollout, state: MetricState): number => {
   return share / (share + (1 - share) / knownPart(rollout, state, 'stable'));
 };
 
-/** What one client that keeps its connection to the canary may add to its share. */
-const STICKY_CLIENT = 0.08;
+/** One client that keeps its connection to the canary: so many requests a second, within these bounds of the share. */
+const STICKY_CLIENT = { rps: 2, least: 0.08, most: 0.4 } as const;
+
+const stickyShare = ({ share, shareMs }: MetricState): number => {
+  const rps = (1000 * (share.canary + share.stable)) / Math.max(1, shareMs?.canary ?? 0, shareMs?.stable ?? 0);
+  return Math.min(STICKY_CLIENT.most, Math.max(STICKY_CLIENT.least, STICKY_CLIENT.rps / rps));
+};
 
 /**
  * V3. More than asked, or nothing where at least 20 requests were due, means that the weight is not in force. Less is
@@ -75,7 +80,8 @@ export const wrongShare = (rollout: Rollout): Reason | null => {
   if (isPreset && state.isPartial === true) return null;
   const asked = rollout.traffic.wanted.canary / ALL_TRAFFIC;
   const error = Math.sqrt((asked * (1 - asked)) / seen.requests);
-  const tolerance = Math.max(isPreset ? STICKY_CLIENT : 0.03, 4 * error) + (1.5 * asked * (1 - asked)) / seen.scrapes;
+  const least = isPreset ? stickyShare(state) : 0.03;
+  const tolerance = Math.max(least, 4 * error) + (1.5 * asked * (1 - asked)) / seen.scrapes;
   const unconfirmed = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
   if (leastShare(rollout, state) > asked + tolerance) {
     return unconfirmed(
