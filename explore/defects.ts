@@ -12,7 +12,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the judge is off',
     file: 'src/core/machine/metrics.ts',
-    find: 'verdict: byName.get(metric.name) ?? metric.verdict }',
+    find: 'verdict: withSignals(rollout, spec, metric, verdict) }',
     put: "verdict: { kind: 'pass', odds: byName.size, explanation: '' } }",
   },
   {

@@ -3,7 +3,7 @@ import { withoutReadings } from '../core/judgement/comparing.ts';
 import { NONE_UNSHARED } from '../core/judgement/metric-state.ts';
 import type { ResourceKind } from '../core/objects/objects.ts';
 import { groupOf, refText } from '../core/objects/objects.ts';
-import type { Rollout, Stream } from '../core/rollout.ts';
+import type { MetricState, Rollout, Stream } from '../core/rollout.ts';
 import type { SavedRollout } from '../ports/store.ts';
 import { parseJson } from './answers.ts';
 import { rolloutSchema } from './rollout-schema.ts';
@@ -26,7 +26,7 @@ const LONGEST_TEXT = 4_000;
 /**
  * Open effects and series cursors are not saved: a resume observes anew, and drops each series' first sample. What grows
  * without end is cut: texts, old commands, warnings, and, only where it would not fit otherwise, the measurements of the
- * oldest steps.
+ * oldest steps, and then the counts by route.
  */
 export const serialise = (
   rollout: Rollout,
@@ -58,8 +58,18 @@ export const serialise = (
     state = `${JSON.stringify({ ...bounded, steps }, cut).slice(0, -1)},"plan":${planText}}`;
     if (Buffer.byteLength(state) <= LARGEST_STATE_BYTES) return state;
   }
-  return state;
+  const hasRoutes = rest.metrics.some(
+    ({ counts, responses, latency }) => (counts ?? responses ?? latency) !== undefined,
+  );
+  return hasRoutes ? serialise({ ...rollout, metrics: rest.metrics.map(withoutRoutes) }, holder) : state;
 };
+
+const withoutRoutes = ({
+  counts: _counts,
+  responses: _responses,
+  latency: _latency,
+  ...metric
+}: MetricState): MetricState => metric;
 
 const savedStream = (stream: Stream): Stream =>
   stream.clumps === undefined ? stream : { ...stream, clumps: closed(stream.clumps) };

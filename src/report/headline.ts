@@ -6,7 +6,7 @@ import { isKeeping } from '../core/machine/phases/promoting.ts';
 import type { FirstRelease, Outcome } from '../core/outcome.ts';
 import type { Plan } from '../core/plan.ts';
 import type { Reason } from '../core/reason.ts';
-import type { Rollout, StageName, Wait } from '../core/rollout.ts';
+import type { Rollout, StageName, StepMetric, Wait } from '../core/rollout.ts';
 import { formatDuration as duration, formatWeight as share } from '../core/text/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../core/units.ts';
 import { cut } from './escape.ts';
@@ -122,13 +122,13 @@ const progressingLine = (rollout: Rollout, now: Ms): Inline => {
   return say`🟡 ${deployment}: ${share(weight)} of traffic on ${to}, ${health(rollout)} · ${stepCount(rollout)}`;
 };
 
+const isUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';
+
 /** Nothing is called healthy before there is something to go by. */
 const health = (rollout: Rollout): string => {
   const metrics = currentStep(rollout)?.metrics ?? [];
   if (rollout.plan.metrics.length === 0) return 'its pods are ready';
-  return metrics.length === 0 || metrics.every(({ verdict }) => verdict === 'pending')
-    ? 'waiting for the first numbers'
-    : 'healthy so far';
+  return metrics.every(isUnanalysed) ? 'waiting for the first numbers' : 'healthy so far';
 };
 
 const held = (rollout: Rollout, wait: Wait, weight: BasisPoints, now: Ms): Inline => {
@@ -209,8 +209,8 @@ const finishedLine = (rollout: Rollout, now: Ms): Inline => {
 
 /** `on-no-data: ignore` let it through. */
 const unanalysed = ({ steps, skipsSteps }: Rollout): string => {
-  const verdicts = steps.flatMap(({ metrics }) => metrics.map(({ verdict }) => verdict));
-  return verdicts.length > 0 && !verdicts.includes('pass') && !skipsSteps ? ' · not analysed: too little data' : '';
+  const all = steps.flatMap(({ metrics }) => metrics);
+  return all.length > 0 && all.every(isUnanalysed) && !skipsSteps ? ' · not analysed: too little data' : '';
 };
 
 const skipped = (rollout: Rollout): string => {

@@ -118,16 +118,27 @@ const latencyLines = (
   ];
 };
 
-const shareLine = ({ plan, phase, reason }: Rollout, { traffic, isPartial }: MetricState): Inline | null => {
+const differ = (answered: number, due: number): boolean =>
+  Math.abs(answered - due) >= Math.max(ENOUGH, 4 * Math.sqrt(due));
+
+const answeredText = (answered: number, due: number): string =>
+  `${formatCount(answered)} requests where its weight should bring about ${formatCount(due)}`;
+
+const tooFewLine = ({ plan, reason }: Rollout, { traffic, isPartial }: MetricState): Inline | null => {
   if (traffic === undefined || isPartial === true || reason?.cause === 'unanswered' || reason?.cause === 'no-users')
     return null;
   const { answered, due } = answeredAndDue(traffic, plan);
-  const isClear = Math.abs(answered - due) >= Math.max(ENOUGH, 4 * Math.sqrt(due));
-  const counts = `${formatCount(answered)} requests where its weight should bring about ${formatCount(due)}`;
-  if (isClear && answered < 0.75 * due)
-    return say`⚠️ The canary answered ${counts}. The others bypass the route, stay on stable by a session or a connection, or get no answer.`;
-  return isClear && answered > 1.25 * due && phase !== 'promoted'
-    ? say`⚠️ The canary answered ${counts}. One client that keeps its connection to it may have caused the failures.`
+  return differ(answered, due) && answered < 0.75 * due
+    ? say`⚠️ The canary answered ${answeredText(answered, due)}. The others bypass the route, stay on stable by a session or a connection, or get no answer.`
+    : null;
+};
+
+/** Of the requests that the verdict is about. */
+const tooManyLine = ({ phase }: Rollout, { responses = [], isPartial }: MetricState): Inline | null => {
+  const answered = responses.reduce((sum, { canary }) => sum + totalOf(canary, REQUESTS), 0);
+  const due = responses.reduce((sum, step) => sum + step.due, 0);
+  return differ(answered, due) && answered > 1.25 * due && phase !== 'promoted' && isPartial !== true
+    ? say`⚠️ The canary answered ${answeredText(answered, due)}. One client that keeps its connection to it may have caused the failures.`
     : null;
 };
 
@@ -143,7 +154,7 @@ export const responseSection = (rollout: Rollout): Section | null => {
   const lines = [
     ...(counted === undefined ? [] : [statusLine(counted.counts), routesLine(counted.counts)]),
     ...(timed?.spec.kind === 'latency' ? latencyLines(rollout, timed.spec, timed.metric) : []),
-    counted === undefined ? null : shareLine(rollout, counted.metric),
+    counted === undefined ? null : (tooFewLine(rollout, counted.metric) ?? tooManyLine(rollout, counted.metric)),
   ].filter((line) => line !== null);
   return section(null, [lines.map((line) => `- ${toMarkdown(line)}`).join('\n')]);
 };

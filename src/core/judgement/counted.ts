@@ -38,8 +38,10 @@ export const foldCounted = (
   now: Ms,
 ): Folded => {
   const subject = subjectOf(rollout);
+  // A rollback keeps the provisional evidence that caused it, for the report.
+  const kept = rollout.phase === 'rolling-back' ? before : settledOf(before);
   // Evidence about the canary says nothing about the updated stable.
-  const metric = before.subject === subject ? settledOf(before) : { ...withoutEvidence(before), subject };
+  const metric = before.subject === subject ? kept : { ...withoutEvidence(before), subject };
   const poll = { spec, since: countsFrom(rollout, before), now, of: answersOf(rollout, before, spec, of) };
   const canary = foldArm(rollout, metric, 'canary', poll);
   const stable = foldArm(rollout, canary.metric, 'stable', poll);

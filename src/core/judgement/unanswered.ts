@@ -7,8 +7,11 @@ import { ALL_TRAFFIC, type Ms } from '../units.ts';
 
 /** As many requests that were due make their absence mean something. */
 const ENOUGH_REQUESTS = 20;
-/** A router may need some time to apply a weight that it has confirmed. */
-const SILENCE_MS: Ms = 45_000;
+/**
+ * Of a step's interval. A router may need time to apply a weight that it has confirmed, and users to open new connections: who
+ * chose a long interval has allowed for that.
+ */
+const SILENT_PART = 0.75;
 
 interface Step extends StepTraffic {
   readonly weight: number;
@@ -39,15 +42,19 @@ export interface Silence {
 }
 
 /** The canary answers nobody while stable does; null: it does, or too few requests were due to say. */
-export const silenceOf = (traffic: TrafficCounts, plan: Pick<Plan, 'steps'>, { probes }: Signals): Silence | null => {
+export const silenceOf = (
+  traffic: TrafficCounts,
+  plan: Pick<Plan, 'steps' | 'timings'>,
+  { probes }: Signals,
+): Silence | null => {
   const { silence, steps } = traffic;
   const { answered, due: all } = answeredAndDue(traffic, plan);
   const hasAnswered = answered - silence.answered >= ENOUGH_REQUESTS;
   const due = silence.due * (hasAnswered ? Math.min(1, answered / Math.max(1, all - silence.due)) : 1);
   // An app that does not count its probes after all has lost so many users by their subtraction.
   const subtracted = probes.reduce((sum, { everyMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / everyMs), 0);
-  const interval = plan.steps[steps.at(-1)?.step ?? 0]?.intervalMs ?? SILENCE_MS;
-  const isLong = silence.ms >= Math.min(SILENCE_MS, interval);
+  const interval = plan.steps[steps.at(-1)?.step ?? 0]?.intervalMs ?? 0;
+  const isLong = silence.ms >= Math.min(SILENT_PART * interval, plan.timings.noDataMs);
   return isLong && due >= ENOUGH_REQUESTS + 2 * subtracted ? { ms: silence.ms, due, hasAnswered } : null;
 };
 

@@ -81,6 +81,17 @@ describe('evidence', () => {
     expect(metricOf(after).verdict.kind).toBe('failed');
   });
 
+  test('is saved without the counts by route where these would not fit', () => {
+    const before = running();
+    const counts = Object.fromEntries(
+      Array.from({ length: 6_000 }, (_, at) => [`requests /${'x'.repeat(90)}${at}`, 1]),
+    );
+    const large = { ...before, metrics: [{ ...metricOf(before), counts: { canary: counts, stable: {} } }] };
+
+    expect(metricOf(readBack(large)).counts).toBeUndefined();
+    expect(evidenceOf(readBack(large))).toEqual(evidenceOf(before));
+  });
+
   test('of dry runs remembers what would have been', () => {
     const dry = baking({ judgement: { ...JUDGEMENT, mode: 'dry-run' } });
     const begun = fold(dry, 1, { canary: [0, 0], stable: [0, 0] });
