@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fetches the node's programs and builds the image layers, into the cache of e2e/stack. Compiles only the Spring Boot app.
+# Fetches the node's programs and builds the image layers, into the cache of e2e/stack.
 #
 #   build.sh                  everything
 #   build.sh runtime express  some steps: `runtime` is the node's own programs, the others are layers
@@ -150,7 +150,8 @@ stamp_of() {
 }
 
 (($#)) || set -- runtime base kubectl traefik prometheus nodejs client express fastapi spring
-"$HERE/../stack/build.sh" etcd kubernetes gatewayapi traefik
+"$HERE/../stack/build.sh" kubernetes gatewayapi traefik
+[[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd
 mkdir -p "$CACHE"/{bin,layers,stamps}
 for step in "$@"; do
   declare -F "step_$step" >/dev/null || { echo "unknown step: $step" >&2; exit 2; }

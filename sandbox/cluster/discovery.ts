@@ -48,8 +48,8 @@ export const discovery = (segments: readonly string[], unserved: ReadonlySet<str
 
 export const VERSION: JsonObject = {
   major: '1',
-  minor: '36',
-  gitVersion: 'v1.36.3',
+  minor: '34',
+  gitVersion: 'v1.34.3',
   gitCommit: '0000000000000000000000000000000000000000',
   gitTreeState: 'clean',
   buildDate: '2026-01-01T00:00:00Z',

@@ -37,8 +37,8 @@ const nameCauses = (resource: Resource, name: string): Cause[] => {
 const labelCauses = (labels: Readonly<Record<string, string>> | undefined, field: string): Cause[] =>
   Object.entries(labels ?? {}).flatMap(([key, value]) => {
     const name = key.slice(key.indexOf('/') + 1);
-    if (name.length > 63) return [wrong(field, key, 'name part must be no more than 63 bytes')];
-    if (value.length > 63) return [wrong(field, value, 'must be no more than 63 bytes')];
+    if (name.length > 63) return [wrong(field, key, 'name part must be no more than 63 characters')];
+    if (value.length > 63) return [wrong(field, value, 'must be no more than 63 characters')];
     return /^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$/.test(value) ? [] : [wrong(field, value, LABEL_VALUE)];
   });
 

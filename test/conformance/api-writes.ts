@@ -67,7 +67,7 @@ const creation = (context: Context): void => {
     const value = 'a'.repeat(64);
     const { body } = await create({ metadata: { name: 'long', labels: { l: value } } });
 
-    const message = `Invalid value: "${value}": must be no more than 63 bytes`;
+    const message = `Invalid value: "${value}": must be no more than 63 characters`;
     const details = {
       name: 'long',
       kind: 'ConfigMap',
