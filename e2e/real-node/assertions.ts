@@ -19,14 +19,16 @@ export const outcomeOf = ({ run: { outputs } }: Release): string =>
 export const stepsOf = ({ run }: Release): number => listAt(run.result, 'steps').length;
 
 /** `result.harm` of the report; null where it has no count. */
-export const harmOf = ({ run }: Release, field: 'canaryFailures' | 'canaryRequests'): number | null => {
+export const harmOf = (
+  { run }: Release,
+  field: 'canaryFailures' | 'canaryRequests' | 'canaryUnanswered',
+): number | null => {
   const count = at(run.result, 'harm', field);
   return typeof count === 'number' ? count : null;
 };
 
 /** The report gives its count of failed requests as a lower bound. */
-export const isLowerBound = ({ run }: Release): boolean =>
-  /at least [\d ,\u202f\u00a0]+ user requests? failed/i.test(run.summary);
+export const isLowerBound = ({ run }: Release): boolean => at(run.result, 'harm', 'isLowerBound') === true;
 
 export const assertOutcome = ({ claim }: Scene, release: Release, expected: string): void => {
   const outcome = outcomeOf(release);
@@ -37,8 +39,13 @@ export const assertOutcome = ({ claim }: Scene, release: Release, expected: stri
   );
 };
 
-export const assertRolledBack = (scene: Scene, release: Release, mostSteps: number): void => {
-  assertOutcome(scene, release, 'rolled-back, metric-failed');
+export const assertRolledBack = (
+  scene: Scene,
+  release: Release,
+  mostSteps: number,
+  reasonCode = 'metric-failed',
+): void => {
+  assertOutcome(scene, release, `rolled-back, ${reasonCode}`);
   const steps = stepsOf(release);
   scene.claim(`${release.label} gets no further than step ${mostSteps}`, steps <= mostSteps, `step ${steps}`);
 };
@@ -50,12 +57,19 @@ export const assertNoFailures = ({ claim }: Scene, { label, samples }: Release):
     failuresText(samples),
   );
 
-/** The count equals the clients' own, or is marked as a lower bound and is one. */
+/** The count equals the clients' own, or is marked as a lower bound and is one above 0. */
 export const assertTrueHarm = ({ claim }: Scene, release: Release): void => {
   const [reported, seen] = [harmOf(release, 'canaryFailures'), failedOf(release.samples).length];
-  const isTrue = reported !== null && (isLowerBound(release) ? reported <= seen : reported === seen);
+  const isTrue = reported !== null && (isLowerBound(release) ? reported > 0 && reported <= seen : reported === seen);
   const text = `report: ${isLowerBound(release) ? 'at least ' : ''}${reported}, clients: ${seen}`;
   claim(`the failed-request count of ${release.label} is true`, seen > 0 && isTrue, text);
+};
+
+/** Requests that hang are in none of the pods' counters, so the report estimates them from the weight. */
+export const assertEstimatedHarm = ({ claim }: Scene, release: Release): void => {
+  const [estimate, seen] = [harmOf(release, 'canaryUnanswered'), failedOf(release.samples).length];
+  const isNear = estimate !== null && seen > 0 && Math.abs(estimate - seen) <= seen / 4;
+  claim('the estimate of unanswered requests is within 25%', isNear, `report: about ${estimate}, clients: ${seen}`);
 };
 
 /** The namespace contains the case's name, so it is no match. */

@@ -1,6 +1,7 @@
 import type { Inputs } from '../harness/action.ts';
 import {
   assertAllOn,
+  assertEstimatedHarm,
   assertNoFailures,
   assertOutcome,
   assertReports,
@@ -48,12 +49,20 @@ const workers = async (scene: Scene): Promise<void> => {
 };
 
 const bad =
-  (tag: string, mostSteps: number, inputs: Inputs = {}) =>
+  (tag: string, mostSteps: number) =>
   async (scene: Scene): Promise<void> => {
-    const release = await scene.release(tag, inputs);
+    const release = await scene.release(tag);
     assertRolledBack(scene, release, mostSteps);
     assertTrueHarm(scene, release);
   };
+
+/** The pods' counters show no user at all, as they would if users bypassed the canary. */
+const hangByPods = async (scene: Scene): Promise<void> => {
+  const release = await scene.release('hang', BY_PODS);
+  assertRolledBack(scene, release, 2, 'metric-no-data');
+  assertReports(scene, release, 'names the cause', /.*\bhangs\b.*/);
+  assertEstimatedHarm(scene, release);
+};
 
 /** The second canary has the Service name of the first, so Traefik may continue the first one's series. */
 const twiceBad = async (scene: Scene): Promise<void> => {
@@ -153,7 +162,7 @@ export const CASES: readonly Case[] = [
   },
   { name: 'twice-bad', title: 'two bad releases in a row', app: 'express', play: twiceBad },
   { name: 'hang', title: "never answers; Traefik's counters", app: 'express', isShort: true, play: bad('hang', 2) },
-  { name: 'hang-pods', title: "never answers; the pods' counters", app: 'fastapi', play: bad('hang', 2, BY_PODS) },
+  { name: 'hang-pods', title: "never answers; the pods' counters", app: 'fastapi', play: hangByPods },
   { name: 'checks', title: 'a Job in `checks` fails one release and passes the next', app: 'express', play: checks },
   {
     name: 'replicas',

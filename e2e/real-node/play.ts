@@ -19,7 +19,9 @@ const HEAD = ['case', 'app', 'image', 'outcome', 'steps', 'seconds', 'failed: cl
 const reportedText = (release: Release): string => {
   const failures = harmOf(release, 'canaryFailures');
   const bound = isLowerBound(release) ? 'at least ' : '';
-  return failures === null ? '' : `${bound}${failures} of ${harmOf(release, 'canaryRequests')}`;
+  const unanswered = harmOf(release, 'canaryUnanswered');
+  const estimate = unanswered === null ? '' : `; about ${unanswered} unanswered`;
+  return failures === null ? '' : `${bound}${failures} of ${harmOf(release, 'canaryRequests')}${estimate}`;
 };
 
 const cellsOf = (release: Release): readonly string[] => [
