@@ -106,7 +106,7 @@ export const countArm = (metric: MetricState, answer: Answer, options: CountingS
 
 /** Of one stream. */
 export const tallyOf = (readings: readonly Pick<Reading, 'requests' | 'failures'>[], stream = 0): Tally => ({
-  requests: readings.reduce((total, { requests }) => total + requests, 0),
+  requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),
   failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
 });
 
@@ -153,7 +153,7 @@ const takeAll = (
   );
 
 const isYoung = ({ pod, to }: Reading, cursors: Cursors, { arm, ignoreFirstMs }: CountingScope): boolean =>
-  to <= (seenSince(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
+  ignoreFirstMs > 0 && to <= (seenSince(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
 
 const mayBeOld = ({ pod, from }: Reading, cursors: Cursors, { arm, update }: CountingScope): boolean =>
   update != null && from < update.to && (pod === null || (seenSince(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);

@@ -20,8 +20,8 @@ interface Step extends StepTraffic {
 const withWeights = (steps: readonly StepTraffic[], plan: Pick<Plan, 'steps'>): readonly Step[] =>
   steps.map((one) => ({ ...one, weight: (plan.steps[one.step]?.weight ?? 0) / ALL_TRAFFIC }));
 
-const total = (steps: readonly Step[], of: (step: Step) => number): number =>
-  steps.reduce((sum, one) => sum + of(one), 0);
+const total = (steps: readonly Step[], of: (step: Step, index: number) => number): number =>
+  steps.reduce((sum, one, index) => sum + of(one, index), 0);
 
 const dueIn = ({ stable, weight }: Step): number => (stable * weight) / (1 - weight);
 
@@ -68,13 +68,24 @@ const ROUTED = [
   [0.7, 0.1],
   [0.5, 0.1],
 ] as const;
+/** How likely it is held that requests begin to hang after the first step. */
+const LATE = 0.1;
 const ANY_ROUTED = Array.from({ length: 200 }, (_, index) => (index + 1) / 200);
 /** However many requests a step has, its odds of canary to stable are not known better than to this part. */
 const LEAST_ERROR = 0.03;
 
-/** If a part `routed` of all requests takes the route, and the canary answers a part `answers` of its own. */
-const logLikelihood = (steps: readonly Step[], routed: number, answers: number): number =>
-  total(steps, ({ canary, stable, weight }) => {
+/** From the step with the index `from` on, the canary answers a part `answers` of its requests. A leak takes time to show. */
+interface Hypothesis {
+  readonly answers: number;
+  readonly from: number;
+}
+
+const answersAt = ({ answers, from }: Hypothesis, index: number): number => (index < from ? 1 : answers);
+
+/** If a part `routed` of all requests takes the route. */
+const logLikelihood = (steps: readonly Step[], routed: number, hypothesis: Hypothesis): number =>
+  total(steps, ({ canary, stable, weight }, index) => {
+    const answers = answersAt(hypothesis, index);
     const share = (routed * weight * answers) / (routed * weight * answers + 1 - routed * weight);
     const information = (canary * stable) / Math.max(1, canary + stable);
     return (canary * Math.log(share) + stable * Math.log1p(-share)) / (1 + information * LEAST_ERROR ** 2);
@@ -84,15 +95,16 @@ const logLikelihood = (steps: readonly Step[], routed: number, answers: number):
  * Requests that hang are missing from the total. Users whom a session or a connection keeps on stable are not, although their
  * share of the canary grows over the steps in the same way.
  */
-const hasTotalFallen = (steps: readonly Step[], answers: number): boolean => {
-  const [first, ...later] = steps;
+const hasTotalFallen = (steps: readonly Step[], hypothesis: Hypothesis): boolean => {
+  const [first] = steps;
   if (first === undefined) return false;
   const rate = (step: Step): number => (step.canary + step.stable) / step.ms;
-  const missing = (step: Step): number => (step.canary * (1 - answers)) / answers / step.ms;
-  return later.some((step) => {
+  const missing = (step: Step, index: number): number =>
+    (step.canary * (1 / answersAt(hypothesis, index) - 1)) / step.ms;
+  return steps.some((step, index) => {
     const fall = rate(first) - rate(step);
     const error = Math.sqrt(rate(first) / first.ms + rate(first) / step.ms);
-    return fall >= (missing(step) - missing(first)) / 2 && fall >= 3 * error;
+    return index >= hypothesis.from && fall >= (missing(step, index) - missing(first, 0)) / 2 && fall >= 3 * error;
   });
 };
 
@@ -108,17 +120,19 @@ export const unansweredOf = (traffic: TrafficCounts, plan: Pick<Plan, 'steps'>):
   if (steps.length < 2 || total(steps, ({ canary }) => canary) >= 0.9 * total(steps, dueIn)) return null;
   // The best of all explanations is at least as likely as the true one, so the odds keep their meaning.
   const good = Math.max(
-    ...ANSWERS.good.flatMap((answers) => ANY_ROUTED.map((routed) => logLikelihood(steps, routed, answers))),
+    ...ANSWERS.good.flatMap((answers) =>
+      ANY_ROUTED.map((routed) => logLikelihood(steps, routed, { answers, from: 0 })),
+    ),
   );
-  const bad = ANSWERS.bad.map((answers) => ({
-    answers,
-    odds:
-      ROUTED.reduce(
-        (sum, [routed, prior]) => sum + prior * Math.exp(Math.min(30, logLikelihood(steps, routed, answers) - good)),
-        0,
-      ) / ANSWERS.bad.length,
-    fit: Math.max(...ROUTED.map(([routed]) => logLikelihood(steps, routed, answers))),
-  }));
-  const answers = bad.toSorted((a, b) => b.fit - a.fit)[0]?.answers ?? 1;
-  return hasTotalFallen(steps, answers) ? { odds: bad.reduce((sum, { odds }) => sum + odds, 0), answers } : null;
+  const bad = ANSWERS.bad
+    .flatMap((answers) => steps.map((_, from): Hypothesis => ({ answers, from })))
+    .map((hypothesis) => {
+      const fits = ROUTED.map(([routed, prior]) => ({ prior, fit: logLikelihood(steps, routed, hypothesis) }));
+      const prior = (hypothesis.from === 0 ? 1 - LATE : LATE / (steps.length - 1)) / ANSWERS.bad.length;
+      const odds = prior * fits.reduce((sum, one) => sum + one.prior * Math.exp(Math.min(30, one.fit - good)), 0);
+      return { hypothesis, odds, fit: Math.max(...fits.map(({ fit }) => fit)) };
+    });
+  const [best] = bad.toSorted((a, b) => b.fit - a.fit);
+  if (best === undefined || !hasTotalFallen(steps, best.hypothesis)) return null;
+  return { odds: bad.reduce((sum, { odds }) => sum + odds, 0), answers: best.hypothesis.answers };
 };
