@@ -147,15 +147,21 @@ export const align = (open: readonly OpenReading[], { subject, reference, target
       (other[0]?.from ?? to) < to && newestOf(other) > to - SCRAPES_APART * scrapeMs;
     const share = 1 / Math.max(1, own.filter(isBeside).length);
     const covering = theirs.filter((readings) => newestOf(readings) >= to - Math.min(SAME_MOMENT_MS, scrapeMs / 2));
-    const parts = covering.flatMap((readings) => {
-      const early = Math.max(0, to - newestOf(readings));
-      return during(readings, from - early, to - early, share);
-    });
-    const found = parts.length === 0 ? null : sumOf(parts);
+    const since = (start: Ms): Amounts | null => {
+      const parts = covering.flatMap((readings) => {
+        const early = Math.max(0, to - newestOf(readings));
+        return during(readings, start - early, to - early, share);
+      });
+      return parts.length === 0 ? null : sumOf(parts);
+    };
+    const found = since(from);
+    // A reference without failures is in no incident, so the scrape before the first reading may add to its sample.
+    const hasLeadIn = from <= (subject[0]?.from ?? 0) && found?.failures.every((count) => count === 0) === true;
+    const compared = hasLeadIn ? since(from - scrapeMs) : found;
     const isSettled = covering.length >= Math.max(1, targets) || newestOf(reference) >= to + SCRAPES_APART * scrapeMs;
     const referenceRequests = (found?.requests ?? 0) * Math.max(1, targets / Math.max(1, covering.length));
     const msByPod = { [keyOf('ms', reading.pod?.slice(0, 253) ?? '')]: to - from };
-    const pair = { step, warmth, to, subject: reading, reference: found, referenceRequests, msByPod };
+    const pair = { step, warmth, to, subject: reading, reference: compared, referenceRequests, msByPod };
     return { reading, pair, isSettled };
   });
   const waiting = paired.filter(({ isSettled }) => !isSettled);

@@ -30,7 +30,7 @@ describe('a reading of the canary', () => {
   });
 
   test('counts provisionally against those pods that were scraped since', () => {
-    const stable = [reading('a', 15, 300), reading('b', 30, 300), reading('a', 45, 300)];
+    const stable = [reading('a', 15, 300, 3), reading('b', 30, 300, 3), reading('a', 45, 300, 3)];
 
     expect(aligned(canary, stable, 2)).toMatchObject({
       settled: [],
@@ -38,6 +38,15 @@ describe('a reading of the canary', () => {
       open: canary,
       uncovered: [],
     });
+  });
+
+  test('that is its first also meets the scrape before, where stable has no failures', () => {
+    const stable = [-20, 10, 40, 70].map((from) => reading('s', from, 900));
+
+    expect(aligned([...canary, reading('c', 70, 100)], stable).settled).toMatchObject([
+      { reference: { requests: 1_800 }, referenceRequests: 900 },
+      { reference: { requests: 900 }, referenceRequests: 900 },
+    ]);
   });
 
   test('shares stable with the canary’s other pods', () => {
