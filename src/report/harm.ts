@@ -70,11 +70,9 @@ export const harmLine = (rollout: Rollout): Inline | null => {
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
   if (harm.unanswered !== null) {
     const count = `${formatCount(harm.unanswered)} user requests`;
-    const lost =
-      rollout.reason?.cause === 'no-users'
-        ? say`${strong(say`Up to about ${count} got no answer`)}, if they reached the canary`
-        : say`${strong(say`About ${count} got no answer`)} from the canary`;
-    return say`${lost}. It counted ${requests} others, of which ${failures} failed.`;
+    return rollout.reason?.cause === 'no-users'
+      ? say`${strong(say`How many user requests failed is not known`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
+      : say`${strong(say`About ${count} got no answer`)} from the canary. It counted ${requests} others, of which ${failures} failed.`;
   }
   const failed = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
   return say`${strong(say`${failed} failed`)} on the canary, of ${requests} that it had.`;

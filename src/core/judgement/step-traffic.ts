@@ -26,8 +26,8 @@ interface Span {
   readonly weight: number;
 }
 
-/** When each weight was in force. The first span is the time before the first step. */
-const spansOf = ({ steps, phase }: Rollout): readonly Span[] => {
+/** When each weight was in force. The first span is the time before the first step, the last one the time after the last. */
+const spansOf = ({ steps, phase, traffic }: Rollout): readonly Span[] => {
   const starts = steps.map(({ verifiedAt, startedAt }) => verifiedAt ?? startedAt);
   const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
   return [
@@ -38,6 +38,7 @@ const spansOf = ({ steps, phase }: Rollout): readonly Span[] => {
       to: starts[step + 1] ?? end,
       weight: weight / ALL_TRAFFIC,
     })),
+    { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.wanted.canary === ALL_TRAFFIC) },
   ];
 };
 
