@@ -15,8 +15,8 @@ __webpack_require__.d(__webpack_exports__, {
 
 // EXTERNAL MODULE: external "node:path"
 var external_node_path_ = __webpack_require__(76760);
-// EXTERNAL MODULE: ./lib/compose.js + 250 modules
-var compose = __webpack_require__(60153);
+// EXTERNAL MODULE: ./lib/compose.js + 252 modules
+var compose = __webpack_require__(98698);
 // EXTERNAL MODULE: ./lib/config/read.js + 64 modules
 var config_read = __webpack_require__(47298);
 // EXTERNAL MODULE: ./lib/config/text/path.js
@@ -3335,8 +3335,8 @@ const translate = (found, asked) => {
     return { migrations, skipped: [...found.skipped, ...(asked.deployment === null ? unused(found.sources, all) : [])] };
 };
 
-// EXTERNAL MODULE: ./lib/report/comment.js + 14 modules
-var comment = __webpack_require__(43334);
+// EXTERNAL MODULE: ./lib/report/comment.js + 15 modules
+var comment = __webpack_require__(2362);
 // EXTERNAL MODULE: ./lib/report/plain-text.js
 var plain_text = __webpack_require__(11984);
 // EXTERNAL MODULE: ./lib/report/result.js + 1 modules
