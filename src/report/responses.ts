@@ -2,6 +2,7 @@
 import { MATTERS, meanSlowdown, msPerUnit } from '../core/judgement/slowdown.ts';
 import { answeredAndDue } from '../core/judgement/unanswered.ts';
 import {
+  addCounts,
   boundsIn,
   type Counts,
   countIn,
@@ -133,13 +134,27 @@ const tooFewLine = ({ plan, reason }: Rollout, { traffic, isPartial }: MetricSta
     : null;
 };
 
-/** Of the requests that the verdict is about. */
+/** Of the requests that the verdict is about. One client usually calls one route, where it stands out more. */
 const tooManyLine = ({ phase }: Rollout, { responses = [], isPartial }: MetricState): Inline | null => {
-  const answered = responses.reduce((sum, { canary }) => sum + totalOf(canary, REQUESTS), 0);
+  if (phase === 'promoted' || isPartial === true) return null;
+  const [canary, stable] = [
+    addCounts(responses.map((one) => one.canary)),
+    addCounts(responses.map((one) => one.stable)),
+  ];
   const due = responses.reduce((sum, step) => sum + step.due, 0);
-  return differ(answered, due) && answered > 1.25 * due && phase !== 'promoted' && isPartial !== true
-    ? say`⚠️ The canary answered ${answeredText(answered, due)}. One client that keeps its connection to it may have caused the failures.`
-    : null;
+  const onRoutes = routesIn(stable)
+    .filter((route) => route !== '')
+    .map((route) => ({
+      where: say` on ${code(route)}`,
+      answered: countIn(canary, REQUESTS, route),
+      due: (due * countIn(stable, REQUESTS, route)) / totalOf(stable, REQUESTS),
+    }));
+  const found = [{ where: say``, answered: totalOf(canary, REQUESTS), due }, ...onRoutes].find(
+    (one) => differ(one.answered, one.due) && one.answered > 1.25 * one.due,
+  );
+  return found === undefined
+    ? null
+    : say`⚠️ The canary answered ${answeredText(found.answered, found.due)}${found.where}. One client that keeps its connection to it may have caused the failures.`;
 };
 
 /** Of the first counted metric that has statuses or routes, and of the first latency. */
