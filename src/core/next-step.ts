@@ -15,7 +15,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'check-failed':
     'Look at what the canary logged, and release the mended version; if the canary is right, correct the check, and if nobody could ask it, release again',
   'metric-no-data':
-    'Check that users reach the canary and that it is scraped (`command: plan` tries each metric). With little traffic, use longer intervals or larger weights. To release without analysis while there are no users, as on a staging cluster, add `on-no-data: ignore` to the metric',
+    'Check that users reach the canary and that it is scraped (`command: plan` tries each metric). With little traffic, use longer intervals or larger weights. On a staging cluster without users, add `on-no-data: ignore` to the metric: it lets a version pass that the metric cannot judge',
   'canary-not-ready': 'Mend what its pods say (`pod-logs: summary` shows their last lines), and release again',
   'watchdog-not-ready':
     "Check the watchdog's image, ServiceAccount and Role, and that its pod can reach the API server. Then release again",

@@ -14,9 +14,9 @@ users: httproute/web
 rps: 1
 ends: rolled-back metric-no-data
 shows:
-  - "| ⚪ | **5 %** |"
+  - "| ⚪ | **50 %** |"
   - "not judged: too little data"
-  - "With little traffic take longer intervals"
+  - "With little traffic, use longer intervals"
 hides:
   - "❌"
 ---
