@@ -18,7 +18,7 @@ const OPTIONS = {
 } as const;
 
 /** Releases of the realistic application for each kind of traffic and exporter. */
-const REALISTIC = { short: 1, full: 120 } as const;
+const REALISTIC = { short: 1, full: 60 } as const;
 
 const simulateNoises = async (isShort: boolean, seed: string, only: string): Promise<void> => {
   const runs = isShort ? SHORT : FULL;
