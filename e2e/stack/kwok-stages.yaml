@@ -157,6 +157,8 @@ spec:
       - { key: ".metadata.deletionTimestamp", operator: DoesNotExist }
       - { key: ".status.phase", operator: In, values: [Running] }
       - { key: ".metadata.ownerReferences.[].kind", operator: In, values: [Job] }
+      # A watchdog runs until it is removed. The action refuses to shift traffic behind one that has ended.
+      - { key: ".spec.serviceAccountName", operator: NotIn, values: [watchdog] }
   next:
     statusTemplate: |
       {{ $now := Now }}
