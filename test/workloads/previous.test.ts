@@ -118,6 +118,22 @@ describe('the version before', () => {
     expect(target?.images).toEqual([{ container: 'app', image: 'app:1' }]);
   });
 
+  test.each([
+    ['env-vars', {}, [{ name: 'STAKATER_CHECKOUT_DB_SECRET', value: 'da39a3ee5e6b4b0d3255bfef95601890afd80709' }]],
+    ['annotations', { 'reloader.stakater.com/last-reloaded-from': '{"type":"SECRET","name":"checkout-db"}' }, []],
+  ])('skips a restart by Reloader with the %s strategy, and does not warn about it', (_strategy, annotations, env) => {
+    const app = container('app:2', 'info');
+    const template = {
+      metadata: { labels: { app: 'checkout' }, annotations },
+      spec: { containers: [{ ...app, env: [...app.env, ...env] }] },
+    };
+    const stable = { ...STABLE, spec: { ...(STABLE['spec'] as object), template } };
+    const world = [stable, SERVICE, revision(1, withImage('app:1')), revision(2, STABLE)];
+
+    expect(resolveIn(world, PREVIOUS).target?.images).toEqual([{ container: 'app', image: 'app:1' }]);
+    expect(findings(world)).toEqual([]);
+  });
+
   test('is never one of another Deployment', () => {
     const stranger = revision(2, withImage('app:1'));
     const foreign = { ...stranger, metadata: { ...stranger.metadata, ownerReferences: [] } };

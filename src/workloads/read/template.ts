@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { isSameImage, wholeName } from '../../core/objects/image-name.ts';
+import { withoutRestartMarkers } from '../../core/objects/restarts.ts';
 import type { Target } from '../../core/plan.ts';
 import { canonical, type Fields, fieldsOf, textOf } from '../../core/text/shape.ts';
 import { containersOf, type Deployment, items, texts, without } from './shape.ts';
@@ -18,17 +19,15 @@ export const templateHash = (template: Fields): string => {
 
 export const isSameTemplate = (one: Fields, other: Fields): boolean => templateHash(one) === templateHash(other);
 
-/** What `kubectl rollout restart` writes into the template. */
-export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
-
 const withWholeNames = (containers: unknown): readonly Fields[] =>
   items(containers).map((container) => ({ ...container, image: wholeName(textOf(container['image']) ?? '') }));
 
 /** Without what makes another template of the same version. */
 const versionIn = (template: Fields): Fields => {
-  const [metadata, spec] = [fieldsOf(template['metadata']), fieldsOf(template['spec'])];
+  const bare = withoutRestartMarkers(template);
+  const spec = fieldsOf(bare['spec']);
   return {
-    metadata: { ...metadata, annotations: without(fieldsOf(metadata['annotations']), new Set([RESTARTED_AT])) },
+    metadata: bare['metadata'],
     spec: {
       ...spec,
       containers: withWholeNames(spec['containers']),

@@ -2,15 +2,15 @@ import { addAt, jsonPatch, testOf } from '../../core/objects/json-patch.ts';
 import { writtenTemplate } from '../../core/objects/manifest.ts';
 import { DEPLOYMENT, objectRef, type Request, type Seen } from '../../core/objects/objects.ts';
 import { HOMES } from '../../core/objects/pod-fields.ts';
+import { withRestartMarkersOf } from '../../core/objects/restarts.ts';
 import { writtenPaths } from '../../core/objects/written-paths.ts';
 import type { Finding } from '../../core/reason.ts';
 import type { FilePlace, Manifest } from '../../core/spec.ts';
-import { canonical, type Fields, fieldsOf, textOf } from '../../core/text/shape.ts';
+import { canonical, type Fields, fieldsOf } from '../../core/text/shape.ts';
 import type { Json } from '../../core/units.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../../ports/workload.ts';
 import { type Deployment, texts, toJson, without } from '../read/shape.ts';
 import { surveyOf } from '../read/survey.ts';
-import { RESTARTED_AT } from '../read/template.ts';
 
 type Offer = ReturnType<Workload['offer']>;
 
@@ -118,14 +118,9 @@ export const manifestFindings = (manifest: Manifest, live: Deployment, namespace
   ...leftFindings(manifest, live),
 ];
 
-/** A restart that somebody asked for is no part of any file; without it every release would be a change. */
-export const withRestart = (template: Fields, stable: Deployment): Fields => {
-  const restartedAt = textOf(fieldsOf(fieldsOf(stable.template['metadata'])['annotations'])[RESTARTED_AT]);
-  if (restartedAt === null) return template;
-  const metadata = fieldsOf(template['metadata']);
-  const annotations = { [RESTARTED_AT]: restartedAt, ...fieldsOf(metadata['annotations']) };
-  return { ...template, metadata: { ...metadata, annotations } };
-};
+/** No file has the restart markers. Without them, an unchanged manifest would be released again after every restart. */
+export const withRestart = (template: Fields, stable: Deployment): Fields =>
+  withRestartMarkersOf(template, stable.template);
 
 const creation = (manifest: Manifest, { namespace, deployment }: WorkloadRequest): Request => {
   const { status: _status, ...rest } = manifest.deployment;

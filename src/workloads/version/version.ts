@@ -1,6 +1,7 @@
 import { changedPaths } from '../../core/objects/changed-paths.ts';
 import { manifestHash } from '../../core/objects/manifest.ts';
 import type { KubeObject } from '../../core/objects/objects.ts';
+import { withoutRestartMarkers } from '../../core/objects/restarts.ts';
 import type { ContainerImage } from '../../core/plan.ts';
 import type { Finding } from '../../core/reason.ts';
 import { fieldsOf } from '../../core/text/shape.ts';
@@ -90,7 +91,8 @@ const LISTED = 10;
 
 /** A rollback takes configuration back with the image, which whoever asks for it may not have in mind. */
 const moreThanImages = (survey: Survey, stable: Deployment, next: Deployment, revision: number): readonly Finding[] => {
-  const paths = changedPaths(stable.template, next.template, 'template').filter((path) => !path.endsWith('.image'));
+  const [now, before] = [withoutRestartMarkers(stable.template), withoutRestartMarkers(next.template)];
+  const paths = changedPaths(now, before, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
   const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
   const message = `Revision ${revision} of ${whereOf(survey)} differs from now in more than images: ${paths.slice(0, LISTED).join(', ')}${more}.`;
