@@ -1,6 +1,7 @@
 import type { PlannedEngine } from './follow/followed.ts';
 import type { ObjectRef } from './objects/objects.ts';
 import type { PlannedWorkflow, SmokeCheck } from './own-checks.ts';
+import type { RunAttempt } from './run-order.ts';
 import type { Conduct, MetricSpec, SurroundingsSpec, WatchdogSpec } from './spec.ts';
 import type { Abilities, Cohort } from './traffic.ts';
 import type { BasisPoints, Json, Ms } from './units.ts';
@@ -128,7 +129,7 @@ export interface PlannedStep {
   readonly match?: true;
 }
 
-export interface Run {
+export interface Run extends RunAttempt {
   readonly id: string;
   readonly url: string | null;
   readonly commit: string | null;

@@ -1,13 +1,15 @@
 import { readFileSync } from 'node:fs';
 import type { Run } from '../core/plan.ts';
+import { attemptIn, type RunAttempt } from '../core/run-order.ts';
 import { type Cause, causeOf } from './cause.ts';
 import type { GitHubClient } from './client.ts';
 import { type CommentEvent, commentEventOf } from './comment-event.ts';
 import type { Environment } from './inputs.ts';
 import { field, flagAt, numberAt, textAt } from './json.ts';
+import { attemptOf } from './run-attempt.ts';
 
 /** Where a run comes from and what it reports on. Unknown is null. */
-export interface RunContext {
+export interface RunContext extends RunAttempt {
   readonly repository: { readonly owner: string; readonly name: string } | null;
   readonly event: string;
   /** The commit that people look at: a pull request's head, never its merge commit. */
@@ -46,6 +48,7 @@ export const readContext = (environment: Environment): RunContext => {
     isPrivate: flagAt(payload, 'repository', 'private'),
     runId: environment['GITHUB_RUN_ID'] ?? '',
     runUrl: runUrlOf(environment),
+    ...attemptOf(environment, payload),
     actor: nonEmpty(environment['GITHUB_ACTOR']),
     triggeringActor: nonEmpty(environment['GITHUB_TRIGGERING_ACTOR']),
     workflowUrl: workflowUrlOf(environment),
@@ -66,6 +69,7 @@ export const runOf = (context: RunContext): Run => ({
   repository: context.repository === null ? null : `${context.repository.owner}/${context.repository.name}`,
   actor: context.actor,
   pullRequest: context.pullRequest,
+  ...attemptIn(context),
 });
 
 const nonEmpty = (text: string | undefined): string | null => (text === undefined || text === '' ? null : text);
