@@ -98,6 +98,37 @@ describe("stable's Deployment that somebody owns", () => {
   });
 });
 
+describe('an owner reference without `controller: true`', () => {
+  const ownedBy = (apiVersion: string, kind: string) => ({
+    ownerReferences: [{ apiVersion, kind, name: 'benefits', uid: 'o' }],
+  });
+  const APP = ownedBy('platform.example/v1', 'App');
+
+  test('on stable is refused with the name of the owner, unless drift is allowed', () => {
+    const findings = ofStable(APP);
+
+    expect(findings).toMatchObject([
+      { severity: 'error', code: 'owned-by-controller', message: expect.stringContaining('App benefits') },
+    ]);
+    expect(allowing(findings, ['drift'])).toMatchObject([{ severity: 'warning' }]);
+  });
+
+  test('is accepted with `until: promotion`, where the owner updates stable', () => {
+    expect(ofStable(APP, { spec: { conduct: { ...CONDUCT, until: { kind: 'promotion' } } } })).toEqual([]);
+  });
+
+  test.each([
+    ['v1', 'ConfigMap'],
+    ['app.k8s.io/v1beta1', 'Application'],
+  ])('to %s %s is a warning', (apiVersion, kind) => {
+    expect(ofStable(ownedBy(apiVersion, kind))).toMatchObject([{ severity: 'warning' }]);
+  });
+
+  test('on a route is a warning', () => {
+    expect(ofRoute(APP)).toMatchObject([{ severity: 'warning', where: 'HTTPRoute shop/checkout' }]);
+  });
+});
+
 describe('an image trigger of OpenShift', () => {
   const trigger = (container: string, more = {}) => ({
     from: { kind: 'ImageStreamTag', name: 'checkout:latest' },

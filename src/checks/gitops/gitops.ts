@@ -7,6 +7,7 @@ import { formatDuration } from '../../core/text/format.ts';
 import type { Check, CheckRow, Situation } from '../../ports/check.ts';
 import { deploymentRef } from '../../workloads/canary/arms.ts';
 import { findKeel, findTriggers, KEEL_ROW, TRIGGERS_ROW } from './image-triggers.ts';
+import { findOwnerReferences, OWNER_REFERENCE_ROW } from './owner-references.ts';
 import { snippetFor } from './snippets.ts';
 
 const TEMPLATE: FieldPath = ['f:spec', 'f:template'];
@@ -176,6 +177,7 @@ const ROWS: readonly CheckRow[] = [
     code: null,
     override: null,
   },
+  OWNER_REFERENCE_ROW,
   TRIGGERS_ROW,
   KEEL_ROW,
 ];
@@ -189,6 +191,7 @@ export const gitops: Check = {
   permissions: [],
   find: (situation, seen) => [
     ...stableFindings(situation, seen),
+    ...findOwnerReferences(situation, seen),
     ...findTriggers(seen, situation.target),
     ...findKeel(seen, situation.target),
     ...canaryFindings(situation, seen),
