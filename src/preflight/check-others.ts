@@ -71,7 +71,7 @@ const leftFindings = (file: string, compared: readonly Compared[]): readonly Fin
       code: 'invalid-config',
       where: file,
       message: `only the Deployment of ${file} is released; ${parts.join('; ')}`,
-      advice: 'apply what the new version needs before the release, and the rest after it',
+      advice: 'apply what the new version needs before the release, and the rest only after a promotion',
     },
   ];
 };

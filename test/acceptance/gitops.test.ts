@@ -73,7 +73,7 @@ describe.concurrent("stable's Deployment owned by a controller", () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(warnings(release)).toContain('the next `helm upgrade` brings the old version back');
-      expect(warnings(release)).toContain('--set image.tag=1.4.2');
+      expect(warnings(release)).toContain('`image.tag`');
     }),
   );
 });

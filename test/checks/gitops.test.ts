@@ -64,23 +64,13 @@ describe("stable's Deployment that somebody owns", () => {
     expect(inPlace?.advice).not.toContain('until');
   });
 
-  test("of Helm: what the next upgrade does, and the new image's tag", () => {
-    expect(ofStable(HELM_CLI)).toEqual([
-      {
-        severity: 'warning',
-        code: 'owned-by-controller',
-        where: 'Deployment shop/checkout',
-        message:
-          'Deployment shop/checkout: the Helm release shop/checkout owns it: the next `helm upgrade` brings the old version back, unless its values name the new one by then (often `--set image.tag=1.4.2`)',
-        advice: null,
-      },
+  test('of Helm: a warning that does not name the new tag, which may be rolled back', () => {
+    const findings = ofStable(HELM_CLI);
+
+    expect(findings).toMatchObject([
+      { severity: 'warning', code: 'owned-by-controller', where: 'Deployment shop/checkout' },
     ]);
-  });
-
-  test('of Helm: no tag is named where the image has none', () => {
-    const images = [{ container: 'app', image: `registry.example:5000/checkout@sha256:${'a'.repeat(64)}` }];
-
-    expect(ofStable(HELM_CLI, { target: { images } })[0]?.message).toMatch(/by then$/);
+    expect(JSON.stringify(findings)).not.toContain('1.4.2');
   });
 
   test('with a manifest, the whole template counts', () => {

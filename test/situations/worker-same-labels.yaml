@@ -5,7 +5,7 @@ with:
   deployment: app-web
 users: httproute/app
 ends: promoted completed
-shows: ['set image deployment/app-worker worker=ghcr.io/acme/app:2']
+shows: ['set image deployment/app-worker worker="$(kubectl -n shop get deployment/app-web']
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -66,7 +66,7 @@ const firstFlux = (seen: Seen, ref: ObjectRef): readonly Finding[] => {
   const mark = OF_FIRST_FLUX.find((key) => annotations[key] !== undefined);
   if (mark === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
   const text = 'Flux 1 has applied it: if that still runs, its next sync brings the old version back';
-  const advice = `commit the new version to git, for which \`until: promotion\` waits (docs/gitops.md); if Flux 1 is gone, remove the annotation ${mark}`;
+  const advice = `set \`until: promotion\`, and commit the version to git once the canary has passed (docs/gitops.md); if Flux 1 is gone, remove the annotation ${mark}`;
   return [finding('warning', ref, text, advice)];
 };
 
@@ -75,7 +75,7 @@ const stableFindings = ({ spec, target, plan }: Situation, seen: Seen): readonly
   const ref = own ?? deploymentRef(target, 'stable');
   const owner = ownerIn(seen, ref, templatePaths(target));
   if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : firstFlux(seen, ref);
-  if (owner.tool === 'helm') return [finding('warning', ref, helmText(owner, target), null)];
+  if (owner.tool === 'helm') return [finding('warning', ref, helmText(owner), HELM_ADVICE)];
   // Then the owner itself updates stable.
   if (spec.conduct.until?.kind === 'promotion') return [];
   const what = target.template === null ? 'image' : 'pod template';
@@ -84,7 +84,7 @@ const stableFindings = ({ spec, target, plan }: Situation, seen: Seen): readonly
     own === undefined && (plan === null || (plan.abilities.allTraffic && plan.promoteAt === 'all-traffic'));
   const leave =
     '`until: promotion` ends the job with all traffic on the canary: commit the new version to git, and `command: resume` finishes (docs/gitops.md)';
-  const first = 'change the image in git instead, and let that update stable';
+  const first = 'release through git instead of this step, and let the owner update stable';
   return [finding('error', ref, text, canLeave ? leave : first, 'drift')];
 };
 
@@ -92,12 +92,12 @@ const stableFindings = ({ spec, target, plan }: Situation, seen: Seen): readonly
  * Helm compares the old chart, the new one and what is there: an image that the chart names is set to the chart's, whether
  * the chart changed or not (https://helm.sh/docs/faq/changes_since_helm2/#improved-upgrade-strategy-3-way-strategic-merge-patches).
  */
-const helmText = (owner: Owner, { images, template }: Target): string => {
-  const [name = ''] = (images[0]?.image ?? '').split('@');
-  const tag = /:([\w][\w.-]{0,127})$/.exec(name)?.[1];
-  const value = template === null && tag !== undefined ? ` (often \`--set image.tag=${tag}\`)` : '';
-  return `${ownerText(owner)} owns it: the next \`helm upgrade\` brings the old version back, unless its values name the new one by then${value}`;
-};
+const helmText = (owner: Owner): string =>
+  `${ownerText(owner)} owns it: after a promotion, the next \`helm upgrade\` brings the old version back`;
+
+/** The warning is shown after a rollback too, so it does not name the new tag. */
+const HELM_ADVICE =
+  'Update the values of the chart (often `image.tag`) in a step that runs only if the release was promoted (docs/gitops.md).';
 
 // --- what else is written ---------------------------------------------------------
 
@@ -167,7 +167,7 @@ const ROWS: readonly CheckRow[] = [
   },
   {
     found: 'stable owned by a Helm release',
-    handling: 'warns, with the value that the next `helm upgrade` needs',
+    handling: 'warns: the next `helm upgrade` undoes a promotion',
     code: null,
     override: null,
   },

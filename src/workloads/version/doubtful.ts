@@ -15,32 +15,52 @@ const warned = (message: string, advice: string | null): Finding => ({
   advice,
 });
 
-/** Containers that run the app's image too, such as one that migrates, and would stay with the old one. */
-export const leftBehind = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
-  const others = stable.containers.filter(({ name }) => !images.some(({ container }) => container === name));
-  const newOf = ({ image }: Container): string | undefined =>
-    images.find((one) => repositoryOf(one.image) === repositoryOf(image))?.image;
-  // Charts keep tools under a word in the app's repository, as Superset's does with `dockerize`.
-  const isTool = ({ image }: Container): boolean =>
-    /:[A-Za-z_-]+$/.test(image) &&
-    !isMoving(image) &&
-    stable.containers.every((one) => others.includes(one) || one.image !== image);
-  const left = others.filter((one) => !isSameImage(newOf(one) ?? one.image, one.image) && !isTool(one));
-  if (left.length === 0) return [];
-  const names = left.map(
-    ({ name, image, list }) => `${list === 'containers' ? '' : 'init '}container "${name}" keeps ${image}`,
+/** Of the containers of one repository, the one that most likely runs the build that is released. */
+const releasedAmong = (same: readonly Container[], isChanged: (one: Container) => boolean): Container | undefined => {
+  const pinned = same.filter(({ image }) => !isMoving(image));
+  const [changed, main] = [same.filter(isChanged), same.filter(({ list }) => list === 'containers')];
+  const changedMain = main.filter(isChanged);
+  if (changed.length === 0) return undefined;
+  return (
+    [changedMain, changed, main].map((some) => some.find((one) => pinned.includes(one))).find(Boolean) ??
+    changedMain[0] ??
+    changed[0]
   );
-  const lines = [
-    ...images.map(({ container, image }) => `  ${container}=${image}`),
-    ...left.map((one) => `  ${one.name}=${newOf(one)}`),
-  ];
-  return [
-    warned(
-      `In Deployment ${stable.name} the ${names.join(', the ')}, of the repository that is released.`,
-      `To release it too, write:\nimage: |\n${lines.join('\n')}`,
-    ),
-  ];
 };
+
+/**
+ * Containers of the released repository that get another image than the released one, such as an init container that
+ * migrates. They keep stable's image, or take the one that a manifest has for them.
+ */
+export const leftBehind = (stable: Deployment, next: readonly Container[]): readonly Finding[] => {
+  const before = ({ name }: Container): string | undefined => stable.containers.find((one) => one.name === name)?.image;
+  const isChanged = (one: Container): boolean => !isSameImage(before(one), one.image);
+  // Charts keep tools under a word in the app's repository, as Superset's does with `dockerize`.
+  const isTool = ({ image }: Container, released: Container): boolean =>
+    /:[A-Za-z_-]+$/.test(image) && !isMoving(image) && before(released) !== image;
+  const state = (one: Container): string => {
+    const name = `${one.list === 'containers' ? '' : 'init '}container "${one.name}"`;
+    return isChanged(one) ? `${name} gets ${one.image} from the manifest` : `${name} keeps ${one.image}`;
+  };
+  return [...Map.groupBy(next, ({ image }) => repositoryOf(image)).values()].flatMap((same) => {
+    const released = releasedAmong(same, isChanged);
+    if (released === undefined) return [];
+    const left = same.filter((one) => !isSameImage(one.image, released.image) && !isTool(one, released));
+    if (left.length === 0) return [];
+    const lines = [released, ...left].map(({ name }) => `  ${name}=IMAGE`);
+    return warned(
+      `In Deployment ${stable.name} the ${left.map(state).join(', the ')}, while "${released.name}" gets another image of the same repository.`,
+      `To release them together, name each container in the workflow:\nimage: |\n${lines.join('\n')}`,
+    );
+  });
+};
+
+/** Stable's containers with the images that are released. */
+const withImages = ({ containers }: Deployment, images: readonly ContainerImage[]): readonly Container[] =>
+  containers.map((one) => ({
+    ...one,
+    image: images.find(({ container }) => container === one.name)?.image ?? one.image,
+  }));
 
 /**
  * Without a port, or a Service, nobody calls it, although it may have a port for metrics: what else serves users, such as
@@ -49,6 +69,12 @@ export const leftBehind = (stable: Deployment, images: readonly ContainerImage[]
 const isWorker = ({ services }: Survey, { template, labels }: Deployment): boolean =>
   items(fieldsOf(template['spec'])['containers']).every(({ ports }) => items(ports).length === 0) ||
   services.every((service) => !selects(service, labels));
+
+/** The warning is shown after a rollback too, so its command reads the image from stable and never names the new one. */
+const imageOfStable = (namespace: string, { name, containers }: Deployment, container: string): string => {
+  const list = containers.find((one) => one.name === container)?.list ?? 'containers';
+  return `"$(kubectl -n ${namespace} get deployment/${name} -o jsonpath='{.spec.template.spec.${list}[?(@.name=="${container}")].image}')"`;
+};
 
 /** Workers of the same build as stable: jobs of the new version would be done by the old one. */
 const workers = (survey: Survey, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
@@ -61,12 +87,12 @@ const workers = (survey: Survey, stable: Deployment, images: readonly ContainerI
       const released = images.flatMap(({ container, image }) => {
         const old = stable.containers.find(({ name }) => name === container)?.image;
         const same = one.containers.filter((its) => isSameImage(its.image, old) && !isSameImage(its.image, image));
-        return same.map(({ name }) => `${name}=${image}`);
+        return same.map(({ name }) => `${name}=${imageOfStable(namespace, stable, container)}`);
       });
       const command = `kubectl -n ${namespace} set image deployment/${one.name} ${[...new Set(released)].join(' ')}`;
       return released.length === 0 ? [] : [{ name: one.name, command }];
     });
-  const then = 'When this release is promoted:';
+  const then = "After a promotion, copy stable's image:";
   if (left.length <= MOST_APART)
     return left.map(({ name, command }) =>
       warned(
@@ -112,14 +138,14 @@ const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readon
     return [
       warned(
         `${image} names no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}; container "${container}" runs ${old} now.`,
-        `If that is the name of the build before it was pushed, write ${running}${image.slice(name.length)}`,
+        `If that is the name of the build before it was pushed, write ${running} in place of ${name}`,
       ),
     ];
   });
 
 /** What is released as it was asked for, and may not be what was meant. */
 export const doubtful = (survey: Survey, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => [
-  ...leftBehind(stable, images),
+  ...leftBehind(stable, withImages(stable, images)),
   ...workers(survey, stable, images),
   ...unpushed(stable, images),
   ...moving(images),

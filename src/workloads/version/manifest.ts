@@ -105,7 +105,7 @@ const leftFindings = (manifest: Manifest, stable: Deployment): readonly Finding[
       message: `of the ${String(manifest.deployment['kind'])} ${stable.name} only the pod template is released; these differ from the cluster and stay as they are there: ${paths.slice(0, LISTED).join(', ')}${more}`,
       advice: bringsRecreate
         ? 'Take the strategy Recreate out of the file before you apply it: the next release would be refused for it.'
-        : 'Apply them with your own deploy step.',
+        : 'Apply them with your own deploy step, and only after a promotion: the file has the new pod template too.',
     },
   ];
 };

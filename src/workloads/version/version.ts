@@ -136,7 +136,7 @@ const manifestVersion = (survey: Survey, stable: Deployment, asked: ManifestVers
       template: toJson(template),
       manifest: manifestHash(asked.manifest),
     },
-    findings: [...labelFindings(survey, stable, next), ...leftBehind(next, newImages(stable, next))],
+    findings: [...labelFindings(survey, stable, next), ...leftBehind(stable, next.containers)],
   };
 };
 

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { deploymentOf } from '../../../src/workloads/read/shape.ts';
+import { leftBehind } from '../../../src/workloads/version/doubtful.ts';
 import { deployment, resolveIn, service } from '../world.ts';
 
 const HTTP = service('checkout', { app: 'checkout' });
@@ -14,7 +16,9 @@ const warnings = (image: string, initImage: string): readonly string[] => {
 
 test('a container that would stay with the old image of what is released is told with the lines to write', () => {
   expect(warnings('app:2', 'docker.io/library/app:1')).toEqual([
-    'warning In Deployment checkout the init container "migrate" keeps docker.io/library/app:1, of the repository that is released. To release it too, write:\nimage: |\n  app=app:2\n  migrate=app:2',
+    expect.stringMatching(
+      /^warning .*"migrate" keeps docker.io\/library\/app:1.*\nimage: \|\n {2}app=IMAGE\n {2}migrate=IMAGE$/,
+    ),
   ]);
   expect(warnings('app:2', 'app:2')).toEqual([]);
   expect(warnings('app:2', 'app-tools:1')).toEqual([]);
@@ -27,7 +31,12 @@ test('a worker of the same build is told with what releases it, and what serves 
   const { findings } = resolveIn([deployment(), HTTP, worker, ...served]);
 
   expect(findings).toMatchObject([
-    { severity: 'warning', advice: expect.stringContaining('kubectl -n shop set image deployment/worker jobs=app:2') },
+    {
+      severity: 'warning',
+      advice: expect.stringContaining(
+        `kubectl -n shop set image deployment/worker jobs="$(kubectl -n shop get deployment/checkout -o jsonpath='{.spec.template.spec.containers[?(@.name=="app")].image}')"`,
+      ),
+    },
   ]);
 });
 
@@ -55,4 +64,26 @@ test.each(['app', 'app:latest', 'ghcr.io:443/acme/app:main'])('%s says of no bui
 
 test('a digest does, whatever tag stands before it', () => {
   expect(warnings(`app:latest@sha256:${'0'.repeat(64)}`, 'tools:1')).toEqual([]);
+});
+
+const running = (app: string, migrate: string) =>
+  deploymentOf(
+    deployment({
+      podSpec: { containers: [{ name: 'app', image: app }], initContainers: [{ name: 'migrate', image: migrate }] },
+    }),
+  );
+
+test.each([
+  ['app:2', 'app:latest', 'init container "migrate" gets app:latest'],
+  ['app:1', 'app:latest', 'init container "migrate" gets app:latest'],
+  ['app:2', 'app:0', 'init container "migrate" gets app:0'],
+  ['app:1', 'app:2', 'container "app" keeps app:1'],
+])('a manifest with %s and the init container %s warns of the one that differs', (app, migrate, named) => {
+  expect(leftBehind(running('app:1', 'app:1'), running(app, migrate).containers)).toMatchObject([
+    { severity: 'warning', message: expect.stringContaining(named) },
+  ]);
+});
+
+test('a manifest that gives both containers the same image has no warning', () => {
+  expect(leftBehind(running('app:1', 'app:1'), running('app:2', 'app:2').containers)).toEqual([]);
 });
