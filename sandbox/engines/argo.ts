@@ -31,7 +31,18 @@ const FAILED =
   'Rollout aborted update to revision 2: Metric "success" assessed Failed due to failed (1) > failureLimit (0)';
 const FRESH = { abort: null, promoteFull: null, pauseConditions: null, conditions: null };
 
-const nextStatus = (player: Player): object => {
+/** `isRollbackWithinWindow` of argoproj/argo-rollouts 1.10.0-rc1, rollout/sync.go. */
+const isWithinWindow = (cluster: Cluster, player: Player, hash: string, stableHash: string): boolean => {
+  const sets = cluster.list('apps/v1', 'ReplicaSet', 'shop').map(({ metadata }) => metadata);
+  const [from = '', to = ''] = [hash, stableHash].map(
+    (one) => sets.find(({ labels }) => labels?.[HASH] === one)?.creationTimestamp,
+  );
+  const between = sets.filter(({ creationTimestamp: at = '' }) => from < at && at < to);
+  const { rollbackWindow } = viewSpec<{ rollbackWindow?: { revisions: number } }>(player.object());
+  return from < to && between.length < (rollbackWindow?.revisions ?? 0);
+};
+
+const nextStatus = (cluster: Cluster, player: Player): object => {
   const status = viewStatus<Status>(player.object());
   const hash = hashOf(player.holder());
   const { stableRS = hash, currentStepIndex: index = 0, pauseConditions: [pause] = [] } = status;
@@ -39,6 +50,7 @@ const nextStatus = (player: Player): object => {
   if (hash === stableRS) return done;
   if (hash !== status.currentPodHash)
     return { ...FRESH, currentPodHash: hash, currentStepIndex: 0, phase: 'Progressing' };
+  if (isWithinWindow(cluster, player, hash, stableRS)) return done;
   if (status.abort) return { currentStepIndex: 0, pauseConditions: null, phase: 'Degraded' };
   if (viewSpec<{ paused?: boolean }>(player.object()).paused) return {};
   if (status.promoteFull || index === STEPS.length) return done;
@@ -77,7 +89,13 @@ const tick = (cluster: Cluster, player: Player): void => {
   };
   if (cluster.get('apps/v1', 'ReplicaSet', 'shop', metadata.name) === null)
     cluster.apply([{ apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec }]);
-  change(cluster, player.object(), { status: nextStatus(player) });
+  const observed = {
+    observedGeneration: String(player.object().metadata.generation),
+    ...(player.holder().kind === 'Deployment' && {
+      workloadObservedGeneration: String(player.holder().metadata.generation),
+    }),
+  };
+  change(cluster, player.object(), { status: { ...nextStatus(cluster, player), ...observed } });
   for (const one of cluster.list('apps/v1', 'ReplicaSet', 'shop'))
     change(cluster, one, {
       spec: { replicas: podsOf(one.metadata.labels?.[HASH], viewStatus<Status>(player.object())) },

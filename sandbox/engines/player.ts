@@ -6,7 +6,7 @@ import { mergePatch } from '../cluster/patch.ts';
 import { resourceOfKind } from '../cluster/resources.ts';
 import { update } from '../cluster/store.ts';
 
-/** The fields that a controller writes for the app `shop/checkout`, at 20 and 50 %. Its own check fails images with `bad50`. */
+/** The fields that a controller writes for the app `shop/checkout`, at 20 and 50 %. Its own check fails `bad50`, in an image, a variable or a ConfigMap. */
 export interface Player {
   /** While set, it does nothing. */
   isDown: boolean;
@@ -21,7 +21,8 @@ export const STEP_MS = 20_000;
 
 export const templateIn = (object: KubeObject): PodTemplate => viewSpec<WorkloadSpec>(object).template;
 export const imageIn = (object: KubeObject): string => templateIn(object).spec.containers[0]?.image ?? '';
-export const isBad = (object: KubeObject): boolean => imageIn(object).includes('bad50');
+export const isBad = (object: KubeObject): boolean =>
+  JSON.stringify(object['data'] ?? templateIn(object).spec).includes('bad50');
 
 export const hashOf = (object: KubeObject): string => {
   const { metadata, spec } = templateIn(object);
@@ -43,10 +44,10 @@ export const merged = (object: object, patch: object): KubeObject =>
   mergePatch(asJson(object), asJson(patch)) as unknown as KubeObject;
 
 /** A merge patch, of the status if it has one. */
-export const change = ({ context }: Cluster, object: KubeObject, patch: object): void => {
+export const change = ({ context }: Cluster, object: KubeObject, patch: object, manager = 'unknown'): void => {
   const resource = resourceOfKind(object.apiVersion, object.kind);
   if (resource !== undefined)
-    update(context.store, resource, object, merged(object, patch), { statusOnly: 'status' in patch });
+    update(context.store, resource, object, merged(object, patch), { statusOnly: 'status' in patch, manager });
 };
 
 export const every = (cluster: Cluster, ms: number, player: Player, tick: () => void): Player => {

@@ -111,7 +111,7 @@ const unreadable = async (input: FollowedRelease, look: Look, finding: Finding):
 export const check = async (
   input: FollowedRelease,
   found: Look,
-): Promise<Result<Checked | { readonly left: readonly Finding[] }, readonly Finding[]>> => {
+): Promise<Result<Checked | { readonly look: Look; readonly left: readonly Finding[] }, readonly Finding[]>> => {
   const { spec, cluster } = input;
   const looked = await lookAgain(input, found);
   if (looked.kind !== 'ok')
@@ -137,6 +137,7 @@ export const check = async (
   const revision = { ...revisionIn(look), images: version.images };
   if (isThere && !hasErrors(ofWrite) && look.engine.read(look, revision).phase === 'promoted')
     return ok({
+      look,
       left: [...version.findings, ...(await checkComparable(cluster, look.ref.namespace, spec.manifest, deadline()))],
     });
   const judged = await withJudge(input, look, {

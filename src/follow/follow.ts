@@ -86,13 +86,15 @@ const leaving = (input: Following, track: Track, { until, endsAt, onCancel }: Re
 
 /** Why a person is needed; `forMs`: how long the engine has been where it is. */
 export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
-  const { look, note } = track;
+  const { look, note, rollout } = track;
   const { phase, reason, wait } = standingIn(track);
   if (track.denied !== undefined)
     return reasonOf('forbidden', `it goes on, because it may not be aborted: ${track.denied}`);
   if (phase === 'stuck' && forMs >= STUCK_MS) return reason;
-  if (phase !== 'unnoticed' || wait !== null || forMs < note.timings.readyMs + 2 * look.engine.paceMs(look))
-    return null;
+  if (wait !== null || forMs < note.timings.readyMs + 2 * look.engine.paceMs(look)) return null;
+  if (phase === 'starting' && rollout.plan.steps.length === 0 && rollout.observation?.canary?.rolledOut === true)
+    return reasonOf('engine-failed', `${refText(look.ref)} has no steps, so ${look.engine.title} does not advance it`);
+  if (phase !== 'unnoticed') return null;
   return reasonOf(
     'engine-failed',
     `${look.engine.title} has not taken the new version up in ${formatDuration(forMs)}; does its controller run?`,

@@ -9,7 +9,7 @@ import { checkRights } from '../preflight/check-rights.ts';
 import { unchanged } from '../release.ts';
 import { check, planned } from './check.ts';
 import { deadline, type Look, say } from './context.ts';
-import { follow } from './follow.ts';
+import { follow, LOOK_MS } from './follow.ts';
 import { type Listed, listEngines, meantAmong } from './look.ts';
 import type { FollowedRelease } from './prepare.ts';
 import { start } from './start.ts';
@@ -57,6 +57,21 @@ const engineIssues = ({ followed }: Spec, { engine, ref }: Look): readonly Issue
     message: `${engine.title} releases this, as ${refText(ref)} says: ${issue.message}`,
   }));
 
+/** Configuration that was applied a moment ago starts a release at the engine's next interval, and that may fail. */
+const checkSettled: typeof check = async (input, found) => {
+  const checked = await check(input, found);
+  if (!checked.ok || !('left' in checked.value) || input.spec.command === 'plan') return checked;
+  const { look } = checked.value;
+  if (look.engine.mayHaveMissed?.(look) !== true) return checked;
+  say(
+    input,
+    `the pod template differs from stable's; waiting one interval for ${look.engine.title} to start a release`,
+  );
+  const waitMs = Math.min(look.engine.paceMs(look) + 2 * LOOK_MS, input.spec.timeoutMs);
+  await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelled).catch(() => undefined);
+  return check(input, found);
+};
+
 const followRelease = async (input: FollowedRelease, found: Look, subject: Subject): Promise<Released> => {
   const { spec } = input;
   const issues = engineIssues(spec, found);
@@ -66,7 +81,7 @@ const followRelease = async (input: FollowedRelease, found: Look, subject: Subje
     return released(rejection('command-refused', text, subject));
   }
   say(input, `${found.engine.title} releases ${spec.deployment}, by the steps and checks of ${refText(found.ref)}`);
-  const checked = await check(input, found);
+  const checked = await checkSettled(input, found);
   if (input.cancelled.aborted)
     return released(rejection('cancelled', 'the workflow run was cancelled before anything was written', subject));
   if (!checked.ok) return released(refused(checked.problem, subject));

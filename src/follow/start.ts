@@ -76,7 +76,10 @@ const revisionOf = (
   // With stable's own mark it is stable's template again, and there is nothing to try out.
   const isBack =
     input.spec.manifest === null && carries(stable, { images, mark: null }) && (engine.returnsToStable || !isBusy);
-  return [{ ...now, mark: isBack ? markIn(stable) : input.rolloutId, wasThere: false }, true];
+  // Nothing to write: the engine's verdict on the configuration that the template has now is the outcome.
+  if (isBack && checked.isThere && carries(holderIn(look), now) && now.mark === markIn(stable)) return [now, false];
+  const mark = isBack ? markIn(stable) : engine.markFor(look, images, input.rolloutId);
+  return [{ ...now, mark, wasThere: false }, true];
 };
 
 /** The pull request of the release before would otherwise wait for ever: its note is replaced. */

@@ -7,10 +7,12 @@ import { foldLives } from '../core/machine/metrics.ts';
 import { withLook } from '../core/machine/pods.ts';
 import { newStage } from '../core/machine/stage.ts';
 import { startRollout } from '../core/machine/start.ts';
+import { isSameImage } from '../core/objects/image-name.ts';
 import type { Request } from '../core/objects/objects.ts';
 import type { Plan, Run } from '../core/plan.ts';
+import type { Rollout } from '../core/rollout.ts';
 import { type Ms, problem, type Result } from '../core/units.ts';
-import { imagesIn, markIn } from '../engines/shared.ts';
+import { carries, imagesIn, markIn } from '../engines/shared.ts';
 import { observationOf, ownerIn } from './arms.ts';
 import type { Following, Look, Track } from './context.ts';
 import { holderIn } from './look.ts';
@@ -99,20 +101,44 @@ export const requestsFor = (
   return look.engine.steer(look, name);
 };
 
+/**
+ * `helm upgrade --force` and `kubectl replace` drop the revision annotation and keep the image. Its images then identify
+ * the release, unless they are the ones that stable had before.
+ */
+const standingOf = (look: Look, { revision, fromImages }: Note): Standing => {
+  const read = look.engine.read(look, revision);
+  const byImages = { ...revision, mark: null, wasThere: true };
+  const isUnmarked = [holderIn(look), ownerIn(look, 'stable')].some(
+    (one) => markIn(one) === null && carries(one, byImages),
+  );
+  const hasNewImage = revision.images.some(
+    ({ container, image }) => !fromImages.some((old) => old.container === container && isSameImage(old.image, image)),
+  );
+  return read.phase === 'superseded' && isUnmarked && hasNewImage ? look.engine.read(look, byImages) : read;
+};
+
+/** After the steps, those that ran are the plan: Flagger's status shows its default iterations only while they run. */
+const withStepsRun = (plan: Plan, { steps }: Rollout, standing: Standing): Plan => {
+  const isPast = isOver(standing) || standing.phase === 'promoting' || standing.phase === 'stuck';
+  if (!isPast || steps.every(({ weight }, index) => weight === plan.steps[index]?.weight)) return plan;
+  const ran = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, asked: weight }));
+  return { ...plan, steps: ran.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
+};
+
 /** With what a look shows, and what other jobs have noted. */
 export const advanced = ({ notes, clock }: Following, before: Track, look: Look = before.look): Track => {
   const found = notes.read(look.object);
   const isOurs = found !== null && isSameRelease(found, before.note.revision);
   const note = isOurs ? withWishes(before.note, found) : before.note;
   const observation = observationOf(look);
-  const read = look.engine.read(look, note.revision);
+  const read = standingOf(look, note);
   const trouble = read.phase === 'unnoticed' || isOver(read) ? null : observation.canary?.problem;
   const standing = { ...read, wait: isOver(read) ? null : read.wait, doing: trouble ?? read.doing };
   const commands = ROLLOUT_COMMANDS.filter((name) => requestsFor({ look, note }, standing, name).ok);
   const metrics = foldLives(before.rollout.metrics, observation);
   // Before and after the steps the engine's canary may be another version.
   const looked = before.rollout.phase === 'progressing' ? withLook(before.rollout, observation) : before.rollout;
-  const seen = { ...looked, plan: planOf(look, note), observation, metrics };
+  const seen = { ...looked, plan: withStepsRun(planOf(look, note), looked, standing), observation, metrics };
   return { look, note, rollout: foldStanding(seen, { standing, commands }, note, clock.now()) };
 };
 

@@ -56,6 +56,10 @@ export interface Engine {
   /** For `{{route}}`. */
   route(look: EngineLook): string;
   baseline(look: EngineLook): Revision['baseline'];
+  /** Whether the template seems to have a change that its next interval will find. The status does not show one yet. */
+  mayHaveMissed?(look: EngineLook): boolean;
+  /** The revision annotation for a template with these images. `id` is unique to this release. */
+  markFor(look: EngineLook, images: Revision['images'], id: string): string | null;
   /** Never takes what the status says of another revision for this one's. */
   read(look: EngineLook, revision: Revision): Standing;
   /** Requests in order, [] when it is so already; or why the engine cannot, as a sentence. */

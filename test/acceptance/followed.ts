@@ -9,7 +9,8 @@ import { HEAD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 import { begin, type Running } from './steering.ts';
 
 export const PLAYERS = {
-  Flagger: playFlagger,
+  Flagger: (cluster: Cluster) => playFlagger(cluster),
+  'Flagger with -mesh-provider=kubernetes': (cluster: Cluster) => playFlagger(cluster, 'kubernetes'),
   Argo: (cluster: Cluster) => playArgo(cluster),
   'Argo with workloadRef': (cluster: Cluster) => playArgo(cluster, true),
 } as const;

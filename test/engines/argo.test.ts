@@ -86,6 +86,63 @@ describe('Argo Rollouts', () => {
     expect(changesOf(argo.steer(look(status), 'resume'))).toContain('status: /status/currentStepIndex=3');
   });
 
+  const routed = (canary: object, trafficRouting: object = {}) => ({
+    strategy: { canary: { steps, trafficRouting, ...canary } },
+  });
+
+  test.each([
+    [{ plugins: { 'argoproj-labs/gatewayAPI': { httpRoutes: [{ name: 'edge' }] } } }],
+    [{ plugins: { 'argoproj-labs/gatewayAPI': { grpcRoute: 'edge' } } }],
+    [{ plugins: { 'argoproj-labs/gatewayAPI': { grpcRoutes: [{ name: 'edge' }] } } }],
+    [{ istio: { virtualServices: [{ name: 'edge' }] } }],
+    [{ nginx: { stableIngresses: ['edge'] } }],
+    [{ alb: { ingresses: ['edge'] } }],
+  ])('finds the route of %j', (routing) => expect(argo.route(look({}, routed({}, routing)))).toBe('edge'));
+
+  test.each([
+    ['ping', {}, { alb: {} }, ['a', 'b']],
+    [undefined, {}, { istio: {} }, ['b', 'a']],
+    ['ping', { stableService: 's', canaryService: 'c' }, { alb: {} }, ['a', 'b']],
+    ['ping', { stableService: 's', canaryService: 'c' }, { istio: {} }, ['s', 'c']],
+  ])('with `stablePingPong: %s`, %j and %j the Services are %j', (stablePingPong, fixed, routing, services) => {
+    const pingPong = { pingService: 'a', pongService: 'b' };
+    const { stable, canary } = argo.arms(look({ canary: { stablePingPong } }, routed({ pingPong, ...fixed }, routing)));
+    expect([stable.service, canary.service]).toEqual(services);
+  });
+
+  test.each([
+    [[{ weight: 20 }, { weight: 30 }], 2_000],
+    [[], 0],
+  ])("an experiment with the destinations %j counts the new version's share", (additional, weight) => {
+    const templates = [
+      { specRef: 'canary', weight: 20 },
+      { specRef: 'stable', weight: 30 },
+    ];
+    const status = { canary: { weights: { canary: { weight: 0 }, additional } } };
+    expect(argo.read(look(status, routed({ steps: [{ experiment: { templates } }] })), NEW).weight).toBe(weight);
+  });
+
+  test.each([
+    [false, { phase: 'returning', weight: null }],
+    [true, { phase: 'rolled-back', weight: 0 }],
+    [undefined, { phase: 'rolled-back', weight: 0 }],
+  ])('an abort whose weight has `verified: %s` is %j', (verified, standing) => {
+    const status = { abort: true, canary: { weights: { canary: { weight: 0 }, verified } } };
+    expect(argo.read(look(status, routed({})), NEW)).toMatchObject(standing);
+  });
+
+  test.each([
+    [2, 'promoting', false],
+    [1, 'returning', true],
+  ])('two revisions back with a rollback window of %d, an aborted release is %s', (revisions, phase, canAbort) => {
+    const sets = ['new', 'between', 'old'].map((tag, day) => {
+      const one = replicaSet(tag, 1);
+      return { ...one, metadata: { ...one.metadata, creationTimestamp: `2026-01-0${day + 1}T00:00:00Z` } };
+    });
+    const seen = lookAt(argo, look({ abort: true }, { rollbackWindow: { revisions } }).object, ...sets);
+    expect([argo.read(seen, NEW).phase, argo.steer(seen, 'abort').ok]).toEqual([phase, canAbort]);
+  });
+
   test('an abort after a full promotion is refused, because it would be dropped', () =>
     expect(changesOf(argo.steer(look({ promoteFull: true }), 'abort'))).toMatch(/cannot be stopped/));
 

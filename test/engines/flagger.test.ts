@@ -78,6 +78,27 @@ describe('Flagger', () => {
     expect(flagger.read(look('Failed', { event }), NEW).reason).toMatchObject({ code, text: `Flagger: ${text}` }),
   );
 
+  test.each([
+    [undefined, null],
+    ['kubernetes', 0],
+    ['istio', 10_000],
+  ])('after the last iteration with the provider %s the weight is %s', (provider, weight) => {
+    const seen = look('Progressing', { spec: { provider, analysis: { iterations: 3 } }, status: { iterations: 4 } });
+    expect(flagger.read(seen, NEW)).toMatchObject({ phase: 'stepping', weight });
+  });
+
+  test.each([
+    [{ maxWeight: 50 }, ['error']],
+    [{ stepWeights: [0, 50] }, ['error']],
+    [{ stepWeights: [20, 20, 50] }, ['error']],
+    [{ stepWeights: [20, 100, 100] }, []],
+    [{ stepWeights: [20, 20], stepWeight: 10 }, []],
+    [{ maxWeight: 50, iterations: 3 }, []],
+  ])('an analysis of %j, which may never advance, has the findings %j', (analysis, severities) => {
+    const findings = flagger.obstacles(look('Succeeded', { spec: { provider: 'istio', analysis } }));
+    expect(findings.map(({ severity }) => severity)).toEqual(severities);
+  });
+
   test('an Event of an earlier release is no reason', () =>
     expect(flagger.read(look('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text).toContain('no Event'));
 

@@ -9,7 +9,7 @@ export const standingText = ({ plan, followed, paused }: Rollout): string => {
   const does = {
     unnoticed: 'has not taken it up yet',
     starting: 'starts the canary',
-    stepping: `holds ${formatWeight(weight ?? 0)}`,
+    stepping: weight === null ? 'runs its analysis' : `holds ${formatWeight(weight)}`,
     promoting: 'promotes it',
     returning: 'returns the traffic to stable',
     promoted: 'has promoted it',

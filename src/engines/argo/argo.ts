@@ -1,23 +1,16 @@
 // Commands as in argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
 
 import { addAt, jsonPatch, type Operation, removeAt, testOf, valueAt } from '../../core/objects/json-patch.ts';
-import { objectIn, type Request } from '../../core/objects/objects.ts';
+import { type KubeObject, objectIn, type Request } from '../../core/objects/objects.ts';
+import { fieldsOf, textOf } from '../../core/text/shape.ts';
 import { ok, problem } from '../../core/units.ts';
 import type { Engine, EngineArm, EngineLook } from '../../ports/engine.ts';
 import { deploymentOf, plain } from '../../workloads/read/shape.ts';
 import { isSet, obstacle, switched, textAt } from '../shared.ts';
 import { runsOf } from './analysis.ts';
-import {
-  currentHash,
-  type Dialect,
-  holderOf,
-  invalidSpec,
-  replicaSetOf,
-  replicaSetsOf,
-  standingOf,
-  waitsForPerson,
-} from './standing.ts';
-import { BLUE_GREEN, CANARY, indexOf, stepsOf } from './steps.ts';
+import { currentHash, holderOf, isWithinWindow, markFor, replicaSetOf, replicaSetsOf } from './replica-sets.ts';
+import { type Dialect, invalidSpec, standingOf, waitsForPerson } from './standing.ts';
+import { BLUE_GREEN, CANARY, indexOf, isBlueGreen, stepsOf } from './steps.ts';
 
 /** For the revision that was read, and no later one. */
 export const statusPatch = ({ ref, object }: EngineLook, ...operations: readonly Operation[]): Request => ({
@@ -41,8 +34,9 @@ const steer =
   (look, command) => {
     const { object } = look;
     if (command === 'resume') return resume(look);
-    // The controller clears `abort` while `promoteFull` stands (rollout/canary.go).
-    if (isSet(object, '/status/promoteFull') || dialect.stableHash(object) === currentHash(object))
+    const stableHash = dialect.stableHash(object);
+    // The controller clears `abort` while `promoteFull` is set, and within the rollback window (rollout/canary.go).
+    if (isSet(object, '/status/promoteFull') || isWithinWindow(look, stableHash) || stableHash === currentHash(object))
       return problem(
         `${dialect.title} is promoting it, and cannot be stopped; release the earlier image when it has ended`,
       );
@@ -87,19 +81,43 @@ const obstacles =
     ];
   };
 
-const armOf = (look: EngineLook, hash: string, ofCanary: string, ofBlueGreen: string): EngineArm => ({
+/** Ping and pong swap at each promotion. An ALB prefers them to the fixed pair (rollout/trafficrouting/service_helper.go). */
+const servicesOf = (rollout: KubeObject): readonly string[] => {
+  const under = (base: string, ...keys: readonly string[]): readonly string[] =>
+    keys.map((key) => textAt(rollout, `${base}/${key}`));
+  if (isBlueGreen(rollout)) return under(BLUE_GREEN, 'activeService', 'previewService');
+  const fixed = under(CANARY, 'stableService', 'canaryService');
+  const pingPong = under(`${CANARY}/pingPong`, 'pingService', 'pongService');
+  const isAlb = valueAt(rollout, `${CANARY}/trafficRouting/alb`) !== undefined;
+  if (pingPong.join('') === '' || (!isAlb && fixed.join('') !== '')) return fixed;
+  return textAt(rollout, '/status/canary/stablePingPong') === 'ping' ? pingPong : pingPong.toReversed();
+};
+
+const armOf = (look: EngineLook, hash: string, service = ''): EngineArm => ({
   owner: replicaSetOf(look, hash),
   deployment: look.ref.name,
-  service: textAt(look.object, `${CANARY}/${ofCanary}`) || textAt(look.object, `${BLUE_GREEN}/${ofBlueGreen}`) || null,
+  service: service || null,
 });
 
-const ROUTES = [
-  'plugins/argoproj-labs~1gatewayAPI/httpRoute',
-  'istio/virtualService/name',
+const GATEWAY_API = 'plugins/argoproj-labs~1gatewayAPI';
+
+const ROUTES: readonly string[] = [
+  ...['httpRoute', 'httpRoutes', 'grpcRoute', 'grpcRoutes'].map((key) => `${GATEWAY_API}/${key}`),
+  'istio/virtualService',
+  'istio/virtualServices',
   'nginx/stableIngress',
+  'nginx/stableIngresses',
   'alb/ingress',
+  'alb/ingresses',
   'traefik/weightedTraefikServiceName',
-] as const;
+  'apisix/route',
+];
+
+/** A field has a name or an object with one; of a list, the first counts. */
+const routeOf = (rollout: KubeObject): string | undefined =>
+  ROUTES.flatMap((path) => valueAt(rollout, `${CANARY}/trafficRouting/${path}`) ?? [])
+    .map((route) => textOf(route) ?? textOf(fieldsOf(route)['name']) ?? '')
+    .find((name) => name !== '');
 
 export const rolloutEngine = (dialect: Dialect): Engine => ({
   title: dialect.title,
@@ -125,12 +143,15 @@ export const rolloutEngine = (dialect: Dialect): Engine => ({
   steps: ({ object }) => stepsOf(object),
   paceMs: () => 5_000,
   arms: (look) => ({
-    stable: armOf(look, dialect.stableHash(look.object), 'stableService', 'activeService'),
-    canary: armOf(look, currentHash(look.object), 'canaryService', 'previewService'),
+    stable: armOf(look, dialect.stableHash(look.object), servicesOf(look.object)[0]),
+    canary: armOf(look, currentHash(look.object), servicesOf(look.object)[1]),
   }),
-  route: ({ ref, object }) =>
-    ROUTES.map((path) => textAt(object, `${CANARY}/trafficRouting/${path}`)).find((name) => name !== '') ?? ref.name,
-  baseline: () => ({}),
+  route: ({ ref, object }) => routeOf(object) ?? ref.name,
+  // A version that is stable already has nothing left to replace.
+  baseline: ({ object }) => ({
+    replaces: dialect.stableHash(object) === currentHash(object) ? '' : dialect.stableHash(object),
+  }),
+  markFor: (look, images, id) => markFor(look, dialect.stableHash(look.object), images, id),
   read: (look, revision) => standingOf(look, revision, dialect),
   steer: steer(dialect),
   undo: (look, command) => (command === 'pause' ? switched(look, 'paused', false) : []),

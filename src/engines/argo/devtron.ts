@@ -8,7 +8,8 @@ import type { Engine } from '../../ports/engine.ts';
 import { deploymentOf } from '../../workloads/read/shape.ts';
 import { countAt, switched, textAt } from '../shared.ts';
 import { rolloutEngine, statusPatch } from './argo.ts';
-import { currentHash, pausesOf } from './standing.ts';
+import { currentHash } from './replica-sets.ts';
+import { pausesOf } from './standing.ts';
 import { CANARY, isBlueGreen, writtenSteps } from './steps.ts';
 
 const title = "Devtron's rollout controller";

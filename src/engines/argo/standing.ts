@@ -4,26 +4,15 @@ import { type Standing, UNNOTICED } from '../../core/follow/followed.ts';
 import type { Revision } from '../../core/follow/note.ts';
 import { conditionOf } from '../../core/objects/conditions.ts';
 import { valueAt } from '../../core/objects/json-patch.ts';
-import {
-  DEPLOYMENT,
-  type KubeObject,
-  type ListRef,
-  listIn,
-  listRef,
-  type ObjectRef,
-  objectIn,
-  objectRef,
-  REPLICA_SET,
-} from '../../core/objects/objects.ts';
+import { type KubeObject, objectIn } from '../../core/objects/objects.ts';
 import type { Reason } from '../../core/reason.ts';
-import { isFields, textOf } from '../../core/text/shape.ts';
+import { countOf, fieldsOf, isFields, textOf } from '../../core/text/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../core/units.ts';
 import type { EngineLook } from '../../ports/engine.ts';
-import { selectorText } from '../../workloads/read/selectors.ts';
-import { deploymentOf, items, selectorOf } from '../../workloads/read/shape.ts';
-import { controllerUid } from '../../workloads/read/survey.ts';
+import { deploymentOf, items } from '../../workloads/read/shape.ts';
 import { carries, countAt, isSet, quoted, reasonOf, superseded, textAt } from '../shared.ts';
-import { abortReason, checksOf, HASH } from './analysis.ts';
+import { abortReason, checksOf } from './analysis.ts';
+import { currentHash, holderOf, isWithinWindow, replicaSetOf } from './replica-sets.ts';
 import { CANARY, indexOf, isBlueGreen, needsPerson, shareOf, stepInForce, stepsOf, writtenSteps } from './steps.ts';
 
 /** What differs between the controllers of a Rollout. */
@@ -33,25 +22,6 @@ export interface Dialect {
   /** Whether nothing is left to do for a version that has become stable. */
   isSettled(rollout: KubeObject): boolean;
 }
-
-export const currentHash = (rollout: KubeObject): string => textAt(rollout, '/status/currentPodHash');
-
-export const holderOf = ({ ref, object }: EngineLook): ObjectRef => {
-  const name = textAt(object, '/spec/workloadRef/name');
-  return name === '' ? ref : objectRef(DEPLOYMENT, ref.namespace, name);
-};
-
-/** With `workloadRef` the selector may be the Deployment's; [] until that was read. */
-export const replicaSetsOf = (look: EngineLook): readonly ListRef[] => {
-  const selector =
-    valueAt(look.object, '/spec/selector') ?? valueAt(objectIn(look.seen, holderOf(look)) ?? {}, '/spec/selector');
-  return isFields(selector) ? [listRef(REPLICA_SET, look.ref.namespace, selectorText(selectorOf(selector)))] : [];
-};
-
-export const replicaSetOf = (look: EngineLook, hash: string): KubeObject | null =>
-  replicaSetsOf(look)
-    .flatMap((list) => listIn(look.seen, list))
-    .find((one) => controllerUid(one) === look.object.metadata.uid && one.metadata.labels?.[HASH] === hash) ?? null;
 
 export const pausesOf = (rollout: KubeObject): readonly string[] =>
   items(valueAt(rollout, '/status/pauseConditions')).map(({ reason }) => textOf(reason) ?? '');
@@ -66,11 +36,23 @@ export const waitsForPerson = (rollout: KubeObject): boolean =>
 const readyOf = (replicaSet: KubeObject | null): number =>
   replicaSet === null ? 0 : deploymentOf(replicaSet).status.ready;
 
+/** `weights.additional` lists an experiment's templates only while they get traffic (rollout/trafficrouting.go). */
+const experimentWeight = (rollout: KubeObject): number => {
+  if (items(valueAt(rollout, '/status/canary/weights/additional')).length === 0) return 0;
+  const step = writtenSteps(rollout).findLast((one, index) => index <= indexOf(rollout) && 'experiment' in one);
+  return items(fieldsOf(step?.['experiment'])['templates'])
+    .filter(({ specRef }) => specRef === 'canary')
+    .reduce((sum, { weight }) => sum + (countOf(weight) ?? 0), 0);
+};
+
+/** The status has the desired weight. Routers that can verify it, such as an ALB, say when it is not in force yet. */
+const isUnverified = (rollout: KubeObject): boolean => valueAt(rollout, '/status/canary/weights/verified') === false;
+
 const weightOf = (rollout: KubeObject, canary: KubeObject | null, stable: KubeObject | null): BasisPoints => {
   if (isBlueGreen(rollout))
     return textAt(rollout, '/status/blueGreen/activeSelector') === currentHash(rollout) ? ALL_TRAFFIC : 0;
   if (isFields(valueAt(rollout, `${CANARY}/trafficRouting`)))
-    return shareOf(rollout, countAt(rollout, '/status/canary/weights/canary/weight'));
+    return shareOf(rollout, countAt(rollout, '/status/canary/weights/canary/weight') + experimentWeight(rollout));
   return Math.round((ALL_TRAFFIC * readyOf(canary)) / Math.max(1, readyOf(canary) + readyOf(stable)));
 };
 
@@ -85,8 +67,11 @@ const lateness = (rollout: KubeObject, title: string): Reason | null => {
   return isLate ? reasonOf('canary-not-ready', `${title}: ${quoted(textOf(message) ?? '')}`) : null;
 };
 
+const UNVERIFIED = 'the load balancer has not confirmed the weight yet';
+
 const doingOf = (rollout: KubeObject): string | null => {
   if (pausesOf(rollout).some((reason) => reason.startsWith('Inconclusive'))) return 'its analysis is inconclusive';
+  if (isUnverified(rollout)) return UNVERIFIED;
   const step = writtenSteps(rollout)[indexOf(rollout)] ?? {};
   const kind = ['analysis', 'experiment', 'plugin'].find((one) => one in step);
   return kind === undefined ? null : `its ${kind} runs`;
@@ -101,12 +86,26 @@ const stepping = (rollout: KubeObject, base: Standing, canary: KubeObject | null
   return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, doing: doingOf(rollout) };
 };
 
+const aborted = (look: EngineLook, base: Standing, title: string): Standing => {
+  const reason = abortReason(look, title);
+  if (isUnverified(look.object)) return { ...base, phase: 'returning', weight: null, doing: UNVERIFIED, reason };
+  return { ...base, phase: base.weight === 0 ? 'rolled-back' : 'returning', reason };
+};
+
+/** Until the controller has seen the latest spec, `Healthy` may be about a template with other configuration. */
+const isStale = (look: EngineLook): boolean => {
+  const isOwn = holderOf(look) === look.ref;
+  const observed = textAt(look.object, isOwn ? '/status/observedGeneration' : '/status/workloadObservedGeneration');
+  return /^\d+$/.test(observed) && Number(observed) < (objectIn(look.seen, holderOf(look))?.metadata.generation ?? 0);
+};
+
 const unpaused = (look: EngineLook, revision: Revision, dialect: Dialect): Standing => {
   const { object } = look;
   const holder = objectIn(look.seen, holderOf(look));
   const [canary, stable] = [replicaSetOf(look, currentHash(object)), replicaSetOf(look, dialect.stableHash(object))];
+  // Stable's images do not prove a promotion: a release that changes only configuration has the same ones.
   if (!carries(holder, revision))
-    return carries(stable, revision)
+    return carries(stable, revision) && dialect.stableHash(object) !== revision.baseline['replaces']
       ? { ...UNNOTICED, phase: 'promoted', weight: null }
       : superseded(holder, stable, revision);
   const invalid = invalidSpec(object);
@@ -121,12 +120,12 @@ const unpaused = (look: EngineLook, revision: Revision, dialect: Dialect): Stand
   if (!carries(canary, revision)) return UNNOTICED;
   const weight = canary === stable ? null : weightOf(object, canary, stable);
   const base: Standing = { ...UNNOTICED, weight, checks: checksOf(look) };
-  if (canary !== stable && isSet(object, '/status/abort'))
-    return { ...base, phase: weight === 0 ? 'rolled-back' : 'returning', reason: abortReason(look, dialect.title) };
+  const isFast = isWithinWindow(look, dialect.stableHash(object));
+  if (canary !== stable && isSet(object, '/status/abort') && !isFast) return aborted(look, base, dialect.title);
   const late = lateness(object, dialect.title);
   if (late !== null) return { ...base, phase: 'stuck', reason: late };
-  if (canary === stable) return { ...base, phase: dialect.isSettled(object) ? 'promoted' : 'promoting' };
-  return stepping(object, base, canary);
+  if (canary === stable && dialect.isSettled(object)) return isStale(look) ? UNNOTICED : { ...base, phase: 'promoted' };
+  return canary === stable || isFast ? { ...base, phase: 'promoting' } : stepping(object, base, canary);
 };
 
 export const standingOf = (look: EngineLook, revision: Revision, dialect: Dialect): Standing => {

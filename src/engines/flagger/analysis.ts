@@ -5,10 +5,10 @@ import { valueAt } from '../../core/objects/json-patch.ts';
 import { type KubeObject, type ListRef, listIn, listRef } from '../../core/objects/objects.ts';
 import type { Reason } from '../../core/reason.ts';
 import { countOf, type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Ms } from '../../core/units.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../core/units.ts';
 import type { EngineLook } from '../../ports/engine.ts';
 import { items, plain } from '../../workloads/read/shape.ts';
-import { goDuration, isSet, quoted, reasonOf, textAt } from '../shared.ts';
+import { countAt, goDuration, isSet, quoted, reasonOf, textAt } from '../shared.ts';
 
 const analysisOf = (canary: KubeObject): Fields =>
   fieldsOf(valueAt(canary, '/spec/analysis') ?? valueAt(canary, '/spec/canaryAnalysis'));
@@ -21,9 +21,22 @@ export const intervalOf = (canary: KubeObject): Ms =>
 
 export const thresholdOf = (canary: KubeObject): number => countOf(analysisOf(canary)['threshold']) || 1;
 
+/** The controller's `-mesh-provider` flag is not in the Canary. It shows as iterations that the spec does not ask for. */
+const isRouterless = (canary: KubeObject): boolean =>
+  textAt(canary, '/spec/provider') === 'kubernetes' ||
+  (!countOf(analysisOf(canary)['iterations']) &&
+    countAt(canary, '/status/iterations') > 0 &&
+    countAt(canary, '/status/canaryWeight') === 0);
+
 /** Above 0 it is blue-green or an A/B test. Without a router Flagger makes ten of them by itself. */
 export const iterationsOf = (canary: KubeObject): number =>
-  countOf(analysisOf(canary)['iterations']) || (textAt(canary, '/spec/provider') === 'kubernetes' ? 10 : 0);
+  countOf(analysisOf(canary)['iterations']) || (isRouterless(canary) ? 10 : 0);
+
+/** Blue-green switches after its last iteration, if there is a router. null: only the controller's flag says so. */
+export const switchedWeight = (canary: KubeObject): BasisPoints | null => {
+  if (isRouterless(canary)) return 0;
+  return textAt(canary, '/spec/provider') === '' ? null : ALL_TRAFFIC;
+};
 
 export const hooksOf = (canary: KubeObject, ...types: readonly string[]): readonly string[] =>
   items(analysisOf(canary)['webhooks'])
@@ -36,6 +49,16 @@ const weightsOf = (analysis: Fields): readonly number[] => {
   const step = countOf(analysis['stepWeight']) ?? 0;
   const most = Math.min(100, listed.at(-1) ?? (countOf(analysis['maxWeight']) || 100));
   return step === 0 ? listed.slice(0, 100) : Array.from({ length: Math.ceil(most / step) }, (_, at) => (at + 1) * step);
+};
+
+/** Why Flagger would stay at one weight forever: it only advances or promotes while `nextStepWeight` is above 0. */
+export const stallOf = (canary: KubeObject): string | null => {
+  const analysis = analysisOf(canary);
+  if (iterationsOf(canary) > 0 || countOf(analysis['stepWeight'])) return null;
+  const weights = [0, ...weightsOf(analysis)];
+  if (weights.length === 1) return 'its analysis has no `stepWeight`, `stepWeights` or `iterations`';
+  const last = weights.find((weight, index) => weight >= 100 || (weights[index + 1] ?? 100) <= weight) ?? 100;
+  return last >= 100 ? null : `its \`stepWeights\` do not increase after ${last}`;
 };
 
 export const stepsOf = (canary: KubeObject): readonly EngineStep[] => {

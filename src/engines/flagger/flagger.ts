@@ -4,8 +4,7 @@ import { type Standing, UNNOTICED } from '../../core/follow/followed.ts';
 import type { Revision } from '../../core/follow/note.ts';
 import { conditionOf } from '../../core/objects/conditions.ts';
 import { addAt, jsonPatch, testOf } from '../../core/objects/json-patch.ts';
-import { DEPLOYMENT, type ObjectRef, objectIn, objectRef } from '../../core/objects/objects.ts';
-import { textOf } from '../../core/text/shape.ts';
+import { objectIn } from '../../core/objects/objects.ts';
 import { ALL_TRAFFIC, ok, problem } from '../../core/units.ts';
 import type { Engine, EngineLook } from '../../ports/engine.ts';
 import { deploymentOf, isRolledOut, plain } from '../../workloads/read/shape.ts';
@@ -19,34 +18,27 @@ import {
   intervalOf,
   isSkipped,
   iterationsOf,
+  stallOf,
   stepsOf,
+  switchedWeight,
   thresholdOf,
 } from './analysis.ts';
+import {
+  baseline,
+  hasFailed,
+  hasPromoted,
+  isPromoting,
+  isReverted,
+  mayHaveMissed,
+  phaseOf,
+  primaryOf,
+  targetOf,
+} from './status.ts';
 
-const targetOf = ({ ref, object }: EngineLook, suffix = ''): ObjectRef =>
-  objectRef(DEPLOYMENT, ref.namespace, `${textAt(object, '/spec/targetRef/name')}${suffix}`);
-const primaryOf = (look: EngineLook): ObjectRef => targetOf(look, '-primary');
 const serviceOf = (look: EngineLook): string => textAt(look.object, '/spec/service/name') || targetOf(look).name;
-const phaseOf = ({ object }: EngineLook): string => textAt(object, '/status/phase');
 
 const ANALYSING: readonly string[] = ['Progressing', 'WaitingPromotion'];
-const PROMOTING: readonly string[] = ['Promoting', 'Finalising'];
 const GATES: Readonly<Record<string, string>> = { Waiting: 'confirm-rollout', WaitingPromotion: 'confirm-promotion' };
-
-/** The hash cannot be computed outside of Go, only compared. `tick` goes on while the phase is Failed; `turn` does not. */
-const baseline = ({ object }: EngineLook): Readonly<Record<'hash' | 'turn' | 'tick', string>> => ({
-  hash: textAt(object, '/status/lastAppliedSpec'),
-  turn: textOf(conditionOf(object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
-  tick: textAt(object, '/status/lastTransitionTime'),
-});
-
-/** The tick that finds a new revision after a failed one writes the new hash while the phase is still Failed. */
-const hasFailed = (look: EngineLook, { baseline: then, wasThere }: Revision): boolean => {
-  const now = baseline(look);
-  const isNewHash = now.hash !== then['hash'];
-  if (phaseOf(look) !== 'Failed') return false;
-  return now.turn === then['turn'] ? wasThere && !isNewHash && now.tick !== then['tick'] : isNewHash || wasThere;
-};
 
 /** A promotion has failed, and the canary serves everybody. */
 const hasHalted = (look: EngineLook): boolean =>
@@ -79,7 +71,7 @@ const promotion = (look: EngineLook, isNext: boolean): Standing => {
       reason: reasonOf('promote-failed', text),
     };
   }
-  const isOver = isDone && (isNext || !PROMOTING.includes(phaseOf(look)));
+  const isOver = isDone && (isNext || !isPromoting(look));
   return { ...base, phase: isOver ? 'promoted' : 'promoting' };
 };
 
@@ -107,14 +99,13 @@ const analysing = (look: EngineLook): Standing => {
     failures > 0 ? `failed checks: ${failures} of ${thresholdOf(object)}` : null,
     gateOf(look) === null ? complaint : null,
   ].filter((one) => one !== null);
-  // Blue-green switches after its last iteration.
-  const isSwitched = iterations > 0 && done > iterations && textAt(object, '/spec/provider') !== 'kubernetes';
   return {
     phase: step < 0 ? 'starting' : 'stepping',
     step,
-    weight: isSwitched
-      ? ALL_TRAFFIC
-      : countAt(object, '/status/canaryWeight') * 100 || (stepsOf(object)[step]?.weight ?? 0),
+    weight:
+      iterations > 0 && done > iterations
+        ? switchedWeight(object)
+        : countAt(object, '/status/canaryWeight') * 100 || (stepsOf(object)[step]?.weight ?? 0),
     wait: gateOf(look) === null ? null : 'approval',
     doing: doing.join('; ') || null,
     reason: null,
@@ -126,19 +117,21 @@ const standingOf = (look: EngineLook, revision: Revision): Standing => {
   const [target, primary] = [objectIn(look.seen, targetOf(look)), objectIn(look.seen, primaryOf(look))];
   const phase = phaseOf(look);
   // After the template was set back it says Succeeded too: only the primary tells what was promoted.
-  if (!carries(target, revision))
-    return carries(primary, revision) ? promotion(look, true) : superseded(target, primary, revision);
+  const isPromoted = carries(primary, revision) && hasPromoted(look, revision);
+  if (!carries(target, revision)) return isPromoted ? promotion(look, true) : superseded(target, primary, revision);
+  if (isPromoted) return promotion(look, false);
   if (phase === 'Waiting') return { ...UNNOTICED, phase: 'starting', wait: 'approval', doing: gateOf(look) };
   if (ANALYSING.includes(phase))
     return revision.wasThere || baseline(look).hash !== revision.baseline['hash'] ? analysing(look) : UNNOTICED;
-  if (carries(primary, revision)) return promotion(look, false);
+  const isRolledBack = phase === 'Failed' && !hasHalted(look) && !isReverted(look, revision);
+  if (carries(primary, revision) && !isRolledBack) return promotion(look, false);
   return hasFailed(look, revision) ? failed(look) : UNNOTICED;
 };
 
 /** There is no abort: a count of failed checks at the threshold is one at the next tick. */
 const abort = (look: EngineLook): ReturnType<Engine['steer']> => {
   const { ref, object } = look;
-  if (PROMOTING.includes(phaseOf(look)) || isSkipped(object))
+  if (isPromoting(look) || isSkipped(object))
     return problem('Flagger cannot abort a promotion; release the earlier image when it has ended');
   if (!ANALYSING.includes(phaseOf(look)))
     return problem('Flagger cannot abort before its analysis has begun; the canary has no users yet');
@@ -161,10 +154,21 @@ const steer: Engine['steer'] = (look, command) => {
     if (isSet(look.object, '/spec/suspend')) return ok(switched(look, 'suspend', false));
     return gate === null ? problem('the release is not paused') : closed;
   }
-  if (PROMOTING.includes(phaseOf(look)) || isSkipped(look.object)) return problem('Flagger is promoting it already');
+  if (isPromoting(look) || isSkipped(look.object)) return problem('Flagger is promoting it already');
   if (command === 'pause') return ok(switched(look, 'suspend', true));
   if (phaseOf(look) === 'Waiting') return closed;
   return ok([...switched(look, 'skipAnalysis', true), ...switched(look, 'suspend', false)]);
+};
+
+/** Without `spec.provider` it is not certain: a controller with the kubernetes provider ignores the weights. */
+const stallFindings: Engine['obstacles'] = (look) => {
+  const stall = stallOf(look.object);
+  if (stall === null) return [];
+  const message = `the release would never finish, because ${stall}`;
+  const advice = 'Set `stepWeight`, increasing `stepWeights` or `iterations` in `spec.analysis`';
+  if (textAt(look.object, '/spec/provider') !== '') return [obstacle(look, message, advice)];
+  const unless = `unless its controller runs with \`-mesh-provider=kubernetes\`, ${message}`;
+  return [{ ...obstacle(look, unless, advice), severity: 'warning' }];
 };
 
 const obstacles: Engine['obstacles'] = (look) => {
@@ -192,7 +196,7 @@ const obstacles: Engine['obstacles'] = (look) => {
     'Flagger skips its analysis, and promotes whatever becomes ready',
     'See to `spec.skipAnalysis`',
   );
-  return isSkipped(look.object) ? [{ ...unjudged, severity: 'warning' }] : [];
+  return isSkipped(look.object) ? [{ ...unjudged, severity: 'warning' }] : stallFindings(look);
 };
 
 export const flagger: Engine = {
@@ -233,6 +237,8 @@ export const flagger: Engine = {
   }),
   route: (look) => textAt(look.object, '/spec/ingressRef/name') || serviceOf(look),
   baseline,
+  mayHaveMissed,
+  markFor: (_look, _images, id) => id,
   read: (look, revision) => {
     const standing = standingOf(look, revision);
     return isSet(look.object, '/spec/suspend') ? { ...standing, wait: 'paused' } : standing;
