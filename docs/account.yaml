@@ -31,11 +31,12 @@ metadata: { name: canary-rollout, namespace: shop }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: canary-rollout }
 subjects: [{ kind: ServiceAccount, name: canary-rollout, namespace: shop }]
 ---
+# resourceNames is NAME:PORT exactly as in the input `prometheus: service://monitoring/prometheus:9090`.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: canary-rollout, namespace: "monitoring" }
 rules:
-  - { apiGroups: [""], resources: ["services/proxy"], verbs: [get] }
+  - { apiGroups: [""], resources: ["services/proxy"], resourceNames: ["prometheus:9090"], verbs: [get] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

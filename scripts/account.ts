@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Permission } from '../src/core/objects/objects.ts';
-import { mergePermissions, OWN_PERMISSIONS, roleYaml } from '../src/core/objects/rights.ts';
+import { mergePermissions, OWN_PERMISSIONS, roleYaml, serviceProxyPermission } from '../src/core/objects/rights.ts';
 import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
 
@@ -10,7 +10,7 @@ const NAME = 'canary-rollout';
 const SHOP = 'shop';
 const MONITORING = 'monitoring';
 
-const STORE: Permission = { group: '', resource: 'services/proxy', verbs: ['get'], why: 'ask Prometheus' };
+const STORE = serviceProxyPermission({ name: 'prometheus', port: '9090' }, 'query Prometheus');
 
 /** Of a release by an HTTPRoute. To watch instead of asking again and again is worth its line. */
 const permissions = (): readonly Permission[] =>
@@ -50,7 +50,7 @@ metadata: { name: ${NAME}, namespace: ${SHOP}, annotations: { kubernetes.io/serv
 `,
     roleYaml(permissions(), SHOP),
     binding(SHOP),
-    roleYaml([STORE], MONITORING),
+    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING}/${STORE.name}\`.\n${roleYaml([STORE], MONITORING)}`,
     binding(MONITORING),
   ].join('---\n');
 

@@ -1,4 +1,5 @@
 import type { Permission } from '../core/objects/objects.ts';
+import { serviceProxyPermission } from '../core/objects/rights.ts';
 import type { Finding } from '../core/reason.ts';
 import type { PrometheusSpec, SourcesSpec } from '../core/sources-spec.ts';
 import { LIST_BINDINGS } from './stores/target-groups.ts';
@@ -26,15 +27,7 @@ export const sourcePermissions = ({ prometheus, scrape, scrapeRouter, store }: S
 const ofAddress = ({ address }: PrometheusSpec, whom: string): readonly Permission[] =>
   address.kind === 'url'
     ? []
-    : [
-        {
-          group: '',
-          resource: 'services/proxy',
-          verbs: ['get'],
-          why: `ask ${whom} through the API server`,
-          namespace: address.namespace,
-        },
-      ];
+    : [{ ...serviceProxyPermission(address, `ask ${whom} through the API server`), namespace: address.namespace }];
 
 const listPods = (): Permission => ({ group: '', resource: 'pods', verbs: ['list'], why: 'find the pods to read' });
 

@@ -61,7 +61,7 @@ export const missingRights = async (
       group: permission.group,
       resource: permission.resource,
       namespace: permission.namespace ?? namespace,
-      name: null,
+      name: permission.name ?? null,
     })),
   );
   const answers = await cluster.can(questions, signal);
@@ -74,8 +74,8 @@ export const missingRights = async (
   const refused = questions.filter((_, index) => answers.value[index] !== true);
   const rights = permissions.flatMap((permission): readonly Missing[] => {
     const verbs = refused.filter((question) => question.permission === permission).map(({ verb }) => verb);
-    const { group, resource, why } = permission;
-    return verbs.length === 0 ? [] : [{ group, resource, why, verbs, namespace: permission.namespace ?? namespace }];
+    const { optional: _optional, ...needed } = permission;
+    return verbs.length === 0 ? [] : [{ ...needed, verbs, namespace: permission.namespace ?? namespace }];
   });
   return { rights };
 };
@@ -129,7 +129,9 @@ const missingFinding = (
   namespace: string,
   user: string | null,
 ): Finding => {
-  const names = rights.map(({ resource, verbs }) => `${verbs.join(', ')} ${resource}`);
+  const names = rights.map(
+    ({ resource, verbs, name }) => `${verbs.join(', ')} ${resource}${name === undefined ? '' : ` (${name})`}`,
+  );
   const more = names.length > MOST_NAMED ? `; and ${names.length - MOST_NAMED} more` : '';
   return errorFinding(
     'forbidden',

@@ -91,6 +91,8 @@ export interface Permission {
   readonly optional?: readonly string[];
   /** What the right is for, in a few words, for the documentation. */
   readonly why: string;
+  /** The Role limits the rule to this entry of `resourceNames`; absent: every object. */
+  readonly name?: string;
   /** Only where the permission is in another namespace than the rollout's. */
   readonly namespace?: string;
 }

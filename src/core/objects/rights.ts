@@ -30,7 +30,25 @@ export const OWN_PERMISSIONS: readonly Permission[] = [
   },
 ];
 
-const keyOf = ({ namespace, group, resource }: Permission): string => `${namespace ?? ''}/${group}/${resource}`;
+/**
+ * GET through the API server's proxy to one port of one Service. RBAC compares `resourceNames` with the path segment as it is
+ * sent, `[https:]NAME:PORT`, so the bare name of the Service matches nothing (kubernetes/kubernetes: `NewRequestInfo` in
+ * apiserver/pkg/endpoints/request/requestinfo.go at 008b365, `ResourceNameMatches` in pkg/apis/rbac/v1/evaluation_helpers.go
+ * at 03bf11a).
+ */
+export const serviceProxyPermission = (
+  { name, port, scheme }: { readonly name: string; readonly port: string; readonly scheme?: 'https' },
+  why: string,
+): Permission => ({
+  group: '',
+  resource: 'services/proxy',
+  name: `${scheme === 'https' ? 'https:' : ''}${name}:${port}`,
+  verbs: ['get'],
+  why,
+});
+
+const keyOf = ({ namespace, group, resource, name }: Permission): string =>
+  `${namespace ?? ''}/${group}/${resource}/${name ?? ''}`;
 
 const inOrder = (...lists: readonly (readonly string[])[]): readonly string[] =>
   ORDER.filter((verb) => lists.some((list) => list.includes(verb)));
@@ -59,9 +77,10 @@ const optionalText = ({ verbs, optional = [] }: Permission): string => {
 };
 
 const ruleText = (permission: Permission): string => {
-  const { group, resource, verbs, optional = [] } = permission;
+  const { group, resource, name, verbs, optional = [] } = permission;
+  const names = name === undefined ? '' : `, resourceNames: [${JSON.stringify(name)}]`;
   const all = inOrder(verbs, optional).join(', ');
-  return `  - { apiGroups: ["${group}"], resources: ["${resource}"], verbs: [${all}] }${optionalText(permission)}`;
+  return `  - { apiGroups: ["${group}"], resources: ["${resource}"]${names}, verbs: [${all}] }${optionalText(permission)}`;
 };
 
 /**

@@ -1,5 +1,6 @@
 import { serviceAddress, wholeUrl } from '../../core/endpoint.ts';
 import type { Permission } from '../../core/objects/objects.ts';
+import { serviceProxyPermission } from '../../core/objects/rights.ts';
 import type { BoundQuery } from '../../core/sample.ts';
 import type { Spec } from '../../core/spec.ts';
 import { bindUrl } from '../../core/text/endpoint-placeholders.ts';
@@ -68,15 +69,10 @@ export const endpointPermissions = (
     const service = serviceAddress(url?.replace(/\{\{.*?\}\}/g, 'any') ?? '');
     if (service === null) return [];
     const elsewhere = service.namespace !== namespace && { namespace: service.namespace };
-    return [
-      {
-        group: '',
-        resource: 'services/proxy',
-        verbs: ['get'],
-        why: 'ask a web endpoint through the API server',
-        ...elsewhere,
-      },
-    ];
+    const named = serviceProxyPermission(service, 'ask a web endpoint through the API server');
+    const { name: _unknown, ...ofEveryService } = named;
+    const isKnown = !/^service:\/\/[^/]*\/[^/?]*\{\{/.test(url ?? '');
+    return [{ ...(isKnown ? named : ofEveryService), ...elsewhere }];
   });
   return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
 };

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Permission } from '../../../src/core/objects/objects.ts';
-import { mergePermissions, OWN_PERMISSIONS, roleYaml } from '../../../src/core/objects/rights.ts';
+import {
+  mergePermissions,
+  OWN_PERMISSIONS,
+  roleYaml,
+  serviceProxyPermission,
+} from '../../../src/core/objects/rights.ts';
+import { servicePath } from '../../../src/kube/paths.ts';
 
 const routes: readonly Permission[] = [
   { group: 'gateway.networking.k8s.io', resource: 'httproutes', verbs: ['patch', 'get'], why: 'write the weights' },
@@ -73,4 +79,19 @@ describe('rights', () => {
     });
     expect(JSON.stringify(role)).not.toContain('services/proxy');
   });
+});
+
+test('each Service behind the proxy has its own rule, named with scheme and port as in the request path', () => {
+  const services = [
+    { namespace: 'shop', name: 'prometheus', port: '9090' },
+    { namespace: 'shop', name: 'thanos', port: 'web', scheme: 'https' as const },
+  ];
+  const { rules } = parse(
+    roleYaml(
+      services.map((one) => serviceProxyPermission(one, 'query')),
+      'shop',
+    ),
+  );
+
+  expect(rules).toMatchObject(services.map((one) => ({ resourceNames: [servicePath(one, '/').split('/')[6]] })));
 });
