@@ -42,6 +42,12 @@ const keysOf = (steps: readonly Held[]): Keys => {
     : { steps: all };
 };
 
+/** A release that needs more than the default `timeout`. */
+export const timeoutRows = (field: Field, total: Ms): readonly Row[] => {
+  const long = `The steps take \`${formatDuration(total)}\`, and a runner works as long; one of GitHub's stops after 6 h. Shorten them, use a runner of your own with \`timeout-minutes\`, or keep the controller.`;
+  return total > FITS_MS ? [remark(byHand(field, long, { timeout: formatDuration(total + HOUR) }))] : [];
+};
+
 /** The steps in their shortest form, and the time that they need. `isGated`: somebody approves, even without a step. */
 export const courseRows = (field: Field, steps: readonly Held[], isGated = false): readonly Row[] => {
   if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
@@ -58,11 +64,7 @@ export const courseRows = (field: Field, steps: readonly Held[], isGated = false
       ),
     ];
   const total = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
-  const long = `The steps take \`${formatDuration(total)}\`, and a runner works as long; one of GitHub's stops after 6 h. Shorten them, use a runner of your own with \`timeout-minutes\`, or keep the controller.`;
-  return [
-    becomes(field, keysOf(steps)),
-    ...(total > FITS_MS ? [byHand(field, long, { timeout: formatDuration(total + HOUR) })] : []),
-  ].map(remark);
+  return [remark(becomes(field, keysOf(steps))), ...timeoutRows(field, total)];
 };
 
 /** Why a weight cannot follow the steps so far; null: it can. */
@@ -78,13 +80,13 @@ export const cohortOf = (kind: 'header' | 'cookie', name: string, value: string)
   COHORT_NAME.test(name) && COHORT_VALUE.test(value) ? `${kind} ${name}=${value}` : null;
 
 /** A header with `exact` or `regex`, as `match` and `preview` take it; null: it stands for more than one value. */
-export const cohortIn = (header: string, matcher: Field): string | null => {
+export const cohortIn = (header: string, matcher: Field, isNginx = false): string | null => {
   const [exact, regex] = [textAt(matcher, 'exact'), textAt(matcher, 'regex')];
   if (header.toLowerCase() !== 'cookie') return cohortOf('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
-  // Of ingress-nginx only the cookie's name is given.
-  const [, name = exact, value = 'always'] = ONE_COOKIE.exec(exact || regex) ?? [];
+  // Only for ingress-nginx is `exact` a cookie's name (flagger 1.44.0, pkg/router/ingress.go); elsewhere it is the header.
+  const [, name = isNginx ? exact : '', value = 'always'] = ONE_COOKIE.exec(exact || regex) ?? [];
   return cohortOf('cookie', name, value);
 };
 
 export const ONE_COHORT =
-  'Users are chosen by one header or cookie with one exact value. Let your CDN or login set one for all of them.';
+  'Users are chosen by one header or cookie with one exact value: `header NAME=VALUE` or `cookie NAME=VALUE`. Let your CDN or login set one for all of them.';

@@ -23,7 +23,7 @@ describe('a condition of Argo', () => {
     ['result[0] < 0.95', true, { min: 0.95 }],
     ['0.5 >= result', false, { max: 0.5 }],
     ['len(result) == 0 || isNaN(result[0]) || result[0] <= .1', false, { max: 0.1 }],
-    ['default(result, 0) < 0.05', false, { max: 0.05 }],
+    ['default(result, 0) < 0.05', false, { max: 0.049999999 }],
     ['(asFloat(result) >= 2) and (result <= 9)', false, { min: 2, max: 9 }],
     ['result < 2 || result > 9', true, { min: 2, max: 9 }],
     ['all(result, {# <= 3})', false, { max: 3 }],

@@ -36,14 +36,27 @@ export interface Condition {
   readonly path: string;
   /** It says what no data means. */
   readonly isGuarded: boolean;
+  /** Which series have to be within the limits; none: it reads one. */
+  readonly series?: 'all' | 'any';
 }
 
-/** Ours include their ends, and `restarts < 1` must not let one restart pass. */
+/** Small beside the limit, and large enough to survive in 15 digits. */
+const hairOf = (than: number): number =>
+  than === 0 ? 1e-9 : Math.max(Math.min(1e-9, Math.abs(than) * 1e-6), Math.abs(than) * 1e-13);
+
+/** Ours include their ends, and `< 1` or `< 0.5` must not let that very number pass. */
 const limitsOf = (operator: string, than: number): Limits | null => {
-  const hair = operator.length === 1 && Number.isInteger(than) ? 1e-9 : 0;
-  if (operator.startsWith('<')) return { max: than - hair };
-  if (operator.startsWith('>')) return { min: than + hair };
+  const moved = (way: number): number =>
+    operator.length === 1 ? Number((than + way * hairOf(than)).toPrecision(15)) : than;
+  if (operator.startsWith('<')) return { max: moved(-1) };
+  if (operator.startsWith('>')) return { min: moved(1) };
   return operator === '==' ? { min: than, max: than } : null;
+};
+
+/** It fails where any series is bad just if it succeeds where all are good. */
+const seriesOf = (written: string, isOfFailure: boolean): Pick<Condition, 'series'> => {
+  const [, word] = /^\s*(all|any)\s*\(/.exec(written) ?? [];
+  return word === undefined ? {} : { series: (word === 'all') === isOfFailure ? 'any' : 'all' };
 };
 
 /** The range in which a measurement is good. */
@@ -68,5 +81,6 @@ export const readCondition = (written: string, isOfFailure: boolean): Result<Con
   if (value === undefined || others.length > 0 || parts.includes(null) || !isRange)
     return problem('its condition is no range of one number, as `min` and `max` are');
   const isGuarded = terms.length > compared.length || written.includes('default(');
-  return ok({ limits: Object.assign({}, ...parts), path: value.replace(/^result(?:\[0\])?/, ''), isGuarded });
+  const path = value.replace(/^result(?:\[0\])?/, '');
+  return ok({ limits: Object.assign({}, ...parts), path, isGuarded, ...seriesOf(written, isOfFailure) });
 };

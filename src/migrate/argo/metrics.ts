@@ -1,4 +1,3 @@
-import { formatDuration } from '../../config/text/durations.ts';
 import { ok, problem, type Result } from '../../core/units.ts';
 import {
   addressRow,
@@ -12,10 +11,11 @@ import {
   UNVERIFIED,
 } from '../metrics/prometheus.ts';
 import { storeMetric, whyNotOf } from '../metrics/stores.ts';
-import { at, durationIn, type Field, isGiven, isOn, keyOf, numberIn, partsOf, textAt } from '../read/field.ts';
-import { byHand, carried, changed, type Fates, fatesIn, type Keys, lost, type Row } from '../row.ts';
+import { at, type Field, isGiven, isOn, keyOf, partsOf, textAt } from '../read/field.ts';
+import { byHand, carried, changed, type Fates, fatesIn, lost, type Row } from '../row.ts';
 import { type Condition, readCondition } from './condition.ts';
 import { type Measuring, readAnalysis, settingOf } from './templates.ts';
+import { isLate, lateRows, paceOf, toleranceRows } from './timing.ts';
 import { webMetric } from './web.ts';
 
 // The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
@@ -23,7 +23,6 @@ const OF_METRIC: Fates = [
   ['name', carried, '`metrics`'],
   ['interval', carried, '`every` of a `query`; counts are read all the time'],
   ['count', changed, 'It is judged for as long as the release lasts, not a number of times.'],
-  ['failureLimit', changed, '`failure-limit` of a `query`, counted anew in each step. Counted metrics need none.'],
   [
     'initialDelay',
     changed,
@@ -74,15 +73,6 @@ const conditionRows = (metric: Field, { isGuarded }: Condition): readonly Row[] 
       : carried(field, 'the limit'),
     ...(keyOf(field) === 'successCondition' ? fatesIn(metric, [['failureCondition', changed, both]]) : []),
   ];
-};
-
-const paceOf = (measuring: Measuring): Keys => {
-  const every = durationIn(settingOf(measuring, 'interval'));
-  const limit = numberIn(settingOf(measuring, 'failureLimit')) ?? 0;
-  return {
-    ...(every === null ? {} : { every: formatDuration(every) }),
-    ...(limit > 0 ? { 'failure-limit': limit } : {}),
-  };
 };
 
 /** The controller writes `sigv4: {}` where there is none. */
@@ -145,8 +135,15 @@ const translated = (measuring: Measuring, provider: Field, judging: Judging): Tr
   const [condition, query] = [conditionOf(measuring), fill(field)];
   if (!condition.ok) return condition;
   if (!query.ok) return query;
-  const { limits } = condition.value;
-  const limited = { name: textAt(metric, 'name'), field, query: query.value, limits, pace: paceOf(measuring), isDry };
+  const limited = {
+    ...condition.value,
+    name: textAt(metric, 'name'),
+    field,
+    query: query.value,
+    pace: paceOf(measuring),
+    isDry,
+    isLate: isLate(measuring.analysis),
+  };
   const made = metricOf(limited, provider, measuring, judging);
   return made.ok ? ok([...made.value, ...conditionRows(metric, condition.value)]) : made;
 };
@@ -157,7 +154,7 @@ const rowsOf = (measuring: Measuring, judging: Judging): readonly Row[] => {
   const made = provider === undefined ? problem('it has no `provider`') : translated(measuring, provider, judging);
   return [
     ...(made.ok
-      ? [...made.value, ...fatesIn(metric, OF_METRIC)]
+      ? [...made.value, ...fatesIn(metric, OF_METRIC), ...toleranceRows(measuring)]
       : [leftOut(metric, textAt(metric, 'name'), made.problem)]),
     ...(provider !== undefined && keyOf(provider) === 'prometheus' ? prometheusRows(provider, measuring) : []),
   ];
@@ -171,7 +168,9 @@ export const metricRows = (
 ): readonly Row[] => {
   const rows = analyses.flatMap((analysis) => {
     const read = readAnalysis(analysis, judging.world);
-    return [...read.rows, ...read.metrics.flatMap((one) => rowsOf(one, judging))];
+    const made = read.metrics.flatMap((one) => rowsOf(one, judging));
+    const hasLimits = made.some(({ config = {} }) => 'metrics' in config);
+    return [...read.rows, ...made, ...(hasLimits ? lateRows(analysis) : [])];
   });
   const [first] = [...analyses, ...experiments];
   return first === undefined ? rows : stillJudged(first, rows);

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../config/text/durations.ts';
 import { texts } from '../../workloads/read/shape.ts';
 import { alertRow } from '../alerts.ts';
-import { APPROVAL, courseRows, MINUTE } from '../course.ts';
+import { APPROVAL, courseRows, MINUTE, timeoutRows } from '../course.ts';
 import type { Names } from '../metrics/arms.ts';
 import {
   at,
@@ -139,6 +139,7 @@ const blueGreenRows = (blueGreen: Field, world: World): readonly Row[] => {
           'keep-stable': formatDuration(after),
         }),
       ),
+      ...timeoutRows(blueGreen, before + after),
     ];
   return [
     ...common,
@@ -170,6 +171,8 @@ const namesOf = (strategy: Field, world: World): Names => {
     deployment: name,
     services: [name, ...services.filter(Boolean)],
     apps: appsOf(strategy.source, deploymentNameOf(specOf(strategy.source)), world),
+    canaryService: textAt(strategy, 'canaryService') || textAt(strategy, 'previewService'),
+    isShared: true,
     labels: labels('canaryMetadata', 'previewMetadata'),
     byPods: keyOf(strategy) === 'canary' && !isGiven(at(strategy, 'trafficRouting')),
   };

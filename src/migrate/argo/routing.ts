@@ -64,10 +64,20 @@ const namespaceRows = (holder: Field): readonly Row[] => {
   return fatesIn(holder, [isSame ? ['namespace', carried, '`namespace`'] : ['namespace', byHand, ELSEWHERE]]);
 };
 
-/** A name, or something with one. Istio's may have its namespace behind a dot. */
+/**
+ * `NAME.NAMESPACE`, where the name may have dots: argo-rollouts 9f8d111, utils/istio/istio.go. `NAME.NAMESPACE.svc` is a
+ * host, and means the same.
+ */
+const virtualServiceIn = (text: string): readonly string[] => {
+  const parts = text.replace(/\.cluster\.local$/, '').split('.');
+  const short = parts.length > 2 && parts.at(-1) === 'svc' ? parts.slice(0, -1) : parts;
+  return short.length === 1 ? short : [short.slice(0, -1).join('.'), ...short.slice(-1)];
+};
+
+/** A name, or something with one. */
 const routeRows = (route: Field, kind: string): readonly Row[] => {
   const field = isGiven(at(route, 'name')) ? at(route, 'name') : route;
-  const [name = '', namespace = null] = kind === 'virtualservice' ? textAt(field).split('.') : [textAt(field)];
+  const [name = '', namespace = null] = kind === 'virtualservice' ? virtualServiceIn(textAt(field)) : [textAt(field)];
   if (name === '') return [];
   const config = { route: [`${kind}/${name}`] };
   const isHere = namespace === null || namespace === route.source.namespace;

@@ -18,12 +18,14 @@ import {
 import { ANALYSIS_TEMPLATE, CLUSTER_TEMPLATE } from '../read/kinds.ts';
 import { named } from '../read/sources.ts';
 import { notRead, type World } from '../release.ts';
-import { carried, changed, type Fates, fatesIn, lost, type Row } from '../row.ts';
+import { byHand, carried, changed, type Fates, fatesIn, lost, type Row } from '../row.ts';
 
 /** A metric of a template, as one analysis of a Rollout runs it. */
 export interface Measuring {
   readonly metric: Field;
   readonly isDry: boolean;
+  /** The analysis that runs it. */
+  readonly analysis: Field;
   /** The text of a field with the arguments put in. */
   readonly fill: (field: Field) => Result<string, string>;
 }
@@ -66,9 +68,19 @@ const fillOf = (holders: readonly Field[], rollout: Source): Measuring['fill'] =
     });
 };
 
-/** `metricName` is a regular expression. None of a file is run: only a name, or its start with `.*`, is understood. */
+/** Letters, `.`, `.*`, anchors and alternatives. Any other pattern is not run: one from a file could take forever. */
+const isPlain = (pattern: string): boolean => /^[\w .^$|-]*$/.test(pattern.replaceAll('.*', ''));
+
+/** `metricName` is an unanchored regular expression: argo-rollouts 9f8d111, utils/analysis/helpers.go. */
 const isNamedBy = (pattern: string, name: string): boolean =>
-  pattern === name || (pattern.endsWith('.*') && name.startsWith(pattern.slice(0, -2)));
+  isPlain(pattern) &&
+  pattern.split('|').some((alternative) => {
+    const end = alternative.split('.*').reduce((from, piece) => {
+      const search = Object.assign(new RegExp(piece, 'g'), { lastIndex: from });
+      return search.test(name) ? search.lastIndex : Number.POSITIVE_INFINITY;
+    }, 0);
+    return end <= name.length;
+  });
 
 /** The metrics of all templates that an analysis names, and of those that they name. */
 export const readAnalysis = (
@@ -96,12 +108,15 @@ export const readAnalysis = (
   const fits = (one: Field, metric: Field): boolean => isNamedBy(textAt(one, 'metricName'), textAt(metric, 'name'));
   const unmet = dry.filter((one) => !all.some((metric) => fits(one, metric)));
   return {
-    metrics: all.map((metric) => ({ metric, fill, isDry: dry.some((one) => fits(one, metric)) })),
+    metrics: all.map((metric) => ({ metric, analysis, fill, isDry: dry.some((one) => fits(one, metric)) })),
     rows: [
       ...rows,
       ...holders.flatMap((one) => fatesIn(one, OF_ANALYSIS)),
       ...unmet.map((one) =>
-        changed(one, 'No metric has this name, so all decide. Add `dry-run: true` to those that are meant.'),
+        byHand(
+          one,
+          `${isPlain(textAt(one, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can roll a release back. Add \`dry-run: true\` to those that should only report.`,
+        ),
       ),
     ],
   };

@@ -60,6 +60,7 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
     services,
     apps: appsOf(spec.source, deployment, world),
     labels: {},
+    canaryService: `${apexOf(spec)}-canary`,
     byPods: provider === 'kubernetes',
   };
   return [

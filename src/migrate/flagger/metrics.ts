@@ -1,5 +1,6 @@
 import { formatDuration } from '../../config/text/durations.ts';
 import { ok, problem, type Result } from '../../core/units.ts';
+import { MINUTE } from '../course.ts';
 import {
   addressRow,
   headersRow,
@@ -15,7 +16,18 @@ import {
 import { type Limits, percentText } from '../metrics/share.ts';
 import { storeMetric } from '../metrics/stores.ts';
 import { filled } from '../metrics/variables.ts';
-import { at, entryIn, type Field, isGiven, isOn, itemsOf, numberAt, specOf, textAt } from '../read/field.ts';
+import {
+  at,
+  durationAt,
+  entryIn,
+  type Field,
+  isGiven,
+  isOn,
+  itemsOf,
+  numberAt,
+  specOf,
+  textAt,
+} from '../read/field.ts';
 import { METRIC_TEMPLATE } from '../read/kinds.ts';
 import { named } from '../read/sources.ts';
 import { notRead } from '../release.ts';
@@ -86,7 +98,11 @@ const commonRows = (
       carried,
       '`metrics`',
     ],
-    ['interval', changed, 'A metric looks at the time since the weight was set, not at a fixed window.'],
+    [
+      'interval',
+      changed,
+      'A rate or ratio covers the time since the weight was set. A query such as `increase` keeps its range.',
+    ],
   ]),
 ];
 
@@ -150,6 +166,7 @@ const limitedOf = (metric: Field, field: Field, analysed: Analysed): Result<Limi
     limits: limitsOf(metric),
     pace: paceOf(analysed),
     isDry: false,
+    range: formatDuration(durationAt(metric, 'interval') ?? MINUTE),
   });
 };
 

@@ -34,12 +34,12 @@ const byWeights = (analysis: Field): Course => {
 };
 
 /** One of the conditions is enough, and all headers of it have to fit. */
-const cohortRows = (match: Field): readonly Row[] => {
+const cohortRows = (match: Field, provider: string): readonly Row[] => {
   const cohorts = itemsOf(match).map((condition) => {
     const [header, ...more] = partsOf(at(condition, 'headers'));
     return header === undefined || more.length > 0 || partsOf(condition).length > 1
       ? null
-      : cohortIn(keyOf(header), header);
+      : cohortIn(keyOf(header), header, provider === 'nginx');
   });
   const chosen = cohorts.findIndex((cohort) => cohort !== null);
   const text =
@@ -51,9 +51,10 @@ const cohortRows = (match: Field): readonly Row[] => {
   );
 };
 
-const byIterations = (analysis: Field, iterations: number, hasRouter: boolean): Course => {
+const byIterations = (analysis: Field, iterations: number, provider: string): Course => {
+  const hasRouter = provider !== 'kubernetes';
   const intervalMs = iterations * intervalOf(analysis);
-  const cohort = hasRouter ? cohortRows(at(analysis, 'match')) : [];
+  const cohort = hasRouter ? cohortRows(at(analysis, 'match'), provider) : [];
   const hasCohort = cohort.some(({ fate }) => fate === 'changed');
   const text = hasCohort
     ? `The chosen users have the canary for so many intervals. Then ${LOW_WEIGHT} % of all users have it for as long, and are judged.`
@@ -71,6 +72,9 @@ const byIterations = (analysis: Field, iterations: number, hasRouter: boolean): 
 
 const mirrorRows = (analysis: Field, provider: string): readonly Row[] => {
   if (!isOn(analysis, 'mirror')) return fatesIn(analysis, [['mirror mirrorWeight', carried, 'off']]);
+  // `runAB` never mirrors.
+  if ((numberAt(analysis, 'iterations') ?? 0) > 0 && itemsOf(at(analysis, 'match')).length > 0)
+    return fatesIn(analysis, [['mirror mirrorWeight', carried, 'not used by Flagger either, in an A/B test']]);
   if (!['istio', 'gatewayapi', ''].includes(provider))
     return fatesIn(analysis, [
       ['mirror mirrorWeight', lost, 'Only Istio and routes of the Gateway API copy requests.'],
@@ -85,7 +89,7 @@ const mirrorRows = (analysis: Field, provider: string): readonly Row[] => {
 export const stepRows = (analysis: Field, provider: string): readonly Row[] => {
   const hasRouter = provider !== 'kubernetes';
   const iterations = numberAt(analysis, 'iterations') || (hasRouter ? 0 : ITERATIONS_WITHOUT_ROUTER);
-  const { steps, rows } = iterations > 0 ? byIterations(analysis, iterations, hasRouter) : byWeights(analysis);
+  const { steps, rows } = iterations > 0 ? byIterations(analysis, iterations, provider) : byWeights(analysis);
   const gates = itemsOf(at(analysis, 'webhooks')).map((hook) => textAt(hook, 'type'));
   const held = steps.map((step, index) => ({
     ...step,

@@ -16,6 +16,10 @@ export interface Names {
   readonly labels: Readonly<Record<string, string>>;
   /** Both versions are behind one Service. */
   readonly byPods: boolean;
+  /** The Service that only the canary is behind. */
+  readonly canaryService?: string;
+  /** Stable's pods go by the same workload and app as the canary's, as under a Rollout. */
+  readonly isShared?: boolean;
 }
 
 export interface Matcher {
@@ -105,6 +109,17 @@ const forEachArm = (matcher: Matcher, metric: string, names: Names): string | nu
   return OF_SERVICE.test(label) ? byService(matcher, metric, names) : null;
 };
 
+/** Whether the matcher left stable out under the controller. */
+const isOfCanary = ({ label, operator, value }: Matcher, names: Names): boolean => {
+  if (operator.startsWith('!')) return /primary|stable/.test(value);
+  if (value.includes(CANARY_HASH) || names.labels[label] === value) return true;
+  if (withName(value, names.canaryService ?? '', '') !== null) return true;
+  if (names.isShared === true || withName(value, names.deployment, '') === null) return false;
+  // Flagger's primary is `NAME-primary`, which only an open pattern matches. The Service `NAME` is not the canary's.
+  const isOfPods = [OF_POD, OF_WORKLOAD, OF_APP].some((one) => one.test(label)) && !/\.[*+]\$?$/.test(value);
+  return isOfPods || withName(value, names.deployment, '', POD_SUFFIX) !== null;
+};
+
 /** On one line, without comments; texts stay as they are. */
 const compact = (query: string): string =>
   query
@@ -121,6 +136,8 @@ export interface ForArms {
   readonly query: string;
   /** Labels that it no longer selects by. */
   readonly replaced: readonly string[];
+  /** Under the controller it measured stable, or both versions together. */
+  readonly wasWider: boolean;
 }
 
 export const CANNOT_TELL =
@@ -164,7 +181,8 @@ export const forArms = (written: string, names: Names): Result<ForArms, string> 
   const replaced = new Set(
     all.filter(({ label, instead }) => instead?.startsWith(`${label}=`) === false).map(({ label }) => label),
   );
-  if (tellsArmsApart(query) && !query.includes(CANARY_HASH)) return ok({ query, replaced: [...replaced] });
+  const wasWider = !all.some((one) => isOfCanary(one, names));
+  if (tellsArmsApart(query) && !query.includes(CANARY_HASH)) return ok({ query, replaced: [...replaced], wasWider });
   return problem(
     query.includes('nginx_ingress')
       ? 'ingress-nginx counts each version in another way, which one query cannot ask; `preset: nginx` does'

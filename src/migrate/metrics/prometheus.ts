@@ -6,6 +6,7 @@ import { type Field, textAt } from '../read/field.ts';
 import type { World } from '../release.ts';
 import { becomes, byHand, carried, changed, expression, type Keys, type Row, remark } from '../row.ts';
 import { forArms, type Names } from './arms.ts';
+import { dependsOnRange, givesOneSeries, isTotal } from './shape.ts';
 import { asCounted, type Limits } from './share.ts';
 
 /** The rows of a metric, or why it is left out. */
@@ -22,6 +23,12 @@ export interface Limited {
   /** How often it is asked and may fail, where it stays a number against limits. */
   readonly pace: Keys;
   readonly isDry: boolean;
+  /** The fixed range that `{{window}}` stands for in the query. */
+  readonly range?: string;
+  /** Which series have to be within the limits; without it the controller reads one. */
+  readonly series?: 'all' | 'any';
+  /** The controller applied the limits only when the canary had more than its first share. */
+  readonly isLate?: boolean;
 }
 
 export interface Judging {
@@ -42,21 +49,62 @@ export const accepted = (rows: readonly Row[], { world, names }: Judging): Trans
   return issue === undefined ? ok(rows) : problem(issue.message);
 };
 
+export const WIDER =
+  "It measured stable, or both versions together. Here the limit applies to the canary alone: check that it fits the canary's share of the traffic.";
+
+/** `> 0` asks only that there is traffic, which holds at any share. */
+const ANY_AT_ALL = 1e-9;
+
+const FLOOR =
+  'its lower limit is on a total, which the canary cannot reach with its first share of the traffic; write a ratio, or add the `query` with a `min` that fits the first weight';
+
+/** A `query` must give one number, so of several series the one that decides is taken: one metric for each end. */
+const reduced = (query: string, { limits, series }: Limited): readonly Keys[] => {
+  const { min, max } = limits;
+  const [highest, lowest] = series === 'any' ? ['min', 'max'] : ['max', 'min'];
+  return [
+    ...(min === undefined ? [] : [{ query: `${lowest}(${query})`, min }]),
+    ...(max === undefined ? [] : [{ query: `${highest}(${query})`, max }]),
+  ];
+};
+
+const queryRows = (written: string, limited: Limited): readonly Row[] => {
+  const { name, field, limits, pace, range, series } = limited;
+  const query = range !== undefined && dependsOnRange(written) ? written.replaceAll('{{window}}', range) : written;
+  const isSingle = givesOneSeries(query) || Object.keys(limits).length === 0;
+  const metrics = (isSingle ? [{ query, ...limits }] : reduced(query, limited)).map((keys) => ({
+    name,
+    language: 'promql',
+    ...keys,
+    ...pace,
+    ...dryKeys(limited),
+  }));
+  const several =
+    'The query may give several series, of which the controller read only one. Here every series has to be within the limit: narrow the selector if only one is meant.';
+  return [
+    isSingle || series !== undefined ? carried(field, '`query`', { metrics }) : changed(field, several, { metrics }),
+  ];
+};
+
 export const prometheusMetric = (limited: Limited, judging: Judging): Translated => {
-  const { name, field, limits, pace } = limited;
+  const { name, field, limits, series, isLate } = limited;
   const found = forArms(limited.query, judging.names);
   if (!found.ok) return found;
-  const { query, replaced } = found.value;
+  const { query, replaced, wasWider } = found.value;
+  if ((wasWider || isLate === true) && (limits.min ?? 0) > ANY_AT_ALL && isTotal(query)) return problem(FLOOR);
+  if (series === 'any' && Object.keys(limits).length > 1 && !givesOneSeries(query))
+    return problem('it passes if any one series is within a range; write a query that gives one number');
   const counted = asCounted(query, limits);
-  const config = {
-    metrics: [{ name, language: 'promql', ...(counted ?? { query, ...limits, ...pace }), ...dryKeys(limited) }],
-  };
+  const metrics = [{ name, language: 'promql', ...counted, ...dryKeys(limited) }];
   const relabelled = `It selects each version by its pods or workload, no longer by ${listed(replaced)}. The plan tells whether your series have that label.`;
-  const row =
-    counted === null
-      ? carried(field, '`query`', config)
-      : changed(field, `Now \`requests\` and \`failures\`. ${ON_EVIDENCE}`, config);
-  return accepted([row, ...(replaced.length > 0 ? [changed(field, relabelled)] : [])], judging);
+  const rows = [
+    ...(counted === null
+      ? queryRows(query, limited)
+      : [changed(field, `Now \`requests\` and \`failures\`. ${ON_EVIDENCE}`, { metrics })]),
+    ...(replaced.length > 0 ? [changed(field, relabelled)] : []),
+    ...(wasWider ? [changed(field, WIDER)] : []),
+  ];
+  return accepted(rows, judging);
 };
 
 export const leftOut = (field: Field, name: string, why: string): Row =>

@@ -74,10 +74,16 @@ const selectorText = (metric: string, matchers: readonly Matcher[]): string =>
 
 export const percentText = (percent: number): string => `${Number(percent.toFixed(6))}%`;
 
+/** A request is in every bucket above its duration, and seconds or bytes are not requests: neither is evidence to count. */
+const countsEvents = ({ metric, matchers }: Counter): boolean =>
+  metric.endsWith('_bucket')
+    ? matchers.some(({ label, operator }) => label === 'le' && operator === '=')
+    : !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
+
 /** A limit on a share of one counter as `requests`, `failures` and `ceiling`; null: it is something else. */
 export const asCounted = (query: string, { min, max }: Limits): Keys | null => {
   const term = termOf(expressionOf(readable(query).top), query);
-  if (term?.part === undefined || term.all === undefined) return null;
+  if (term?.part === undefined || term.all === undefined || !countsEvents(term.all)) return null;
   const { part, all, offset, scale } = term;
   const has = ({ matchers }: Counter, one: Matcher): boolean => matchers.map(matcherText).includes(matcherText(one));
   const [telling, ...more] = part.matchers.filter((one) => !has(all, one));

@@ -5,7 +5,7 @@ import { problem } from '../../core/units.ts';
 import { entryIn, type Field } from '../read/field.ts';
 import { byHand, changed, expression, type Inputs, remark } from '../row.ts';
 import { CANARY_HASH, CANNOT_TELL, type Names, READS_STABLE, STABLE_HASH } from './arms.ts';
-import { accepted, dryKeys, type Judging, type Limited, reachable, type Translated } from './prometheus.ts';
+import { accepted, dryKeys, type Judging, type Limited, reachable, type Translated, WIDER } from './prometheus.ts';
 
 /** Where an engine asks a store. */
 export interface Asking {
@@ -118,9 +118,13 @@ export const storeMetric = (limited: Limited, asking: Asking, judging: Judging):
       .join()
       .match(/(?<=secrets\.)\w+/g) ?? [];
   const text = `A \`query\` of \`store: ${store}\`, measured once a minute, over that minute: check a limit on a sum. As \`requests\` and \`failures\` it would be compared with stable.`;
+  const { isShared, canaryService } = judging.names;
+  const isOfCanary = [CANARY_HASH, canaryService || CANARY_HASH].some((name) => limited.query.includes(name));
+  const wasWider = !isOfCanary && (isShared === true || !query.includes('{{deployment}}'));
   return accepted(
     [
       { ...changed(limited.field, text, { metrics }), inputs },
+      ...(wasWider ? [changed(limited.field, WIDER)] : []),
       ...(secrets.length === 0
         ? []
         : [remark(byHand(asking.field, `Make the secrets ${listed(secrets)}.${vendor.note ?? ''}`))]),

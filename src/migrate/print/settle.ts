@@ -85,7 +85,7 @@ export const keysOf = (rows: readonly Row[]): NonNullable<Settled['keys']> => {
 const keyOf = ({ file, path }: Issue): string => (file === CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file);
 
 /** Left out, these would release something else, or with less care than today. */
-const NEEDED = ['deployment', 'image', 'metrics', 'steps'];
+const NEEDED = ['deployment', 'image', 'metrics', 'steps', 'strategy', 'keep-stable'];
 
 /** The keys of the rows, as far as our own checks accept them. A row whose key is refused says so instead. */
 export const settle = (given: readonly Row[], catalogue: Catalogue): Settled => {
