@@ -10,6 +10,7 @@ import {
 import { quantityOf } from '../core/objects/quantity.ts';
 import type { Plan, Target } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
+import { predictingRollback } from '../core/rollback-risk.ts';
 import { formatAmount } from '../core/text/format.ts';
 import { fieldsOf, listOf } from '../core/text/shape.ts';
 import type { Check, Situation } from '../ports/check.ts';
@@ -114,7 +115,7 @@ const nodeFindings = (situation: Situation, plan: Plan, seen: Seen, demand: Dema
   if (room >= pods) return [];
   const each = [...requests].map(([name, amount]) => formatAmount(name, amount)).join(', ');
   const message = `the plan starts up to ${pods} more pods${each === '' ? '' : ` of ${each} each`}, and the ${nodes.length} nodes that can take them now have room for ${room}`;
-  return [{ ...found, message, advice: 'add nodes, where none come by themselves' }];
+  return [predictingRollback({ ...found, message, advice: 'add nodes, where none come by themselves' }, 'no-nodes')];
 };
 
 /** Whether the plan's peak fits quotas and nodes. */

@@ -1,6 +1,7 @@
 import { listIn, refKey, refText, type Seen } from '../core/objects/objects.ts';
 import type { Target } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
+import { predictingRollback } from '../core/rollback-risk.ts';
 import { type Fields, fieldsOf } from '../core/text/shape.ts';
 import type { Check, Situation } from '../ports/check.ts';
 import { deploymentIn, deploymentRef } from '../workloads/canary/arms.ts';
@@ -89,16 +90,15 @@ const affinityFindings = ({ target, plan }: Situation, seen: Seen): readonly Fin
   const nodes = usableNodes(listIn(seen, NODES), newPodSpec(seen, target, stable)).length;
   if (nodes >= needed) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  return [
-    {
-      severity: 'warning',
-      code: 'unsafe-strategy',
-      where,
-      message: `${where} lets none of its pods share a node (podAntiAffinity): the plan needs ${needed} nodes, and ${nodes} can take them.`,
-      advice:
-        'Unless nodes are added on demand, new pods find none, and the release ends there: prefer other nodes (preferredDuringSchedulingIgnoredDuringExecution) in place of requiring them.',
-    },
-  ];
+  const finding: Finding = {
+    severity: 'warning',
+    code: 'unsafe-strategy',
+    where,
+    message: `${where} lets none of its pods share a node (podAntiAffinity): the plan needs ${needed} nodes, and ${nodes} can take them.`,
+    advice:
+      'Unless nodes are added on demand, new pods find none, and the release ends there: prefer other nodes (preferredDuringSchedulingIgnoredDuringExecution) in place of requiring them.',
+  };
+  return [predictingRollback(finding, 'no-nodes')];
 };
 
 /** Pods that cannot share a node, because they take a port of it or keep from each other. */

@@ -5,6 +5,7 @@ import type { Json } from '../core/units.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import { checkOthers } from './check-others.ts';
 import { checkReferences } from './check-references.ts';
+import { podStartWarnings } from './pod-start-warnings.ts';
 
 export interface TemplateInput {
   readonly cluster: Cluster;
@@ -22,7 +23,7 @@ export const checkTemplate = async (
     checkReferences(cluster, { namespace, template, manifest }, signal),
     manifest === null ? [] : checkOthers(cluster, namespace, manifest, signal),
   ]);
-  return [...references, ...others];
+  return [...(manifest === null ? [] : podStartWarnings(manifest)), ...references, ...others];
 };
 
 /** For the Role of whoever releases whole templates: `optional`, because what cannot be read is reported. */

@@ -3,6 +3,7 @@ import { DEPLOYMENT, objectIn, objectRef, type Permission, SERVICE, type Seen } 
 import type { SmokeCheck } from '../core/own-checks.ts';
 import type { Plan, PlannedCheck, Target } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
+import { predictingRollback } from '../core/rollback-risk.ts';
 import type { Spec } from '../core/spec.ts';
 import { countOf, type Fields, fieldsOf, listOf, textOf } from '../core/text/shape.ts';
 import { systemClock } from '../drive/clock.ts';
@@ -92,17 +93,16 @@ export const tryChecks = async (
   if (smoke.length === 0) return [];
   const outcome = await askPods({ cluster, workload, clock }, { target, smoke }, 'stable', seen, signal);
   if (outcome.kind === 'passed') return [];
-  return [
-    {
-      severity: 'warning',
-      code: 'check-failed',
-      where: 'checks',
-      message:
-        outcome.kind === 'failed'
-          ? `stable fails a check as well: ${outcome.why}`
-          : `the checks could not be tried on stable: ${outcome.why}`,
-      advice:
-        'Where only the new version is to answer so, go on; else correct the check, or the canary will be rolled back.',
-    },
-  ];
+  const finding: Finding = {
+    severity: 'warning',
+    code: 'check-failed',
+    where: 'checks',
+    message:
+      outcome.kind === 'failed'
+        ? `stable fails a check as well: ${outcome.why}`
+        : `the checks could not be tried on stable: ${outcome.why}`,
+    advice:
+      'Where only the new version is to answer so, go on; else correct the check, or the canary will be rolled back.',
+  };
+  return [predictingRollback(finding, 'check')];
 };

@@ -1,4 +1,5 @@
 import type { Outcome, PlanDetails } from '../core/outcome.ts';
+import { type RollbackCause, type RollbackRisk, rollbackRiskOf } from '../core/rollback-risk.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { type Inline, say } from './inline.ts';
 import { deploymentIn, versions } from './subject.ts';
@@ -16,13 +17,34 @@ const planDoubt = ({ plan, foresight, findings }: PlanDetails): string | null =>
   return warnings === 0 ? null : `with ${warnings === 1 ? '1 warning' : `${warnings} warnings`}`;
 };
 
+const CAUSES: Readonly<Record<RollbackCause, string>> = {
+  'too-little-traffic': 'too little user traffic to analyse it',
+  'pods-do-not-start': 'its pods cannot become ready',
+  'no-nodes': 'the nodes have no room for its pods',
+  'no-series': 'a metric would have no data for it',
+  metric: 'stable already fails a metric',
+  check: 'stable does not pass a check',
+};
+
+/** The most certain rollback that a warning predicts. Metrics that only report roll nothing back. */
+const predictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | null => {
+  const deciding = plan.judgement.mode === 'dry-run' ? [] : plan.metrics.filter(({ dryRun }) => !dryRun);
+  const risks = findings
+    .flatMap((finding) => rollbackRiskOf(finding) ?? [])
+    .filter(
+      ({ cause, isCertain }) => isCertain || deciding.length > 0 || (cause !== 'metric' && cause !== 'no-series'),
+    );
+  return risks.find(({ isCertain }) => isCertain) ?? risks[0] ?? null;
+};
+
 export const plannedLine = (outcome: Outcome & { readonly kind: 'planned' }): Inline => {
   const { plan, durationMs } = outcome.details;
   const steps = plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
   const { to } = versions(plan);
   const deployment = deploymentIn(plan.target.deployment, plan.run.cluster);
-  if (outcome.details.findings.some(({ cannotSucceed }) => cannotSucceed))
-    return say`⚠️ ${deployment}: plan: ${to} would be rolled back: too little user traffic to analyse it; nothing was written`;
+  const risk = predictedRollback(outcome.details);
+  if (risk !== null)
+    return say`⚠️ ${deployment}: plan: ${to} ${risk.isCertain ? 'would' : 'may'} be rolled back: ${CAUSES[risk.cause]}; nothing was written`;
   const doubt = planDoubt(outcome.details);
   const [sign, but] = doubt === null ? ['🟢', ''] : ['⚠️', `, ${doubt}`];
   return say`${sign} ${deployment}: plan: ${to} can be released${but}: ${steps}, at least ${formatDuration(durationMs)}; nothing was written`;

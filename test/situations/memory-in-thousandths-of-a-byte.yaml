@@ -34,7 +34,9 @@ files:
                   cpu: 500m
                   memory: 512m
 ends: planned planned
+hides: [can be released]
 shows:
+  - would be rolled back
   - 512Mi
 ---
 apiVersion: apps/v1

@@ -33,7 +33,9 @@ files:
                   path: /
                   port: http
 ends: planned planned
+hides: [can be released]
 shows:
+  - would be rolled back
   - port `http`
 ---
 apiVersion: apps/v1

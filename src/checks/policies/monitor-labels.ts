@@ -3,6 +3,7 @@ import { COPIED } from '../../core/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type Seen } from '../../core/objects/objects.ts';
 import type { Target } from '../../core/plan.ts';
 import type { Finding } from '../../core/reason.ts';
+import { predictingRollback } from '../../core/rollback-risk.ts';
 import type { AskedMetric } from '../../core/spec.ts';
 import { fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
 import type { Situation } from '../../ports/check.ts';
@@ -92,16 +93,15 @@ const byName = ({ target, spec }: Situation, metric: AskedMetric, monitored: Mon
   // Counters may come from the pods' own pages too, which no monitor labels.
   const refuses = metric.kind === 'measured' && decides && spec.command !== 'rollback';
   const instead = name === target.service ? '="{{service}}"' : `=~"${name}|${copy}"`;
-  return [
-    {
-      severity: refuses ? 'error' : 'warning',
-      code: 'invalid-config',
-      where: `metric "${metric.name}"`,
-      message: `metric "${metric.name}" would find nothing of the canary: \`${found.text}\` is stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} calls series after their Service, and the canary's is ${copy}`,
-      advice: `Leave it out, as \`{{pods}}\` tells whose they are, or write \`${found.label}${instead}\`.`,
-      ...(refuses && { allow: METRIC_ALLOWANCES.unseen }),
-    },
-  ];
+  const finding: Finding = {
+    severity: refuses ? 'error' : 'warning',
+    code: 'invalid-config',
+    where: `metric "${metric.name}"`,
+    message: `metric "${metric.name}" would find nothing of the canary: \`${found.text}\` is stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} calls series after their Service, and the canary's is ${copy}`,
+    advice: `Leave it out, as \`{{pods}}\` tells whose they are, or write \`${found.label}${instead}\`.`,
+    ...(refuses && { allow: METRIC_ALLOWANCES.unseen }),
+  };
+  return [decides ? predictingRollback(finding, 'no-series') : finding];
 };
 
 /** The labels of series whose values are those of labels of the Service, by `jobLabel` and `targetLabels` (the same source). */

@@ -1,6 +1,7 @@
 import { refText, type Seen } from '../../core/objects/objects.ts';
 import type { Target } from '../../core/plan.ts';
 import type { Finding } from '../../core/reason.ts';
+import { predictingRollback } from '../../core/rollback-risk.ts';
 import type { CheckRow, Situation } from '../../ports/check.ts';
 import { deploymentIn } from '../../workloads/canary/arms.ts';
 import { SCRAPE, type Scraped, scrapedBeside } from '../../workloads/canary/scraped.ts';
@@ -50,5 +51,5 @@ export const findScrapedBeside = ({ target, spec }: Situation, seen: Seen): read
   const message = `${finder} finds stable's pods through Service ${name}, which does not select the canary's: the store gets nothing of what the canary's pods count, and a metric that needs it ends the release as \`metric-no-data\``;
   const [hindrance] = all.flatMap((one) => hindrances(one, seen, target));
   const advice = hindrance === undefined ? OTHER_WAYS : `${hindrance}; or ${OTHER_WAYS}`;
-  return [{ severity: 'warning', code: 'policy-mismatch', where, message, advice }];
+  return [predictingRollback({ severity: 'warning', code: 'policy-mismatch', where, message, advice }, 'no-series')];
 };

@@ -12,8 +12,6 @@ export const templateDoubts = (template: Fields): readonly string[] => {
     ...unfilledVariables(containers),
     ...containers.flatMap(unfilledArguments),
     ...containers.flatMap(openReferences),
-    ...containers.flatMap(tooLittleMemory),
-    ...containers.flatMap(probesWithoutPort),
   ].slice(0, MOST_TOLD);
 };
 
@@ -59,28 +57,5 @@ const openReferences = (container: Fields): readonly string[] => {
     return first.has(open)
       ? `${quote(String(name))} uses ${quote(open)}, which stands below it, so Kubernetes does not fill it in; move that one up`
       : `${quote(String(name))} uses a variable that the container does not have, so Kubernetes leaves its \`$(…)\` as it stands; add that one above it, or replace it in a step before this one`;
-  });
-};
-
-/** `400m` is 0.4 bytes: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/#meaning-of-memory */
-const tooLittleMemory = (container: Fields): readonly string[] =>
-  ['limits', 'requests'].flatMap((part) => {
-    const written = fieldsOf(fieldsOf(container['resources'])[part])['memory'];
-    const [, number, milli] = /^([1-9]\d{0,4})(m?)$/.exec(String(written)) ?? [];
-    if (number === undefined) return [];
-    const unit = milli === '' ? 'bytes' : 'thousandths of a byte';
-    const effect = part === 'limits' ? 'with which no container starts' : 'so that no node keeps memory for it';
-    return `\`resources.${part}.memory\` of ${quote(String(container['name']))} is ${number} ${unit}, ${effect}; write \`${number}Mi\` if that is meant`;
-  });
-
-/** The name is looked up in the probe's own container: kubernetes v1.36, pkg/probe/util.go, `ResolveContainerPort`. */
-const probesWithoutPort = (container: Fields): readonly string[] => {
-  const declared = listOf(container['ports']).map((port) => fieldsOf(port)['name']);
-  return ['startupProbe', 'readinessProbe', 'livenessProbe'].flatMap((probe) => {
-    const { httpGet, tcpSocket } = fieldsOf(container[probe]);
-    const { port } = fieldsOf(httpGet ?? tcpSocket);
-    if (typeof port !== 'string' || /^\d+$/.test(port) || declared.includes(port)) return [];
-    const effect = probe === 'livenessProbe' ? 'it can never run' : 'the pods never become ready';
-    return `the \`${probe}\` of ${quote(String(container['name']))} asks the port ${quote(port)}, which that container does not declare, so ${effect}; give a port in \`ports\` this \`name\`, or write its number`;
   });
 };

@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import type { Plan } from '../../src/core/plan.ts';
+import type { Finding } from '../../src/core/reason.ts';
+import { predictingRollback } from '../../src/core/rollback-risk.ts';
+import { toMarkdown } from '../../src/report/inline.ts';
+import { plannedLine } from '../../src/report/plan-headline.ts';
+import { aPlan, ERRORS } from '../core/plan.ts';
+
+const warning = (code: Finding['code']): Finding => ({
+  severity: 'warning',
+  code,
+  where: '',
+  message: '',
+  advice: null,
+});
+const HARMLESS = Array.from({ length: 4 }, () => warning('policy-mismatch'));
+const PLAN = aPlan({ metrics: [ERRORS] });
+
+const headline = (findings: readonly Finding[], plan: Plan = PLAN): string =>
+  toMarkdown(
+    plannedLine({
+      kind: 'planned',
+      reason: { code: 'planned', text: '', metric: null },
+      details: {
+        plan,
+        findings,
+        durationMs: 60_000,
+        touches: [],
+        role: '',
+        watchdogRole: null,
+        peak: null,
+        foresight: null,
+      },
+    }),
+  );
+
+test('warnings that predict no rollback leave the version releasable', () => {
+  expect(headline(HARMLESS)).toContain('can be released');
+});
+
+test.each([
+  ['may', warning('metric-failed')],
+  ['may', predictingRollback(warning('policy-mismatch'), 'no-series')],
+  ['would', predictingRollback(warning('invalid-config'), 'pods-do-not-start', true)],
+  ['would', { ...warning('metric-no-data'), cannotSucceed: true as const }],
+])('a fifth warning that predicts a rollback makes the first line say that it %s happen', (word, finding) => {
+  expect(headline([...HARMLESS, finding])).toContain(`${word} be rolled back`);
+});
+
+test('a certain rollback comes before a possible one', () => {
+  const certain = predictingRollback(warning('invalid-config'), 'pods-do-not-start', true);
+
+  expect(headline([warning('metric-failed'), certain])).toContain('would be rolled back');
+});
+
+test('a metric that only reports predicts no rollback', () => {
+  const plan = aPlan({ metrics: [{ ...ERRORS, dryRun: true }] });
+
+  expect(headline([warning('metric-failed')], plan)).toContain('can be released');
+});
