@@ -8,6 +8,8 @@ export interface Clouds {
   admits(request: CloudRequest): boolean;
   /** Each secret that was handed out, with its end in epoch ms. */
   readonly issued: Map<string, number>;
+  /** The audience that Entra's federated credential trusts; null: any. */
+  readonly federated: { audience: string | null };
 }
 
 export interface CloudRequest {
@@ -66,6 +68,8 @@ const ofOauth = ({ issue, holds, lastsMs }: Desk, form: URLSearchParams): CloudA
 
 export const createClouds = (now: () => number, lastsMs = 3_600_000): Clouds => {
   const issued = new Map<string, number>();
+  const audiences = new Map<string, string | null>();
+  const federated: Clouds['federated'] = { audience: null };
   const keep = (secret: string, ms: number): string => {
     issued.set(secret, now() + ms);
     return secret;
@@ -81,12 +85,16 @@ export const createClouds = (now: () => number, lastsMs = 3_600_000): Clouds => 
     const { pathname, searchParams } = request.url;
     const form = new URLSearchParams(request.body);
     if (form.has('Action')) return ofAmazon(desk, form);
+    const assertion = form.get('client_assertion');
+    if (assertion !== null && federated.audience !== null && audiences.get(assertion) !== federated.audience)
+      return json(400, { error: 'invalid_request', error_description: 'No matching federated identity record found' });
     if (pathname.endsWith('/token')) return ofOauth(desk, form);
     if (pathname.endsWith(':generateAccessToken'))
       return admits(request) ? json(200, { accessToken: desk.issue() }) : [401, ''];
     if (pathname !== '/oidc') return null;
     const token = jwtOf({ jti: issued.size, sub: SUBJECT, aud: searchParams.get('audience') });
+    audiences.set(token, searchParams.get('audience'));
     return bearerOf(request) === RUNNER_KEY ? json(200, { value: keep(token, OIDC_MS) }) : [401, ''];
   };
-  return { answer, admits, issued };
+  return { answer, admits, issued, federated };
 };

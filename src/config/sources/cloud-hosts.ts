@@ -1,4 +1,5 @@
 import type { Cloud } from '../../core/login-spec.ts';
+import { awsDomains } from '../../core/stores/aws-partitions.ts';
 
 /** What the host of a cloud's own store tells of the login. */
 export interface CloudHost {
@@ -10,14 +11,13 @@ export interface CloudHost {
 
 /** Without a digit in its words: `monitoring.s3-us-west-2.amazonaws.com` is somebody's bucket. */
 export const REGION = '[a-z]{2,4}(?:-[a-z]+){1,2}-\\d{1,2}';
-const AMAZON = '(?:amazonaws\\.com(?:\\.cn)?|api\\.aws)';
 
 /** Service by service, never a whole domain: anybody can rent a server below amazonaws.com, googleapis.com or azure.com. */
 const OF_AMAZON: readonly (readonly [service: string, host: RegExp])[] = [
-  ['aps', new RegExp(`^aps-workspaces(?:-fips)?\\.(${REGION})\\.${AMAZON}$`)],
-  ['monitoring', new RegExp(`^monitoring(?:-fips)?\\.(${REGION})\\.${AMAZON}$`)],
-  ['es', new RegExp(`^[a-z0-9-]+\\.(${REGION})\\.es\\.${AMAZON}$`)],
-  ['aoss', new RegExp(`^[a-z0-9-]+\\.(${REGION})\\.aoss\\.${AMAZON}$`)],
+  ['aps', new RegExp(`^aps-workspaces(?:-fips)?\\.(${REGION})\\.(.+)$`)],
+  ['monitoring', new RegExp(`^monitoring(?:-fips)?\\.(${REGION})\\.(.+)$`)],
+  ['es', new RegExp(`^[a-z0-9-]+\\.(${REGION})\\.es\\.(.+)$`)],
+  ['aoss', new RegExp(`^[a-z0-9-]+\\.(${REGION})\\.aoss\\.(.+)$`)],
 ];
 
 /** `log_analytics_resource_id` in azure-cli-core 2.91.0, azure/cli/core/cloud.py. */
@@ -35,8 +35,8 @@ export const cloudHost = ({ protocol, host }: URL): CloudHost | null => {
   const resource = LOG_ANALYTICS.get(host) ?? /\.(prometheus\.monitor\.azure\.(?:com|us|cn))$/.exec(host)?.[1];
   if (resource !== undefined) return { cloud: 'azure', resource: `https://${resource}` };
   for (const [service, pattern] of OF_AMAZON) {
-    const region = pattern.exec(host)?.[1];
-    if (region !== undefined) return { cloud: 'aws', service, region };
+    const [, region = '', domain = ''] = pattern.exec(host) ?? [];
+    if (awsDomains(region).includes(domain)) return { cloud: 'aws', service, region };
   }
   return null;
 };

@@ -79,7 +79,7 @@ const wordsIn = (tree: ScalarTree): readonly Part[] =>
   linesOf(tree).flatMap(({ text, place }) =>
     text
       .replace(/^(aws|google|azure):(?=\s|$)/i, '$1')
-      .replace(/(?<=\w)(?::(?: +|$)| = )/g, '=')
+      .replace(/(?<!\S)([\w-]+)(?::(?: +|$)| = )(\S*)/g, '$1=$2')
       .split(/,?\s+|,$/)
       .filter((word) => word !== '')
       .map((word) => ({ text: word, place })),

@@ -48,7 +48,12 @@ const addressProblems = (
   host: CloudHost | null,
 ): readonly string[] => {
   const input = `\`${target.input}\``;
-  const other = host?.cloud ?? target.cloud ?? cloud;
+  const other = host?.cloud ?? cloud;
+  // An address that we do not know may be a proxy with a login of its own.
+  if (host === null && target.cloud !== undefined && target.cloud !== cloud)
+    reading.warn(
+      `the provider in ${input} usually needs a login to \`${target.cloud}\`, and this one is to \`${cloud}\``,
+    );
   const isChosenByFile = host === null && reading.given(target.input)?.source !== 'input';
   return [
     other !== cloud && `${input} is a store of \`${other}\`, and this logs in to \`${cloud}\`; write \`${other}\``,

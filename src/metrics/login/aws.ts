@@ -1,4 +1,5 @@
 import type { AwsLogin } from '../../core/login-spec.ts';
+import { awsDomains } from '../../core/stores/aws-partitions.ts';
 import { type Ms, ok, problem, type Result } from '../../core/units.ts';
 import { keysOfJob } from './aws-keys.ts';
 import { type Credentials, HOUR_MS, type LoginMeans, type Obtained, variable } from './credentials.ts';
@@ -10,13 +11,15 @@ type Login = AwsLogin & { readonly region: string };
 /** Requests and answers: botocore/data/sts/2011-06-15. */
 const VERSION = '2011-06-15';
 
-const domainOf = ({ region }: Login): string => (region.startsWith('cn-') ? 'amazonaws.com.cn' : 'amazonaws.com');
+/** As in the README of aws-actions/configure-aws-credentials at 014a5f9. */
+const audienceOf = ({ audience, region }: Login): string =>
+  audience ?? (region.startsWith('cn-') ? 'sts.amazonaws.com.cn' : 'sts.amazonaws.com');
 
 const stsOf = (login: Login, means: LoginMeans): string =>
   login.endpoint ??
   variable(means, 'AWS_ENDPOINT_URL_STS') ??
   variable(means, 'AWS_ENDPOINT_URL') ??
-  `https://sts.${login.region}.${domainOf(login)}`;
+  `https://sts.${login.region}.${awsDomains(login.region)[0]}`;
 
 const signing = (login: Login, means: LoginMeans, keys: AwsKeys, lastsMs: Ms): Credentials => {
   means.mask([keys.id, keys.secret, keys.session ?? '']);
@@ -30,7 +33,7 @@ const assume = async (
   role: string,
   given?: Result<string, string>,
 ): Promise<Obtained> => {
-  const token = given ?? (await jobToken(means, login.audience ?? `sts.${domainOf(login)}`));
+  const token = given ?? (await jobToken(means, audienceOf(login)));
   if (!token.ok) return token;
   const request = formTo(stsOf(login, means), {
     Action: 'AssumeRoleWithWebIdentity',

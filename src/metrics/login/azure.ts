@@ -15,6 +15,8 @@ interface Identity {
 interface Proof {
   readonly fields: Readonly<Record<string, string>>;
   readonly advice: string;
+  /** Neither the workflow nor azure/login named the audience. */
+  readonly isDefaultAudience?: boolean;
 }
 
 /**
@@ -44,6 +46,7 @@ const proofOf = async (
   login: AzureLogin,
   means: LoginMeans,
   { clientId }: Identity,
+  usualAudience: string,
 ): Promise<Result<Proof, string>> => {
   const isOfVariables = (variable(means, 'AZURE_CLIENT_ID') ?? clientId) === clientId;
   const own = (name: string): string | null => (isOfVariables ? variable(means, name) : null);
@@ -58,7 +61,7 @@ const proofOf = async (
   const earlier = textOf(claimsOf(textOf(entry['client_assertion']) ?? '')['aud']);
   const token =
     file === null
-      ? await jobToken(means, login.audience ?? earlier ?? 'api://AzureADTokenExchange')
+      ? await jobToken(means, login.audience ?? earlier ?? usualAudience)
       : fileToken(means, file, 'AZURE_FEDERATED_TOKEN_FILE');
   if (!token.ok) return token;
   return ok({
@@ -67,6 +70,7 @@ const proofOf = async (
       client_assertion: token.value,
     },
     advice: trustAdvice('a federated credential of the client', token.value),
+    isDefaultAudience: file === null && (login.audience ?? earlier) === null,
   });
 };
 
@@ -77,20 +81,39 @@ const authorityOf = ({ endpoint, resource }: AzureLogin, means: LoginMeans): str
   return `https://login.microsoftonline.${resource.endsWith('.us') ? 'us' : 'com'}`;
 };
 
+const PUBLIC_AUDIENCE = 'api://AzureADTokenExchange';
+
+/** Each cloud has its own default: README of Azure/login at 833e823. */
+const audienceOf = (login: AzureLogin, means: LoginMeans): string => {
+  const hosts = [URL.parse(authorityOf(login, means))?.hostname ?? '', URL.parse(login.resource)?.hostname ?? ''];
+  if (hosts.some((host) => host.endsWith('.cn'))) return `${PUBLIC_AUDIENCE}China`;
+  return hosts.some((host) => host.endsWith('.us')) ? `${PUBLIC_AUDIENCE}USGov` : PUBLIC_AUDIENCE;
+};
+
 export const azureLogin = async (login: AzureLogin, means: LoginMeans): Promise<Obtained> => {
   const identity = identityOf(login, means);
   if (identity === null)
     return problem(
       'the job names no client and tenant, and the identity of its machine is never asked for; add `client-id=ID tenant-id=ID`, or run azure/login before',
     );
-  const proof = await proofOf(login, means, identity);
+  const audience = audienceOf(login, means);
+  const proof = await proofOf(login, means, identity, audience);
   if (!proof.ok) return proof;
+  const got = await exchange(login, means, identity, proof.value);
+  if (got.ok || audience === PUBLIC_AUDIENCE || proof.value.isDefaultAudience !== true) return got;
+  // A federated credential may trust any audience, and azure/login asks for the public one in every cloud.
+  const other = await proofOf(login, means, identity, PUBLIC_AUDIENCE);
+  const again = other.ok ? await exchange(login, means, identity, other.value) : other;
+  return again.ok ? again : got;
+};
+
+const exchange = async (login: AzureLogin, means: LoginMeans, identity: Identity, proof: Proof): Promise<Obtained> => {
   const request = formTo(`${authorityOf(login, means)}/${encodeURIComponent(identity.tenantId)}/oauth2/v2.0/token`, {
     grant_type: 'client_credentials',
     client_id: identity.clientId,
     scope: `${login.resource.replace(/\/(?:\.default)?$/, '')}/.default`,
-    ...proof.value.fields,
+    ...proof.fields,
   });
-  const got = await askToken(means, request, proof.value.advice);
+  const got = await askToken(means, request, proof.advice);
   return got.ok ? ok(bearer(got.value)) : got;
 };

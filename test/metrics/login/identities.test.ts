@@ -14,14 +14,36 @@ test.each([
   [LOGINS[2], 'api://AzureADTokenExchange', 'https://login.microsoftonline.com/acme.test/oauth2/v2.0/token'],
   [
     `${LOGINS[2]} resource=https://api.loganalytics.us`,
-    'api://AzureADTokenExchange',
+    'api://AzureADTokenExchangeUSGov',
     'https://login.microsoftonline.us/acme.test/oauth2/v2.0/token',
   ],
+  [
+    `${LOGINS[2]} resource=https://api.loganalytics.azure.cn`,
+    'api://AzureADTokenExchangeChina',
+    'https://login.chinacloudapi.cn/acme.test/oauth2/v2.0/token',
+  ],
+  [`aws role=${ROLE} region=eusc-de-east-1`, 'sts.amazonaws.com', 'https://sts.eusc-de-east-1.amazonaws.eu/'],
 ])('`%s` takes a token for %s to %s', async (text, audience, url) => {
   const { ask, requests } = jobWith(text);
 
   expect(await ask()).toBe('data');
   expect([requests[0]?.url.searchParams.get('audience'), requests[1]?.url.href]).toEqual([audience, url]);
+});
+
+describe('in Azure Government, a federated credential that trusts the public audience', () => {
+  const answerTo = (settings: string): Promise<string> => {
+    const { ask, clouds } = jobWith(`${LOGINS[2]} resource=https://api.loganalytics.us ${settings}`);
+    clouds.federated.audience = 'api://AzureADTokenExchange';
+    return ask();
+  };
+
+  test('is accepted', async () => {
+    expect(await answerTo('')).toBe('data');
+  });
+
+  test('is not tried when the workflow names another audience', async () => {
+    expect(await answerTo('audience=ours')).toContain('with the audience `ours`');
+  });
 });
 
 describe('after aws-actions/configure-aws-credentials', () => {

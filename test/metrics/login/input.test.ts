@@ -13,6 +13,10 @@ test.each([
   expect(loginOf(text, AMAZON)).toMatchObject({ cloud: 'aws', role: ROLE, region: 'eu-west-1', service: 'aps' });
 });
 
+test.each(['aws audience=urn:ours:', 'aws\naudience: urn:ours:'])('%j keeps the colons of its value', (text) => {
+  expect(loginOf(text).audience).toBe('urn:ours:');
+});
+
 test("the names of Google's own action are understood", () => {
   expect(loginOf(`gcp\nworkload_identity_provider: '${PROVIDER}'\nservice_account: a@b.test`)).toMatchObject({
     provider: PROVIDER,
@@ -22,6 +26,8 @@ test("the names of Google's own action are understood", () => {
 
 test.each([
   ['aws', 'monitoring.us-gov-west-1.amazonaws.com', { service: 'monitoring', region: 'us-gov-west-1' }],
+  ['aws', 'aps-workspaces.eusc-de-east-1.amazonaws.eu', { service: 'aps', region: 'eusc-de-east-1' }],
+  ['aws', 'monitoring.cn-north-1.amazonaws.com.cn', { service: 'monitoring', region: 'cn-north-1' }],
   ['google', 'monitoring.googleapis.com', { origin: 'https://monitoring.googleapis.com' }],
   ['azure', 'a-1.usgovvirginia.prometheus.monitor.azure.us', { resource: 'https://prometheus.monitor.azure.us' }],
 ])('the config file may name the store of %s at %s', (cloud, host, told) => {
@@ -31,6 +37,7 @@ test.each([
 test.each([
   ['aws', 'a.execute-api.eu-west-1.amazonaws.com'],
   ['aws', 'monitoring.s3-us-west-2.amazonaws.com'],
+  ['aws', 'monitoring.eu-west-1.amazonaws.com.other.test'],
   ['google', 'storage.googleapis.com'],
   ['google', 'monitoring.googleapis.com.other.test'],
   ['azure', 'a.westeurope.cloudapp.azure.com'],
