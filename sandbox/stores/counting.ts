@@ -1,9 +1,11 @@
-/** One request that a pod answered. */
+/** One request that a pod got. */
 export interface Hit {
   readonly at: number;
   readonly pod: string;
   readonly code: number;
   readonly latencyMs: number;
+  /** The requests that its row stands for where telemetry is sampled. */
+  readonly itemCount?: number;
 }
 
 export interface Asked {
@@ -14,6 +16,8 @@ export interface Asked {
   readonly byPod: boolean;
   /** A regular expression need only match a part of a name. */
   readonly isLoose?: boolean;
+  /** Each row counts `itemCount` times. */
+  readonly isWeighted?: boolean;
 }
 
 export interface Line {
@@ -24,6 +28,7 @@ export interface Line {
 export interface Incoming {
   readonly url: URL;
   readonly body: string;
+  readonly hits: readonly Hit[];
   readonly count: (asked: Asked) => readonly Line[];
 }
 
@@ -31,6 +36,8 @@ export interface Incoming {
 export interface Dialect {
   /** Method and path. */
   readonly route: RegExp;
+  /** The status and body for a request that only this provider refuses; null: it takes the request. */
+  refusal?(request: { readonly url: URL; readonly headers: object }): readonly [number, unknown] | null;
   /** Text, or what becomes JSON. It throws where the request lacks something. */
   answer(incoming: Incoming, isPartial: boolean): unknown;
   /** The body of a refusal. */
@@ -47,18 +54,20 @@ const podsIn = ({ text, isLoose }: Asked): ((pod: string) => boolean) => {
 };
 
 const OF_FAILURES = /5xx|>= ?500|error\.count|failures|== false/i;
-const OF_LATENCY = /(?<!count\([\w.]*)duration|ResponseTime|latencies/i;
+const OF_LATENCY = /(?<!count\([\w.]*)duration|latencies/i;
 
 export const countIn = (hits: readonly Hit[], asked: Asked): readonly Line[] => {
   const { text, from, to, bucketMs, byPod } = asked;
   if (!(from < to && bucketMs > 0)) throw new Error('the time or the length of a bucket is missing');
   const [isOurs, least, isLatency] = [podsIn(asked), OF_FAILURES.test(text) ? 500 : 0, OF_LATENCY.test(text)];
   const found = hits.filter(({ at, code, pod }) => at >= from && at < to && code >= least && isOurs(pod));
+  const countOf = (some: readonly Hit[]): number =>
+    some.reduce((sum, { itemCount = 1 }) => sum + (asked.isWeighted ? itemCount : 1), 0);
   return [...Map.groupBy(found, ({ pod }) => (byPod ? pod : null))].map(([pod, own]) => ({
     pod,
     points: [...Map.groupBy(own, ({ at }) => at - (at % bucketMs))].map(([start, some]) => [
       start,
-      isLatency ? some.reduce((sum, { latencyMs }) => sum + latencyMs, 0) / some.length : some.length,
+      isLatency ? some.reduce((sum, { latencyMs }) => sum + latencyMs, 0) / some.length : countOf(some),
     ]),
   }));
 };

@@ -2,9 +2,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import type { Sandbox } from '../index.ts';
+import { cloudwatch } from './cloudwatch.ts';
 import { countIn, type Dialect, type Hit } from './counting.ts';
 import { azure, loki, search, splunk } from './log-dialects.ts';
-import { cloudwatch, datadog, dynatrace, google, graphite, influxdb, newrelic, signalflow } from './metric-dialects.ts';
+import { datadog, dynatrace, google, graphite, influxdb, newrelic, signalflow } from './metric-dialects.ts';
 import { STORE_KEY, usageOf } from './usages.ts';
 
 const DIALECTS: Readonly<Record<string, Dialect>> = {
@@ -47,22 +48,27 @@ const reply = (status: number, body: unknown): Reply => ({
   retryAfterMs: status === 429 ? RETRY_AFTER_MS : null,
 });
 
-const isKnown = (name: string, { headers }: Call): boolean =>
-  name === 'cloudwatch'
+const isKnown = (name: string, { headers }: Call): boolean => {
+  // These two have no login of their own.
+  if (['loki', 'graphite'].includes(name) && !('authorization' in headers)) return true;
+  return name === 'cloudwatch'
     ? /^AWS4-HMAC-SHA256 .*\/eu-west-1\/monitoring\//.test(`${headers['authorization']}`)
     : usageOf(name).headers.every((start) => `${headers[start.replace(/:.*/, '').toLowerCase()]}`.endsWith(STORE_KEY));
+};
 
 /** What a store that holds these requests says. */
 export const answerOf = (name: string, call: Call, hits: readonly Hit[], trouble: Trouble | null): Reply => {
   const dialect = DIALECTS[name];
   if (dialect === undefined) throw new Error(`sandbox/stores/index.ts has no stand-in for the store ${name}`);
   if (!dialect.route.test(`${call.method} ${call.url.pathname}`)) return reply(404, 'not found');
+  const refusal = dialect.refusal?.(call) ?? null;
+  if (refusal !== null) return reply(...refusal);
   if (trouble === 'refused' || !isKnown(name, call)) return reply(403, dialect.error(`not valid: (${STORE_KEY})`));
   if (trouble === 'limited') return reply(429, dialect.error('too many requests'));
   if (trouble === 'invalid') return reply(400, dialect.error('unexpected token'));
   if (trouble === 'broken') return reply(200, '<html><title>Sign in</title></html>');
   try {
-    return reply(200, dialect.answer({ ...call, count: (asked) => countIn(hits, asked) }, trouble === 'partial'));
+    return reply(200, dialect.answer({ ...call, hits, count: (asked) => countIn(hits, asked) }, trouble === 'partial'));
   } catch (error) {
     return reply(400, dialect.error(String(error)));
   }

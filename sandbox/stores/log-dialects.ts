@@ -21,6 +21,7 @@ export const azure: Dialect = {
         bucketMs,
         byPod: text.includes('tostring(AppRoleInstance)'),
         isLoose: true,
+        isWeighted: text.includes('column_ifexists("ItemCount", 1)') && text.includes('sum(Items_)'),
       }).flatMap(({ pod, points }) =>
         points.map(([at, value]) => [numberIn(text, /Query_ = (\d+)/), pod ?? '', new Date(at), value]),
       );
@@ -59,7 +60,8 @@ export const search: Dialect = {
     });
     return {
       timed_out: false,
-      _shards: { total: 2, failed: Number(isPartial) },
+      // As OpenSearch 2.19.1 answers while a primary shard is unassigned.
+      _shards: { total: 2, successful: isPartial ? 1 : 2, skipped: 0, failed: 0 },
       aggregations: Object.fromEntries(aggregations),
     };
   },
@@ -68,6 +70,8 @@ export const search: Dialect = {
 export const loki: Dialect = {
   route: /^GET \/loki\/api\/v1\/query_range$/,
   error: (words) => words,
+  // `auth_enabled: true` is the default of Grafana's chart 6.55.0. A gateway that checks credentials names the tenant itself.
+  refusal: ({ headers }) => ('x-scope-orgid' in headers || 'authorization' in headers ? null : [401, 'no org id\n']),
   answer: ({ url, count }, isPartial) => {
     const result = parameter(url, 'query')
       .split(' or ')
@@ -103,7 +107,9 @@ export const splunk: Dialect = {
       to: 1000 * Number(form.get('latest_time')),
       bucketMs: 1000 * numberIn(whole, /_time\/(\d+)/),
     };
-    const results = whole.split('] [').flatMap((text) =>
+    // Fields as Splunk's OpenTelemetry Collector chart at 8876653 writes them. A search for another field finds nothing.
+    const searches = whole.split('] [').filter((text) => /\sk8s\.namespace\.name=.*\sk8s\.pod\.name=/.test(text));
+    const results = searches.flatMap((text) =>
       count({ text, ...time, byPod: whole.endsWith('cr_pod'), isLoose: true }).flatMap(({ pod, points }) =>
         points.map(([at, value]) => ({
           cr_query: `${numberIn(text, /cr_query=(\d+)/)}`,

@@ -30,38 +30,6 @@ export const datadog: Dialect = {
   },
 };
 
-interface MetricData {
-  readonly StartTime: number;
-  readonly EndTime: number;
-  readonly MetricDataQueries: readonly { readonly Id: string }[];
-}
-
-export const cloudwatch: Dialect = {
-  route: /^POST \/$/,
-  error: (words) => ({ __type: 'com.amazon.coral.service#Exception', message: words }),
-  answer: ({ body, count }, isPartial) => {
-    const { StartTime, EndTime, MetricDataQueries } = JSON.parse(body) as MetricData;
-    const MetricDataResults = MetricDataQueries.map((query) => {
-      const text = JSON.stringify(query);
-      const asked = {
-        text,
-        from: StartTime * 1000,
-        to: EndTime * 1000,
-        bucketMs: 1000 * numberIn(text, /"Period":(\d+)/),
-        byPod: false,
-      };
-      const points = text.includes('TargetConnectionErrorCount') ? [] : (count(asked)[0]?.points ?? []);
-      return {
-        Id: query.Id,
-        StatusCode: isPartial ? 'PartialData' : 'Complete',
-        Timestamps: points.map(([at]) => at / 1000),
-        Values: points.map(([, value]) => value),
-      };
-    });
-    return { MetricDataResults, Messages: [] };
-  },
-};
-
 export const newrelic: Dialect = {
   route: /^POST \/graphql$/,
   error: (words) => ({ errors: [{ message: words }] }),
@@ -90,34 +58,53 @@ export const newrelic: Dialect = {
     });
     return {
       data: { actor: { account: Object.fromEntries(fields) } },
-      ...(isPartial && { errors: [{ message: 'NRDB query timeout' }] }),
+      ...(isPartial && { errors: [{ message: 'NRDB query timeout', extensions: { errorClass: 'TIMEOUT' } }] }),
     };
   },
 };
 
+const METRIC_KEYS = ['shop.requests.count', 'shop.duration'];
+const DIMENSION_KEYS = ['k8s.namespace.name', 'k8s.workload.name', 'k8s.pod.name', 'status'];
+
+const selectorsOf = (url: URL): readonly string[] => parameter(url, 'metricSelector').split(/,(?=shop\.)/);
+
+/** As "Metrics API - GET metric data points" has it: 404 for an unknown metric, and 200 with a warning for an unknown dimension. */
 export const dynatrace: Dialect = {
   route: /^GET \/api\/v2\/metrics\/query$/,
+  refusal: ({ url }) => {
+    const key = selectorsOf(url)
+      .map((text) => text.replace(/:.*/s, ''))
+      .find((one) => !METRIC_KEYS.includes(one));
+    return key === undefined ? null : [404, { error: { code: 404, message: `Metric ${key} not found` } }];
+  },
   error: (words) => ({ error: { code: 400, message: words } }),
   answer: ({ url, count }, isPartial) => {
     const bucketMs = 60_000 * numberIn(parameter(url, 'resolution'), /^(\d+)m$/);
-    const result = parameter(url, 'metricSelector')
-      .split(/,(?=shop\.)/)
-      .map((text) => {
-        const asked = {
-          text,
-          from: Number(parameter(url, 'from')),
-          to: Number(parameter(url, 'to')),
-          bucketMs,
-          byPod: !text.includes('splitBy()'),
+    const result = selectorsOf(url).map((text) => {
+      const unknown = [...text.matchAll(/(?:eq|splitBy)\("([^"]*)"/g)].find(
+        ([, key = '']) => !DIMENSION_KEYS.includes(key),
+      );
+      if (unknown !== undefined)
+        return {
+          metricId: text,
+          data: [],
+          warnings: [`The dimension key \`${unknown[1]}\` has been referenced, but the metric has no such key.`],
         };
-        const data = count(asked).map((line) => ({
-          dimensionMap: line.pod === null ? {} : { 'k8s.pod.name': line.pod },
-          timestamps: filled(line, asked, null).map(([at]) => at + bucketMs),
-          values: filled(line, asked, null).map(([, value]) => value),
-        }));
-        return { metricId: text, data, ...(isPartial && { warnings: ['The limit of tuples was reached'] }) };
-      });
-    return { nextPageKey: null, result };
+      const asked = {
+        text,
+        from: Number(parameter(url, 'from')),
+        to: Number(parameter(url, 'to')),
+        bucketMs,
+        byPod: !text.includes('splitBy()'),
+      };
+      const data = count(asked).map((line) => ({
+        dimensionMap: line.pod === null ? {} : { 'k8s.pod.name': line.pod },
+        timestamps: filled(line, asked, null).map(([at]) => at + bucketMs),
+        values: filled(line, asked, null).map(([, value]) => value),
+      }));
+      return { metricId: text, data, ...(isPartial && { warnings: ['The limit of tuples was reached'] }) };
+    });
+    return { nextPageKey: null, resolution: parameter(url, 'resolution'), result };
   },
 };
 
@@ -146,7 +133,7 @@ export const google: Dialect = {
     }));
     return {
       ...(lines.length > 0 && { timeSeries }),
-      ...(isPartial && { executionErrors: [{ code: 14, message: 'a zone is unavailable' }] }),
+      ...(isPartial && { unreachable: ['europe-west1'] }),
     };
   },
 };

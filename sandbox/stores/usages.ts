@@ -11,14 +11,14 @@ export interface Usage {
 const TAGS = 'kube_namespace:{{namespace}},kube_deployment:{{deployment}}';
 const ALB = 'LoadBalancer=app/shop/50dc6c495c0c9188 TargetGroup={{target-group}}';
 const NRQL = "FROM Metric WHERE appName = 'checkout' AND host RLIKE '{{pods}}'";
-const WORKLOAD = 'filter(and(eq("k8s.namespace.name","{{namespace}}"),eq("k8s.workload.name","{{deployment}}")))';
+const WORKLOAD = 'eq("k8s.namespace.name","{{namespace}}"),eq("k8s.workload.name","{{deployment}}")';
 const GKE =
   'resource.labels.namespace_name = "{{namespace}}" AND resource.labels.pod_name = monitoring.regex.full_match("{{pods}}")';
 const KQL = 'AppRequests | where AppRoleInstance matches regex "{{pods}}"';
 const INFLUX = "FROM http WHERE namespace = '{{namespace}}' AND pod =~ /{{pods}}/";
 const LUCENE = 'kubernetes.namespace:{{namespace}} AND kubernetes.pod.name:/{{pods}}/';
 const LOGQL = '{namespace="{{namespace}}", pod=~"{{pods}}"} | json';
-const SPL = 'index=access namespace={{namespace}}';
+const SPL = 'index=access k8s.namespace.name={{namespace}}';
 const FLOW = "filter=filter('k8s.namespace.name', '{{namespace}}') and filter('k8s.deployment.name', '{{deployment}}')";
 
 const SEARCH: Usage = {
@@ -54,9 +54,9 @@ export const USAGES: Readonly<Record<string, Usage>> = {
   dynatrace: {
     settings: 'pod: k8s.pod.name',
     headers: ['Authorization: Api-Token'],
-    requests: `shop.requests.count:${WORKLOAD}:splitBy("k8s.pod.name")`,
-    failures: `shop.failures.count:${WORKLOAD}:splitBy("k8s.pod.name")`,
-    query: `shop.duration:${WORKLOAD}:splitBy():avg`,
+    requests: `shop.requests.count:filter(and(${WORKLOAD})):splitBy("k8s.pod.name")`,
+    failures: `shop.requests.count:filter(and(${WORKLOAD},eq("status","5xx"))):splitBy("k8s.pod.name")`,
+    query: `shop.duration:filter(and(${WORKLOAD})):splitBy():avg`,
   },
   elasticsearch: SEARCH,
   google: {
@@ -96,11 +96,11 @@ export const USAGES: Readonly<Record<string, Usage>> = {
   },
   opensearch: { ...SEARCH, headers: ['Authorization: Basic'] },
   splunk: {
-    settings: 'pod: pod',
+    settings: 'pod: k8s.pod.name',
     headers: ['Authorization: Bearer'],
-    requests: `${SPL} status=* | regex pod="{{pods}}"`,
-    failures: `${SPL} status>=500 | regex pod="{{pods}}"`,
-    query: `${SPL} | regex pod="{{pods}}" | stats p99(duration)`,
+    requests: `${SPL} status=* | regex k8s.pod.name="{{pods}}"`,
+    failures: `${SPL} status>=500 | regex k8s.pod.name="{{pods}}"`,
+    query: `${SPL} | regex k8s.pod.name="{{pods}}" | stats p99(duration)`,
   },
   'splunk-observability': {
     settings: 'realm: eu0\npod: k8s.pod.name',
@@ -110,6 +110,13 @@ export const USAGES: Readonly<Record<string, Usage>> = {
     query: `data('shop.duration', ${FLOW}).mean()`,
   },
 };
+
+/** The second metric of CloudWatch's page. */
+export const ALB_UNANSWERED = {
+  name: 'unanswered',
+  requests: `Sum AWS/ApplicationELB RequestCount ${ALB}`,
+  failures: `Sum AWS/ApplicationELB RequestCount - HTTPCode_Target_2XX_Count - HTTPCode_Target_3XX_Count - HTTPCode_Target_4XX_Count - HTTPCode_Target_5XX_Count ${ALB}`,
+} as const;
 
 export const STORE_KEY = 'k3y-0f-the-st0re-7c1a3f52';
 /** Of the job, for CloudWatch. */

@@ -9,6 +9,10 @@ export interface CountStore extends StoreKind {
   ask(question: StoreQuestion): StoreRequest;
   /** Of an answer with a status of success. It may throw where the body has another form than the vendor's. */
   read(body: string, question: StoreQuestion): Result<readonly Row[], Refusal>;
+  /** For an error status that has a meaning of its own at this provider; null: it has the usual one. */
+  refusalOf?(status: number, body: string): Refusal | null;
+  /** The usual reason why a query finds nothing at this provider, and the fix. */
+  readonly emptyHint?: string;
 }
 
 export interface StoreQuestion {
@@ -41,10 +45,15 @@ export interface Row {
   readonly at: Ms;
   /** null: the store has nothing there. */
   readonly value: number | null;
+  /** The next bucket may still lower it. Until then, the metric's counts end before this bucket. */
+  readonly isProvisional?: boolean;
 }
 
-/** `partial`: it says itself that this is not all. `invalid`: asking again would not help. */
+/**
+ * `partial`: the provider says that data is missing. `invalid`: asking again would not help. `not-found`: it does not know
+ * the metric. `denied` and `limited`: what 403 and 429 mean elsewhere.
+ */
 export interface Refusal {
-  readonly kind: 'partial' | 'invalid';
+  readonly kind: 'partial' | 'invalid' | 'not-found' | 'denied' | 'limited';
   readonly words: string;
 }

@@ -18,10 +18,12 @@ const withStore = (body: (scene: Scene) => Promise<void>, name = 'datadog') =>
   inShop({ prometheus: { scrapeIntervalMs: 3_600_000 } }, async (shop) => {
     shop.traffic.start({ rps: 10, target: 'httproute/checkout' });
     const store = await startStandIn(name, shop, DELAY_MS);
-    await wait(BUCKET_MS + DELAY_MS + 1_000);
+    // An ALB reports once a minute.
+    const bucketMs = name === 'cloudwatch' ? 60_000 : BUCKET_MS;
+    await wait(bucketMs + DELAY_MS + 1_000);
     // Less patience than the store is late.
     const usual = {
-      ...storeInputs(name, store.url, 'bucket: 10s\ndelay: 20s'),
+      ...storeInputs(name, store.url, `bucket: ${bucketMs / 1000}s\ndelay: 20s`),
       interval: '15s',
       'no-data-timeout': '15s',
     };

@@ -33,6 +33,8 @@ export interface Behind {
 export interface Opened extends Pick<Behind, 'origin' | 'add'> {
   readonly bucketMs: number;
   readonly hasPods: boolean;
+  /** An ALB reports seconds. */
+  readonly latencyUnitMs: number;
   /** Requests of one look, as a plan says. */
   readonly planned: number;
   requests(): number;
@@ -135,6 +137,7 @@ export const openStore = ({ name, url, namespace, origin, answer, add, inputs: o
   const ofStable = queriesOf(spec, namespace).filter(({ arm }) => arm === 'stable');
   return {
     ...{ origin, add, bucketMs, hasPods: Boolean(settings['pod']), planned: spec.metrics[0]?.store?.requests ?? 0 },
+    latencyUnitMs: name === 'cloudwatch' ? 1000 : 1,
     requests: () => requests,
     counts: (buckets) => source.sample(queriesOf(spec, namespace), origin, at(buckets), signal),
     values: (buckets) => source.sample(queriesOf(measured, namespace), origin, at(buckets), signal),

@@ -93,7 +93,7 @@ export const SHAPES: readonly Shape[] = [
         metric: 'latency',
         arm: 'stable',
         kind: 'value',
-        value: 40,
+        value: 40 / store.latencyUnitMs,
         at: store.origin + 2 * store.bucketMs,
       });
       assert.equal(canary?.kind, 'no-data');

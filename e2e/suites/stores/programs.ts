@@ -173,8 +173,8 @@ const cloudwatch: Start = async () => {
       ];
       const values = {
         RequestCount: count,
-        TargetResponseTime: latencyMs,
-        ...(status === '5xx' && { HTTPCode_Target_5XX_Count: count }),
+        TargetResponseTime: latencyMs / 1000,
+        [`HTTPCode_Target_${status.toUpperCase()}_Count`]: count,
       };
       return Object.entries(values).map(([MetricName, Value]) => ({
         MetricName,

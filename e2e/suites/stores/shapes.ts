@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { ALB_UNANSWERED } from '../../../sandbox/stores/usages.ts';
 import { SHAPES } from '../../../test/conformance/count-store.ts';
 import { type Behind, openStore, type Recording, requestText } from '../../../test/conformance/count-store-subject.ts';
 import type { Real } from './real.ts';
@@ -36,6 +37,12 @@ const OTHERS: readonly (readonly [
   ],
   ['influxdb', 'names a wrong query', both(`SELECT sum( ${WHERE}`), /cannot answer.*error parsing/],
   ['influxdb', 'names a missing database', { 'store-settings': 'database: none' }, /check `database`/],
+  [
+    'cloudwatch',
+    'subtracts responses from requests',
+    { metrics: JSON.stringify([ALB_UNANSWERED]) },
+    /,90\]\]\}\],"failures":\[\]/,
+  ],
   ['graphite', 'counts without pods', { 'store-settings': '' }, /"pod":null.*,90\]\]/],
   ['graphite', 'names a wrong query', both('nothing(stats_counts.{{pods}})'), /cannot answer.*nothing/],
   ['graphite', 'refuses buckets finer than its points', { 'store-settings': 'bucket: 5s' }, /10 s apart/],

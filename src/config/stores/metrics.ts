@@ -3,7 +3,7 @@ import type { AskedMetric } from '../../core/spec.ts';
 import { readMetrics } from '../metrics/metrics.ts';
 import type { Catalogue } from '../release/routes.ts';
 import { type Reading, soundOf } from '../text/fields.ts';
-import { withCost, withNeeds } from './queries.ts';
+import { queryWarnings, withCost, withNeeds } from './queries.ts';
 import { readStore } from './store.ts';
 
 /** The store comes first: it says in which language the metrics are. Of one that nobody knows they cannot be read. */
@@ -18,5 +18,6 @@ export const readMetricsAndStore = (
   if (store === null) return { metrics, store };
   if (metrics?.every((metric) => metric.store === undefined))
     reading.warn('`store` is not used: no metric has `requests` and `failures`, or `query`, in its language');
+  for (const warning of queryWarnings(metrics ?? [], store.kind)) reading.warn(warning);
   return { metrics: metrics && withCost(metrics, store), store: store.spec && withNeeds(store.spec, metrics ?? []) };
 };

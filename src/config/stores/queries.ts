@@ -1,8 +1,8 @@
 import type { StoreSpec } from '../../core/sources-spec.ts';
 import { type AskedMetric, PLACEHOLDERS } from '../../core/spec.ts';
-import { misplaced, TARGET_GROUP } from '../../core/stores/language.ts';
+import { misplaced, placeholdersOf, placeholderWarning, TARGET_GROUP, unclosedOf } from '../../core/stores/language.ts';
 import { inRequests, type StoreKind, type StoreQuery } from '../../core/stores/store-kind.ts';
-import { placeholdersIn, unclosedPlaceholders } from '../../core/text/placeholders.ts';
+import { placeholdersIn } from '../../core/text/placeholders.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { tellsArmsApart } from '../metrics/promql.ts';
 import { entryOf, type MapTree } from '../text/tree.ts';
@@ -21,22 +21,19 @@ const hasTargetGroup = (text: string): boolean => placeholdersIn(text).some(({ n
 
 type Problem = readonly [offset: number, message: string | null];
 
-const problemsOf = (kind: StoreKind, { text, use }: StoreQuery): readonly Problem[] => {
+const LOOKS_LIKE_PROMQL = /^\s*\w+\{\s*\w+\s*(?:=~?|!=)\s*"/;
+const AS_PROMQL = 'for `prometheus` or `scrape` to answer it, add `language: promql` to the metric';
+
+const problemsOf = (kind: StoreKind, query: StoreQuery): readonly Problem[] => {
+  const { text, use } = query;
   if (text.trim() === '') return [[0, 'the query is empty']];
   if (text.length > LONGEST_QUERY) return [[0, `the query is longer than ${LONGEST_QUERY} characters`]];
-  if (/^\s*\w+\{\s*\w+\s*(?:=~?|!=)\s*"/.test(text))
-    return [
-      [
-        0,
-        `this is PromQL, and \`store\` is ${kind.title}; for \`prometheus\` or \`scrape\` to answer it, add \`language: promql\` to the metric`,
-      ],
-    ];
   const known: readonly string[] = [...PLACEHOLDERS, ...(kind.language.hasTargetGroups ? [TARGET_GROUP] : [])];
-  const uses = placeholdersIn(text);
+  const uses = placeholdersOf(kind.language, text);
   const isBlind =
     use === 'count' && uses.every(({ name }) => known.includes(name)) && !tellsArmsApart(text) && !hasTargetGroup(text);
-  return [
-    ...unclosedPlaceholders(text).map(
+  const problems: readonly Problem[] = [
+    ...unclosedOf(kind.language, text).map(
       (offset): Problem => [offset, 'the placeholder that starts here is not closed: `}}` is missing'],
     ),
     ...uses.map(
@@ -47,7 +44,7 @@ const problemsOf = (kind: StoreKind, { text, use }: StoreQuery): readonly Proble
           : `unknown placeholder ${quote(one.name)}${suggestion(one.name, known)}`,
       ],
     ),
-    [0, kind.problemOf?.({ text: text.trim(), use }) ?? null],
+    [0, kind.problemOf?.({ ...query, text: text.trim() }) ?? null],
     [
       0,
       isBlind
@@ -55,13 +52,22 @@ const problemsOf = (kind: StoreKind, { text, use }: StoreQuery): readonly Proble
         : null,
     ],
   ];
+  return LOOKS_LIKE_PROMQL.test(text) && problems.some(([, message]) => message !== null)
+    ? [[0, `this is PromQL, and \`store\` is ${kind.title}; ${AS_PROMQL}`]]
+    : problems;
 };
+
+const queryOf = (key: string, text: string): StoreQuery => ({
+  text,
+  use: key === 'query' ? 'value' : 'count',
+  isFailures: key === 'failures',
+});
 
 /** A query in the store's language, as it was written; what is wrong in it is reported. */
 export const readStoreQuery = ({ scalar, report, tree }: MetricFields, key: string, kind: StoreKind): string => {
   const given = scalar(key);
   if (given === null) return '';
-  for (const [offset, message] of problemsOf(kind, { text: given.text, use: key === 'query' ? 'value' : 'count' }))
+  for (const [offset, message] of problemsOf(kind, queryOf(key, given.text)))
     if (message !== null) report(given.at(offset), message);
   const every = key === 'query' ? entryOf(tree, 'every') : null;
   if (every !== null)
@@ -74,8 +80,23 @@ export const readStoreQuery = ({ scalar, report, tree }: MetricFields, key: stri
 
 const queriesOf = (metric: AskedMetric): readonly StoreQuery[] => {
   if (metric.store === undefined) return [];
-  if (metric.kind === 'measured') return [{ text: metric.query, use: 'value' }];
-  return metric.kind === 'counted' ? [metric.requests, metric.failures].map((text) => ({ text, use: 'count' })) : [];
+  if (metric.kind === 'measured') return [queryOf('query', metric.query)];
+  return metric.kind === 'counted' ? [queryOf('requests', metric.requests), queryOf('failures', metric.failures)] : [];
+};
+
+/** Guesses about valid queries. Each metric gets each warning once. */
+export const queryWarnings = (metrics: readonly AskedMetric[], kind: StoreKind): readonly string[] => {
+  const all = metrics.flatMap(queriesOf);
+  const warningsOf = (query: StoreQuery): readonly (string | null)[] => [
+    LOOKS_LIKE_PROMQL.test(query.text) ? `this looks like PromQL; ${AS_PROMQL}` : null,
+    ...placeholdersOf(kind.language, query.text).map((use) => placeholderWarning(kind.language, query.text, use)),
+    kind.warningOf?.(query, all) ?? null,
+  ];
+  return metrics.flatMap((metric) =>
+    [...new Set(queriesOf(metric).flatMap(warningsOf))].flatMap((text) =>
+      text === null ? [] : `metric ${quote(metric.name)}: ${text}`,
+    ),
+  );
 };
 
 /** A metric as one of the store. Its cost is known only with all others: `withCost`. */

@@ -7,6 +7,7 @@ import { unquoted } from '../text/quotes.ts';
 import { listed, suggestion } from '../text/words.ts';
 
 const INPUT = 'store-settings';
+const MINUTE: Ms = 60_000;
 const HOUR: Ms = 3_600_000;
 const LONGEST_BUCKET: Ms = 300_000;
 
@@ -61,6 +62,10 @@ export const readStoreSettings = (
   if (bucketMs % kind.finestMs !== 0 || HOUR % bucketMs !== 0)
     say(
       `\`bucket\` has to be a multiple of \`${formatDuration(kind.finestMs)}\` that divides an hour, such as \`${formatDuration(kind.bucketMs)}\``,
+    );
+  else if (kind.shortBucketsMs?.includes(bucketMs) === false && bucketMs % MINUTE !== 0)
+    say(
+      `${kind.title} does not support this \`bucket\`; use whole minutes, or one of ${listed(kind.shortBucketsMs.map((ms) => `${ms / 1000}s`))}`,
     );
   return { settings: Object.fromEntries(settings), bucketMs, delayMs: duration('delay', kind.delayMs, 1_000, HOUR) };
 };

@@ -8,6 +8,8 @@ export type Use = 'count' | 'value';
 export interface StoreQuery {
   readonly text: string;
   readonly use: Use;
+  /** It is the `failures` of its metric. */
+  readonly isFailures?: boolean;
 }
 
 /** What `store-settings` gives, with the defaults. */
@@ -28,6 +30,8 @@ export interface StoreKind extends Buckets {
   readonly title: string;
   /** A bucket is a multiple of it. */
   readonly finestMs: Ms;
+  /** The only lengths under a minute that it takes; longer ones are whole minutes. Absent: any multiple of `finestMs`. */
+  readonly shortBucketsMs?: readonly Ms[];
   readonly language: Language;
   /** Beside `bucket` and `delay`. */
   readonly settings: Readonly<Record<string, Setting>>;
@@ -47,8 +51,10 @@ export interface StoreKind extends Buckets {
   readonly perRequest: number;
   /** A query that needs a request to itself. */
   readonly isAlone?: (query: StoreQuery) => boolean;
-  /** What is wrong with a query as the user wrote it, with what to write instead; null: nothing. */
+  /** What is certainly wrong with a query as the user wrote it, with what to write instead; null: nothing. */
   readonly problemOf?: (query: StoreQuery) => string | null;
+  /** What is probably wrong with it. `all`: the queries of all metrics. */
+  readonly warningOf?: (query: StoreQuery, all: readonly StoreQuery[]) => string | null;
 }
 
 /** The queries of one look, in as few requests as the store allows. */

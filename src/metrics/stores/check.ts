@@ -26,6 +26,13 @@ export const findingsOf = ({ vendor, spec }: SendOptions, looked: Looked, span: 
   });
   if (!answer.ok) {
     const { code, message } = answer.problem;
+    if (code === 'metric-not-found')
+      return [
+        error(code, [
+          `${message}.`,
+          'Check its name. If it only exists after the first failure, select the failures from the request metric by status',
+        ]),
+      ];
     return code === 'metric-invalid'
       ? [error(code, [`${message}.`, `Try the query in ${vendor.title}, with stable's names for the placeholders`])]
       : [
@@ -52,7 +59,7 @@ export const findingsOf = ({ vendor, spec }: SendOptions, looked: Looked, span: 
     return [
       error('metric-not-found', [
         `${vendor.title} has nothing of stable for \`${key}\` in ${time}.`,
-        'Check the names in the query, and that stable had requests then',
+        `Check the names in the query, and that stable had requests then${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}`,
       ]),
     ];
   }

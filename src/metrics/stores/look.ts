@@ -6,8 +6,7 @@ import { placeholdersIn } from '../../core/text/placeholders.ts';
 import { type Ms, ok, problem, type Result } from '../../core/units.ts';
 import type { Row } from '../../ports/count-store.ts';
 import { bounded } from '../bounded.ts';
-import type { QueryProblem } from '../prometheus-answer.ts';
-import { type SendOptions, send } from './send.ts';
+import { type SendOptions, type StoreProblem, send } from './send.ts';
 import { targetGroupsOf } from './target-groups.ts';
 
 /** Stores limit what one user runs at a time, Log Analytics to five. */
@@ -16,12 +15,12 @@ const AT_A_TIME = 4;
 const MOST_BUCKETS = 300;
 
 type Side = 'requests' | 'failures' | 'values';
-export type Point = Pick<Row, 'pod' | 'at'> & { readonly value: number };
+export type Point = Pick<Row, 'pod' | 'at' | 'isProvisional'> & { readonly value: number };
 export type Sides = Readonly<Record<Side, readonly Point[]>>;
 
 export interface Looked {
   readonly query: BoundQuery;
-  readonly answer: Result<Sides, QueryProblem>;
+  readonly answer: Result<Sides, StoreProblem>;
 }
 
 export interface Span {
@@ -34,7 +33,7 @@ interface Part extends StoreQuery {
   readonly side: Side;
 }
 
-const invalid = (message: string): Result<never, QueryProblem> =>
+const invalid = (message: string): Result<never, StoreProblem> =>
   problem({ code: 'metric-invalid', message, retryAfterMs: null });
 
 const textsOf = (query: BoundQuery): readonly (readonly [Side, string])[] => {
@@ -51,7 +50,7 @@ const partsOf = async (
   { vendor, spec, cluster }: SendOptions,
   query: BoundQuery,
   signal: AbortSignal,
-): Promise<Result<readonly Part[], QueryProblem>> => {
+): Promise<Result<readonly Part[], StoreProblem>> => {
   const { store } = query;
   if (store === undefined || !isSameStore(store, spec))
     return invalid('the rollout began with another `store`, `bucket` or `delay`; give those of its release');
@@ -63,21 +62,21 @@ const partsOf = async (
   if (!groups.ok) return invalid(groups.problem);
   const parts: Part[] = [];
   for (const [side, written] of texts) {
-    const use = side === 'values' ? 'value' : 'count';
+    const role = { use: side === 'values' ? 'value' : 'count', isFailures: side === 'failures' } as const;
     // The text may be that of a saved state, which more people can write than hold the store's key.
-    const wrong = vendor.problemOf?.({ text: written, use }) ?? null;
+    const wrong = vendor.problemOf?.({ text: written, ...role }) ?? null;
     if (wrong !== null) return invalid(wrong);
     for (const group of hasGroup(written) ? groups.value : ['']) {
       const values = { ...store.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP]: group };
       const bound = bindIn(vendor.language, written, values);
       if (!bound.ok) return invalid(bound.problem);
-      parts.push({ side, use, written, text: bound.value });
+      parts.push({ side, ...role, written, text: bound.value });
     }
   }
   return ok(parts);
 };
 
-type Answers = ReadonlyMap<Part, Result<readonly Point[], QueryProblem>>;
+type Answers = ReadonlyMap<Part, Result<readonly Point[], StoreProblem>>;
 
 /** Requests without their failures would be a pass: a query has all of its parts, or no answer. */
 const sidesOf = (parts: readonly Part[], answers: Answers): Looked['answer'] => {
@@ -118,6 +117,6 @@ export const look = async (
 };
 
 const pointsOf = (rows: readonly Row[], index: number): readonly Point[] =>
-  rows.flatMap(({ query, pod, at, value }) =>
-    query === index && value !== null ? [{ pod: pod || null, at, value }] : [],
+  rows.flatMap(({ query, pod, value, ...rest }) =>
+    query === index && value !== null ? [{ ...rest, pod: pod || null, value }] : [],
   );

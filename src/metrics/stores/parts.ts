@@ -20,8 +20,11 @@ export const iso = (at: Ms): string => new Date(at).toISOString();
 
 export const asItIs = (name: string): string => name;
 
+/** A field name that goes into a query without quotes. */
+export const IDENTIFIER = /^[\w.]+$/;
+
 /** The setting `pod`: what holds the name of the pod. */
-export const podSetting = (example: string): Setting => ({ example, form: /^[\w.]+$/, default: '' });
+export const podSetting = (example: string, form = /^[\w.@/-]+$/): Setting => ({ example, form, default: '' });
 
 /** What a query is called in a request, and back. */
 export const labelOf = (index: number): string => `q${index}`;

@@ -1,8 +1,8 @@
 import type { BoundQuery, Sample } from '../../core/sample.ts';
 import { bucketStart } from '../../core/stores/buckets.ts';
 import type { Ms } from '../../core/units.ts';
-import type { QueryProblem } from '../prometheus-answer.ts';
-import type { Looked, Point } from './look.ts';
+import type { Looked, Point, Sides } from './look.ts';
+import type { StoreProblem } from './send.ts';
 import { seriesOf, type Totals, withAnswer } from './totals.ts';
 
 export const emptyOf = ({ metric, arm }: BoundQuery): Sample => ({ metric, arm, kind: 'no-data', why: 'empty' });
@@ -10,7 +10,7 @@ export const emptyOf = ({ metric, arm }: BoundQuery): Sample => ({ metric, arm, 
 /** Without the time to come back: the source keeps it itself, and other sources are not to wait with it. */
 export const errorOf = (
   { metric, arm }: BoundQuery,
-  { code, message }: Pick<QueryProblem, 'code' | 'message'>,
+  { code, message }: Pick<StoreProblem, 'code' | 'message'>,
 ): Sample => ({
   metric,
   arm,
@@ -35,6 +35,16 @@ const newestValue = (query: BoundQuery, values: readonly Point[], bucketMs: Ms):
     : { metric, arm, kind: 'no-data', why: 'nan' };
 };
 
+/** Totals never fall, and requests without their failures would be a pass: both sides end before a provisional count. */
+const settled = (sides: Sides, bucketMs: Ms): Sides => {
+  const starts = sides.failures.flatMap(({ at, isProvisional }) =>
+    isProvisional ? bucketStart({ bucketMs }, at) : [],
+  );
+  const end = Math.min(...starts);
+  const isBefore = ({ at }: Point): boolean => at < end;
+  return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };
+};
+
 export interface Told {
   readonly sample: Sample;
   readonly totals: Totals;
@@ -44,7 +54,7 @@ export interface Told {
 export const toldBy = ({ query, answer }: Looked, before: Totals, bucketMs: Ms): Told => {
   if (!answer.ok) return { sample: errorOf(query, answer.problem), totals: before };
   if (query.kind === 'measured') return { sample: newestValue(query, answer.value.values, bucketMs), totals: before };
-  const totals = withAnswer(before, answer.value, bucketMs);
+  const totals = withAnswer(before, settled(answer.value, bucketMs), bucketMs);
   if (totals.requests.size === 0) return { sample: emptyOf(query), totals };
   const sides = { requests: seriesOf(totals.requests), failures: seriesOf(totals.failures) };
   return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...sides }, totals };

@@ -1,7 +1,7 @@
 import type { StoreSpec } from '../../core/sources-spec.ts';
 import { type Ms, ok, problem, type Result } from '../../core/units.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import type { CountStore, Row, StoreQuestion, StoreRequest } from '../../ports/count-store.ts';
+import type { CountStore, Refusal, Row, StoreQuestion, StoreRequest } from '../../ports/count-store.ts';
 import type { Http, HttpAnswer } from '../../ports/http.ts';
 import type { QueryProblem } from '../prometheus-answer.ts';
 import { baseOf, redactorOf } from '../prometheus-ask.ts';
@@ -17,10 +17,25 @@ export interface SendOptions {
   readonly cluster: Pick<Cluster, 'proxy' | 'list'>;
 }
 
-export type Rows = Result<readonly Row[], QueryProblem>;
+export interface StoreProblem extends Omit<QueryProblem, 'code'> {
+  readonly code: QueryProblem['code'] | 'metric-not-found';
+}
 
-export const trouble = (code: QueryProblem['code'], message: string, retryAfterMs: Ms | null = null): Rows =>
+export type Rows = Result<readonly Row[], StoreProblem>;
+
+export const trouble = (code: StoreProblem['code'], message: string, retryAfterMs: Ms | null = null): Rows =>
   problem({ code, message, retryAfterMs });
+
+const REFUSALS: Readonly<Record<Refusal['kind'], readonly [code: StoreProblem['code'], state: string]>> = {
+  partial: ['metrics-unreachable', 'answered only in part'],
+  invalid: ['metric-invalid', 'cannot answer the query'],
+  'not-found': ['metric-not-found', 'does not know the metric'],
+  denied: ['metrics-unreachable', 'refused the credentials'],
+  limited: ['metrics-unreachable', 'is asked too often'],
+};
+
+const refusal = ({ title }: CountStore, kind: Refusal['kind'], detail: string, retryAfterMs: Ms | null = null): Rows =>
+  trouble(REFUSALS[kind][0], `${title} ${REFUSALS[kind][1]}${detail}`, retryAfterMs);
 
 /** One request. Never rejects; what the store says is cut, on one line and without secrets. */
 export const send = async (options: SendOptions, question: StoreQuestion, signal: AbortSignal): Promise<Rows> => {
@@ -32,7 +47,11 @@ export const send = async (options: SendOptions, question: StoreQuestion, signal
     const words = wordsOf(JSON.stringify(redact(text)));
     return words === null ? '' : `: ${words}`;
   };
-  if (answer.status >= 300) return refused(vendor, answer, said(reasonIn(redact(answer.body))));
+  if (answer.status >= 300 || answer.status === 206) {
+    const own = vendor.refusalOf?.(answer.status, redact(answer.body)) ?? null;
+    const detail = ` (${answer.status})${said(own?.words ?? reasonIn(redact(answer.body)))}`;
+    return own === null ? refused(vendor, answer, detail) : refusal(vendor, own.kind, detail);
+  }
   const read = readSafely(vendor, answer.body, question);
   if (read === null)
     return trouble(
@@ -40,9 +59,7 @@ export const send = async (options: SendOptions, question: StoreQuestion, signal
       `the answer is not one of ${vendor.title}; is \`store-url\` that of its API?`,
     );
   if (read.ok) return ok(read.value.filter(({ at }) => at >= question.from && at < question.to));
-  return read.problem.kind === 'partial'
-    ? trouble('metrics-unreachable', `${vendor.title} answered only in part${said(read.problem.words)}`)
-    : trouble('metric-invalid', `${vendor.title} cannot answer the query${said(read.problem.words)}`);
+  return refusal(vendor, read.problem.kind, said(read.problem.words));
 };
 
 /** A row that belongs to no query or no time might be the failures: the whole answer is then none. */
@@ -67,18 +84,16 @@ const reasonIn = (body: string): string => {
   return wordsOf(found ?? innermost ?? body) ?? '';
 };
 
-const refused = ({ title }: CountStore, answer: HttpAnswer & { readonly kind: 'answer' }, words: string): Rows => {
+const refused = (vendor: CountStore, answer: HttpAnswer & { readonly kind: 'answer' }, detail: string): Rows => {
   const { status, body, retryAfterMs } = answer;
-  const told = `(${status})${words}`;
   // AWS says both with a 400.
   const type = /"__type"\s*:\s*"([^"]*)"/.exec(body)?.[1] ?? '';
-  if (status === 429 || type.includes('Throttling'))
-    return trouble('metrics-unreachable', `${title} is asked too often ${told}`, retryAfterMs);
-  if (status === 401 || status === 403 || type.includes('AccessDenied'))
-    return trouble('metrics-unreachable', `${title} refused the credentials ${told}`);
-  if (status === 400 || status === 422) return trouble('metric-invalid', `${title} cannot answer the query ${told}`);
+  if (status === 429 || type.includes('Throttling')) return refusal(vendor, 'limited', detail, retryAfterMs);
+  if (status === 401 || status === 403 || type.includes('AccessDenied')) return refusal(vendor, 'denied', detail);
+  if (status === 400 || status === 422) return refusal(vendor, 'invalid', detail);
+  if (status === 206) return refusal(vendor, 'partial', detail);
   const what = status < 400 ? 'a redirect, which is not followed' : 'an error';
-  return trouble('metrics-unreachable', `${title} answered with ${what} ${told}`, retryAfterMs);
+  return trouble('metrics-unreachable', `${vendor.title} answered with ${what}${detail}`, retryAfterMs);
 };
 
 /** An address that was copied with the beginning of the API's own path has it once. */

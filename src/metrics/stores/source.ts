@@ -3,11 +3,10 @@ import { trustedUntil } from '../../core/stores/buckets.ts';
 import type { Ms } from '../../core/units.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { MetricSource, SourceCheck } from '../../ports/metric-source.ts';
-import type { QueryProblem } from '../prometheus-answer.ts';
 import { findingsOf } from './check.ts';
 import { type Looked, look } from './look.ts';
 import { emptyOf, errorOf, type Told, toldBy } from './samples.ts';
-import type { SendOptions } from './send.ts';
+import type { SendOptions, StoreProblem } from './send.ts';
 import { NO_TOTALS } from './totals.ts';
 
 /** So many buckets are asked for again with each look, for what came late. */
@@ -29,7 +28,7 @@ export const createStoreSource = (options: StoreOptions): MetricSource => ({
   },
 });
 
-const isInvalid = ({ answer }: Looked): boolean => !answer.ok && answer.problem.code === 'metric-invalid';
+const isInvalid = ({ answer }: Looked): boolean => !answer.ok && answer.problem.code !== 'metrics-unreachable';
 
 const check = async (
   options: StoreOptions,
@@ -59,7 +58,7 @@ const isRaw = (query: BoundQuery): boolean => query.kind === 'measured' && (quer
 const sampler = (options: StoreOptions): MetricSource['sample'] => {
   const { spec } = options;
   const known = new Map<string, Told & { readonly askedFor: Ms }>();
-  let peace: (QueryProblem & { readonly until: Ms }) | null = null;
+  let peace: (StoreProblem & { readonly until: Ms }) | null = null;
   return async (queries, since, now, signal): Promise<readonly Sample[]> => {
     const waiting = peace;
     if (waiting !== null && now < waiting.until) return queries.map((query) => errorOf(query, waiting));

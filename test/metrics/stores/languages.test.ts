@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { bindIn } from '../../../src/core/stores/language.ts';
+import { bindIn, placeholdersOf, placeholderWarning } from '../../../src/core/stores/language.ts';
 import { STORES } from '../../../src/metrics/stores/index.ts';
 
 const VALUES = { deployment: 'web.eu-canary', pods: '(web-1a-|web-2b-)[a-z0-9]{2}' };
@@ -9,6 +9,11 @@ const bound = (name: string, text: string, values = VALUES): string => {
   const { language } = STORES.find((store) => store.name === name) ?? expect.fail(name);
   const result = bindIn(language, text, values);
   return result.ok ? result.value : `refused: ${result.problem}`;
+};
+
+const warningsOf = (name: string, text: string): readonly string[] => {
+  const { language } = STORES.find((store) => store.name === name) ?? expect.fail(name);
+  return placeholdersOf(language, text).flatMap((use) => placeholderWarning(language, text, use) ?? []);
 };
 
 describe('a placeholder', () => {
@@ -23,6 +28,12 @@ describe('a placeholder', () => {
     ['graphite', 'a.{{pods}}.{{deployment}}.*', 'a.{web-1a-,web-2b-}[a-z0-9][a-z0-9].web_eu-canary.*'],
     ['graphite', "seriesByTag('pod=~{{pods}}')", `seriesByTag('pod=~^${PODS}$')`],
     ['opensearch', 'a:{{deployment}} b:"{{deployment}}"', 'a:web.eu\\-canary b:"web.eu-canary"'],
+    ['loki', '{a="b"} |~ "{{pods}}"', `{a="b"} |~ "${PODS}"`],
+    [
+      'loki',
+      '{a="{{deployment}}"} | line_format "{{.path}} {{ __line__ }}"',
+      '{a="web.eu-canary"} | line_format "{{.path}} {{ __line__ }}"',
+    ],
     ['loki', '{pod=~`{{pods}}`}', `{pod=~\`${PODS}\`}`],
   ])('is written as %s reads it in %s', (name, text, expected) => {
     expect(bound(name, text)).toBe(expected);
@@ -39,8 +50,9 @@ describe('a placeholder', () => {
     ['splunk', 'index=web {{deployment}}'],
     ['opensearch', 'status:500 AND "{{deployment}}"'],
     ['loki', '{a="b"} |= "{{deployment}}"'],
-  ])("is refused where stable's name would find the canary: %s, %s", (name, text) => {
-    expect(bound(name, text)).toMatch(/^refused: .*matches a part of a name/);
+  ])("gets a warning where stable's name would find the canary: %s, %s", (name, text) => {
+    expect(warningsOf(name, text)).toEqual([expect.stringContaining('part of a name')]);
+    expect(bound(name, text)).not.toContain('refused');
   });
 
   test.each(STORES)('takes no value that could end a text of $name', ({ name }) => {

@@ -3,7 +3,7 @@ import { outsideQuotes } from '../../../core/stores/language.ts';
 import type { StoreQuery } from '../../../core/stores/store-kind.ts';
 import { ok } from '../../../core/units.ts';
 import type { CountStore } from '../../../ports/count-store.ts';
-import { iso, json, partial, podSetting } from '../parts.ts';
+import { IDENTIFIER, iso, json, partial, podSetting } from '../parts.ts';
 
 /** MicrosoftDocs/azure-monitor-docs at 498534b, articles/azure-monitor/logs/api/response-format.md. The columns are those of `project`. */
 const answer = () => {
@@ -16,6 +16,15 @@ const answer = () => {
 
 const QUOTES = `"'`;
 const SUMMARIZE = /\|\s*summarize\s+(?:\w+\s*=\s*)?([^|]+)$/;
+
+/** `arg_max` and its kin pick one of the rows, which is how duplicates are removed. */
+const AGGREGATES = /\|\s*(?:summarize(?!\s+(?:arg_max|arg_min|take_any)\b)|count|take|limit|top)\b/;
+
+/** Without subqueries, which may aggregate. */
+const outermost = (text: string): string => {
+  const rest = text.replace(/\([^()]*\)/g, ' ');
+  return rest === text ? text : outermost(rest);
+};
 
 /** A row of Application Insights stands for `ItemCount` requests where it samples. */
 const asked = ({ text, use }: StoreQuery, seconds: number, pod: string | undefined): string => {
@@ -46,16 +55,18 @@ export const azure: CountStore = {
       example: '0b5e7c1a-3f52-4d8e-9a61-7c2d4e8f1b30',
       form: /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i,
     },
-    pod: podSetting('AppRoleInstance'),
+    pod: podSetting('AppRoleInstance', IDENTIFIER),
   },
   url: () => 'https://api.loganalytics.azure.com',
   login: { cloud: 'azure', resource: 'https://api.loganalytics.io' },
   perRequest: 20,
+  emptyHint:
+    'With OpenTelemetry, `AppRoleInstance` may be a random ID until you set `k8s.pod.name` in `OTEL_RESOURCE_ATTRIBUTES`',
   problemOf: ({ text, use }) => {
     const plain = outsideQuotes(text, QUOTES);
     if (/;|\bago\s*\(/.test(plain)) return 'must be one expression without `let` or `ago`: the time is added';
     if (use === 'count')
-      return /\|\s*(?:summarize|count|take|limit|top)\b/.test(plain)
+      return AGGREGATES.test(outermost(plain))
         ? 'must give the rows themselves, such as `AppRequests | where Success == false`: they are counted here'
         : null;
     return /\bby\b/.test(SUMMARIZE.exec(plain)?.[1] ?? 'by')

@@ -67,7 +67,7 @@ export const datadog: CountStore = {
   }),
   read: (body, { bucketMs, settings: { pod } }) => {
     const { status, error, series } = answer().parse(JSON.parse(body));
-    if (status !== 'ok') return invalid(error ?? status);
+    if (status !== 'ok' || error) return invalid(error || status);
     const coarse = series?.find(({ interval }) => (interval ?? 0) * 1000 > bucketMs);
     if (coarse !== undefined) return tooCoarse(coarse.interval ?? 0);
     return ok(

@@ -7,8 +7,8 @@ import { invalid, json, labelOf, partial, podSetting } from '../parts.ts';
 const answer = () =>
   z.object({
     timed_out: z.boolean(),
-    _shards: z.object({ total: z.number(), failed: z.number() }),
-    _clusters: z.object({ skipped: z.number() }).optional(),
+    _shards: z.object({ total: z.number(), successful: z.number(), failed: z.number() }),
+    _clusters: z.object({ total: z.number(), successful: z.number() }).optional(),
     aggregations: z.record(z.string(), z.unknown()).default({}),
   });
 
@@ -30,6 +30,10 @@ const aggregation = () => {
 
 const VALUE = /^(avg|min|max|sum|p\d+(?:\.\d+)?)\(([\w.@-]+)\)\s+where\s+(.+)$/is;
 const MOST_PODS = 1_000;
+
+/** Without phrases, regular expressions and groups of bounds such as `status:(>=500 <600)`. */
+const operatorsOf = (text: string): string =>
+  text.replace(/"(?:\\.|[^"\\])*"|(?<=:)\/(?:\\.|[^/\\])*\/|(?<=:)\(\s*\+?[<>][^()]*\)/g, '""');
 
 const within = ({ text, use }: StoreQuery, pod: string | undefined): object => {
   if (use === 'count') return pod ? { pods: { terms: { field: pod, size: MOST_PODS, missing: '' } } } : {};
@@ -91,12 +95,16 @@ export const elasticsearch: CountStore = {
   problemOf: ({ text, use }) => {
     if (/^\{\s*"/.test(text))
       return 'must be a query string of Lucene, such as `kubernetes.pod.name:/{{pods}}/ AND status:>=500`';
-    if (/\s(?:and|or|not)\s|\w\s*[<>]/.test(text.replace(/"[^"]*"/g, '""')))
-      return "this looks like Kibana's language, and would find nothing; in Lucene's write `AND`, `OR`, `NOT` and `status:>=500`";
+    if (/(?:^|[\s(])[\w.@-]+(?<!\b(?:AND|OR|NOT))\s*[<>]/.test(operatorsOf(text)))
+      return "a comparison without a colon is Kibana's language, and would find nothing; in Lucene's write `status:>=500`";
     return use === 'count' || VALUE.test(text)
       ? null
       : 'write `avg`, `min`, `max`, `sum` or a percentile of a field, such as `p99(duration) where kubernetes.pod.name:/{{pods}}/`';
   },
+  warningOf: ({ text }) =>
+    /\s(?:and|or|not)\s/.test(operatorsOf(text))
+      ? 'Lucene searches for lower-case `and`, `or` and `not` as words, so the query may find nothing. For operators write `AND`, `OR` and `NOT`'
+      : null,
   ask: (question) => {
     const [path, body] = [`/${question.settings['index']}/_search`, json(search(question))];
     return question.isProxied
@@ -113,7 +121,13 @@ export const elasticsearch: CountStore = {
     const { timed_out: isLate, _shards: shards, _clusters: clusters, aggregations } = answer().parse(JSON.parse(body));
     if (shards.total === 0) return invalid('no index has the name that `index` in `store-settings` gives');
     if (shards.failed > 0) return partial(`${shards.failed} of ${shards.total} shards failed`);
-    if (isLate || clusters?.skipped) return partial(isLate ? 'the search timed out' : 'a cluster was skipped');
+    // OpenSearch 2.19.1 counts an unassigned shard as neither successful nor failed. Skipped shards count as successful.
+    if (shards.successful < shards.total)
+      return partial(`${shards.total - shards.successful} of ${shards.total} shards are unavailable`);
+    if (isLate) return partial('the search timed out');
+    // The others are skipped, partial, failed or running: `ClusterStatistics` of elastic/elasticsearch-specification.
+    if (clusters !== undefined && clusters.successful < clusters.total)
+      return partial(`only ${clusters.successful} of ${clusters.total} clusters answered in full`);
     const shape = aggregation();
     const buckets = queries.flatMap((_, query) =>
       shape.parse(aggregations[labelOf(query)]).times.buckets.map((one) => ({ ...one, query })),

@@ -17,7 +17,11 @@ const answer = () => {
   return z.object({
     timeSeries: z.array(z.object({ metric: labelled, resource: labelled, points })).default([]),
     nextPageToken: z.string().optional(),
-    executionErrors: z.array(z.object({ message: z.string() })).default([]),
+    executionErrors: z.array(z.object({ message: z.string().default('an execution error') })).default([]),
+    // Regions that were out of reach: discovery document of monitoring v3, revision 20260129.
+    unreachable: z.array(z.string()).default([]),
+    // Every field is optional, so without this an error body would read as a series without failures.
+    error: z.never().optional(),
   });
 };
 
@@ -74,9 +78,11 @@ export const google: CountStore = {
     const {
       timeSeries,
       nextPageToken,
+      unreachable,
       executionErrors: [error],
     } = answer().parse(JSON.parse(body));
     if (error !== undefined || nextPageToken) return partial(error?.message ?? 'there is a further page');
+    if (unreachable.length > 0) return partial(`unreachable: ${unreachable.join(', ')}`);
     const [owner, , label = ''] = pod.split('.');
     return ok(
       timeSeries.flatMap(({ metric, resource, points }) => {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { ok } from '../../../core/units.ts';
 import type { CountStore } from '../../../ports/count-store.ts';
-import { indexOf, iso, labelOf, partial, podSetting } from '../parts.ts';
+import { IDENTIFIER, indexOf, iso, labelOf, partial, podSetting } from '../parts.ts';
 
 const answer = () =>
   z.object({
@@ -17,6 +17,9 @@ const answer = () =>
 /** Tells the queries of one request apart, and keeps `or` from dropping any. */
 const LABEL = 'canary_rollout_query';
 
+/** Loki 3.7.8, pkg/engine/handler.go. Any other warning may mean that data is missing. */
+const HARMLESS = /^Query was executed using the new experimental query engine/;
+
 export const loki: CountStore = {
   name: 'loki',
   title: 'Loki',
@@ -28,8 +31,9 @@ export const loki: CountStore = {
     // A matcher of a label is anchored (grafana/loki at 4f27c75, docs/sources/logql/_index.md); a filter of lines is none.
     pattern: { within: /\w\s*[=!]~\s*["`]([^"`]*)$/, isWhole: true, example: '{pod=~"{{pods}}"}' },
     partly: /\|[=~]\s*["`][^"`]*$/,
+    templates: /\|\s*(?:line|label)_format\b[^|]*$/,
   },
-  settings: { pod: podSetting('pod') },
+  settings: { pod: podSetting('pod', IDENTIFIER) },
   inCluster: true,
   perRequest: 8,
   problemOf: ({ text, use }) => {
@@ -57,9 +61,14 @@ export const loki: CountStore = {
       ],
     };
   },
+  refusalOf: (status, body) =>
+    status === 401 && body.includes('no org id')
+      ? { kind: 'denied', words: 'no org id. Add `X-Scope-OrgID: TENANT` to `store-headers`' }
+      : null,
   read: (body, { settings: { pod = '' } }) => {
     const { warnings, data } = answer().parse(JSON.parse(body));
-    if (warnings?.[0] !== undefined) return partial(warnings[0]);
+    const warning = warnings?.find((text) => !HARMLESS.test(text));
+    if (warning !== undefined) return partial(warning);
     return ok(
       data.result.flatMap(({ metric, values }) =>
         values.map(([end, value]) => ({

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { outsideQuotes } from '../../../core/stores/language.ts';
 import { ok } from '../../../core/units.ts';
 import type { CountStore } from '../../../ports/count-store.ts';
 import { indexOf, invalid, labelOf, partial, podSetting, tooCoarse } from '../parts.ts';
@@ -14,13 +15,17 @@ const messagesOf = <Shape extends z.ZodRawShape>(
   return z.array(z.object(shape)).parse(texts.map((text): unknown => JSON.parse(text)));
 };
 
+const QUOTES = `"'`;
+const COUNTS = /\brollup\s*=\s*["'](?:sum|delta)["']|^histogram\(.*\.count\(/s;
+const ROLLUPS = "give `data(…)` `rollup='sum'`, or `rollup='delta'` for a cumulative counter";
+
 export const splunkObservability: CountStore = {
   name: 'splunk-observability',
   title: 'Splunk Observability',
   bucketMs: 60_000,
   finestMs: 10_000,
   delayMs: 60_000,
-  language: { quotes: `"'` },
+  language: { quotes: QUOTES },
   settings: { realm: { example: 'eu0', form: /^[a-z]+\d+$/ }, pod: podSetting('k8s.pod.name') },
   url: ({ realm }) => `https://stream.${realm}.signalfx.com`,
   headers: ['X-SF-Token'],
@@ -28,10 +33,15 @@ export const splunkObservability: CountStore = {
   problemOf: ({ text, use }) => {
     if (/\bpublish\s*\(|^\w+\s*=/.test(text))
       return 'must be one stream without a name or `.publish()`, which is added';
-    return use === 'value' || /\brollup\s*=\s*["'](?:sum|delta|count)["']|^histogram\(.*\.count\(/s.test(text)
-      ? null
-      : "must count: give `data(…)` `rollup='sum'`, or `rollup='delta'` for a cumulative counter";
+    if (use === 'value' || COUNTS.test(text)) return null;
+    // docs.signalfx.com/en/latest/concepts/rollups-resolutions.html
+    if (/\brollup\s*=\s*["']count["']/.test(text))
+      return `\`rollup='count'\` counts data points, not requests; ${ROLLUPS}`;
+    const isPlainData = text.startsWith('data(') && !/\)\s*[-.*/+]/.test(outsideQuotes(text, QUOTES));
+    return isPlainData ? `must count: ${ROLLUPS}` : null;
   },
+  warningOf: ({ text, use }) =>
+    use === 'value' || COUNTS.test(text) ? null : `the stream may give a rate instead of a count; ${ROLLUPS}`,
   ask: ({ queries, from, to, bucketMs, settings: { pod } }) => {
     const sum = pod ? `.sum(by=['${pod}'], allow_missing=True)` : '.sum()';
     const lines = queries.map(

@@ -6,6 +6,7 @@ import { asItIs, invalid, partial, podSetting } from '../parts.ts';
 
 const answer = () =>
   z.object({
+    preview: z.boolean().default(false),
     messages: z.array(z.object({ type: z.string(), text: z.string() })).default([]),
     results: z.array(
       z.object({
@@ -46,12 +47,14 @@ export const splunk: CountStore = {
     pattern: {
       within: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
       isWhole: false,
-      example: '| regex pod="{{pods}}"',
+      example: '| regex k8s.pod.name="{{pods}}"',
     },
     partly: /(?:^|[^=,\s]\s+)"?$/,
   },
   settings: { pod: podSetting('k8s.pod.name') },
   headers: ['Authorization'],
+  emptyHint:
+    "Splunk's OpenTelemetry Collector writes `k8s.namespace.name` and `k8s.pod.name`; Splunk Connect for Kubernetes writes `namespace` and `pod`",
   perRequest: 20,
   isAlone: ({ use }) => use === 'value',
   problemOf: ({ text, use }) => {
@@ -78,9 +81,10 @@ export const splunk: CountStore = {
     };
   },
   read: (body) => {
-    const { messages, results } = answer().parse(JSON.parse(body));
+    const { preview, messages, results } = answer().parse(JSON.parse(body));
     const said = messages.find(({ type }) => ['FATAL', 'ERROR', 'WARN'].includes(type));
     if (said !== undefined) return (said.type === 'FATAL' ? invalid : partial)(said.text);
+    if (preview) return partial('the results are a preview');
     return ok(
       results.map((row) => ({
         query: Number(row.cr_query),
