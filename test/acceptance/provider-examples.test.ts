@@ -13,17 +13,19 @@ interface Case {
   readonly name: string;
   readonly inputs: Inputs;
   readonly shown?: (hit: Hit) => Hit;
+  /** Of stable's traffic before the release. */
+  readonly historyMs?: number;
   readonly end: string;
   readonly weights: readonly number[];
 }
 
 /** A whole release with the provider's default `bucket` and `delay`, while its data is three minutes late. */
-const releases = ({ name, inputs, shown = (hit) => hit, end, weights }: Case) =>
+const releases = ({ name, inputs, shown = (hit) => hit, historyMs = 180_000, end, weights }: Case) =>
   inShop({ prometheus: { scrapeIntervalMs: 3_600_000 } }, async (shop) => {
     shop.traffic.start({ rps: 10, target: 'httproute/checkout' });
     const store = await startStandIn(name, shop, LATE_MS);
     store.control.shown = shown;
-    await new Promise((resolve) => setTimeout(resolve, LATE_MS + 180_000));
+    await new Promise((resolve) => setTimeout(resolve, LATE_MS + historyMs));
     const run = await shop
       .release(
         {
@@ -60,7 +62,8 @@ describe.concurrent("CloudWatch's example behind an ALB", () => {
 
   test(
     'promotes a good release whose responses take 10 s, and often fall into the next minute',
-    releases({ ...good, shown: (hit) => ({ ...hit, latencyMs: 10_000 }) }),
+    // The start of the traffic is outside the 15 minutes of calibration, where it would look like a burst of failures.
+    releases({ ...good, historyMs: 1_080_000, shown: (hit) => ({ ...hit, latencyMs: 10_000 }) }),
   );
 
   test(
