@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { Contract } from './contract.ts';
 import { loadContract } from './contract.ts';
 import { RECORD } from './history.ts';
+import { createRateLimit, etagOf, type RateLimit } from './rate-limit.ts';
 import { findRoute, keepComment } from './routes.ts';
 import type { Answer, Comment, GitHubState } from './state.ts';
 
@@ -41,6 +42,8 @@ export interface GitHubOptions {
   readonly hasRunDetails?: boolean;
   /** `/api/v3` as on an Enterprise Server, or `''` as on github.com. */
   readonly basePath?: string;
+  /** Requests an hour; default 1,000, as for `GITHUB_TOKEN`. */
+  readonly requestsPerHour?: number;
 }
 
 export interface GitHub extends GitHubState {
@@ -50,6 +53,7 @@ export interface GitHub extends GitHubState {
   readonly token: string;
   readonly requests: GitHubRequest[];
   readonly faults: GitHubFault[];
+  readonly rateLimit: RateLimit;
   /** What did not fit GitHub's own description, in requests and in our answers. Must be empty. */
   readonly violations: string[];
   /** Somebody writes a comment in the browser: `at` is when. */
@@ -66,6 +70,7 @@ interface Server {
   readonly state: GitHubState;
   readonly requests: GitHubRequest[];
   readonly faults: GitHubFault[];
+  readonly rateLimit: RateLimit;
   readonly violations: string[];
   readonly basePath: string;
   readonly token: string;
@@ -75,9 +80,9 @@ interface Server {
 const DOCUMENTATION = 'https://docs.github.com/rest';
 
 const send = (response: ServerResponse, { code, body, headers = {} }: Answer): void => {
-  const limits = { 'x-ratelimit-limit': '1000', 'x-ratelimit-remaining': '900', 'x-ratelimit-used': '100' };
-  response.writeHead(code, { 'content-type': 'application/json; charset=utf-8', ...limits, ...headers });
-  response.end(code === 204 ? undefined : JSON.stringify(body));
+  const date = new Date().toUTCString();
+  response.writeHead(code, { 'content-type': 'application/json; charset=utf-8', date, ...headers });
+  response.end(code === 204 || code === 304 ? undefined : JSON.stringify(body));
 };
 
 const failure = (code: number, message: string, headers: Record<string, string> = {}): Answer => ({
@@ -128,6 +133,18 @@ const answerTo = (server: Server, entry: GitHubRequest, url: URL): Answer => {
   return answer;
 };
 
+/** Every authenticated request counts against the rate limit, errors too, except one that is answered with 304. */
+const metered = (server: Server, entry: GitHubRequest, url: URL, ifNoneMatch: string | undefined): Answer => {
+  const { rateLimit } = server;
+  if (rateLimit.isExceeded()) return failure(403, 'API rate limit exceeded for installation.', rateLimit.headers());
+  const answer = answerTo(server, entry, url);
+  const etag = entry.method === 'GET' && answer.code === 200 ? etagOf(answer.body) : null;
+  const isUnchanged = etag !== null && etag === ifNoneMatch;
+  if (!isUnchanged) rateLimit.count();
+  const headers = { ...answer.headers, ...rateLimit.headers(), ...(etag === null ? {} : { etag }) };
+  return { ...answer, code: isUnchanged ? 304 : answer.code, headers };
+};
+
 const serve = async (server: Server, request: IncomingMessage, response: ServerResponse): Promise<void> => {
   const url = new URL(request.url ?? '/', `http://${request.headers.host}`);
   const entry: GitHubRequest = {
@@ -146,7 +163,7 @@ const serve = async (server: Server, request: IncomingMessage, response: ServerR
   if (!url.pathname.startsWith(server.basePath)) return send(response, failure(404, 'Not Found'));
   const credentials = (request.headers.authorization ?? '').replace(/^(token|bearer) /i, '');
   if (credentials !== server.token) return send(response, failure(401, 'Bad credentials'));
-  return send(response, answerTo(server, entry, url));
+  return send(response, metered(server, entry, url, request.headers['if-none-match']));
 };
 
 const lazily = <Value>(make: () => Value): (() => Value) => {
@@ -180,7 +197,7 @@ export const startGitHub = async (options: GitHubOptions = {}): Promise<GitHub> 
   };
   const token = 'ghs_sandbox0123456789abcdefghijklmnopqrstuv';
   const basePath = options.basePath ?? '/api/v3';
-  const shared = { requests: [], faults: [], violations: [] };
+  const shared = { requests: [], faults: [], violations: [], rateLimit: createRateLimit(options.requestsPerHour) };
   const server: Server = { state, ...shared, basePath, token, contract };
   const http = createServer((request, response) => {
     serve(server, request, response).catch((error: unknown) => send(response, failure(500, String(error))));
