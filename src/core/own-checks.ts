@@ -77,6 +77,8 @@ export interface AskedWorkflow {
   readonly why: string | null;
   /** GitHub is not asked again before. */
   readonly nextAt: Ms;
+  /** Time in which GitHub's rate limit kept the check from being started or polled. It does not count towards `within`. */
+  readonly rateLimitedMs?: Ms;
 }
 
 /** `asked`: no pod of it runs yet. */
@@ -92,8 +94,8 @@ export type WorkflowOutcome =
   | { readonly kind: 'running'; readonly run: WorkflowRun | null; readonly waitsFor: string | null }
   /** `conclusion`: GitHub's word; only `success` passes. */
   | { readonly kind: 'over'; readonly run: WorkflowRun; readonly conclusion: string }
-  /** `final`: asking again cannot help. */
-  | { readonly kind: 'unasked'; readonly why: string; readonly final: boolean }
+  /** `final`: asking again cannot help. `retryAt`: GitHub's rate limit allows no request before this time. */
+  | { readonly kind: 'unasked'; readonly why: string; readonly final: boolean; readonly retryAt?: Ms }
   | { readonly kind: 'cancelled' };
 
 /** What the file of a workflow says, as far as starting it goes. */

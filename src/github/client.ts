@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getOctokit } from '@actions/github';
 import { redactor } from '../core/text/redact.ts';
-import { ok, problem, type Result } from '../core/units.ts';
+import { type Ms, ok, problem, type Result } from '../core/units.ts';
 import { plain } from '../report/escape.ts';
 import { field, numberAt, textAt } from './json.ts';
+import { createRateLimit, isRateLimited, type RateLimit } from './rate-limit.ts';
 import { createWaits, type Waits } from './waits.ts';
 
 export interface GitHubProblem {
@@ -12,12 +13,20 @@ export interface GitHubProblem {
   readonly status: number | null;
   /** One line, without secrets. */
   readonly message: string;
+  /** Of a rate limit: no request is sent before this time. */
+  readonly retryAt?: Ms;
 }
 
+/** Sending the same request later may help. */
+export const isTransient = ({ kind }: GitHubProblem): boolean =>
+  ['rate-limited', 'server', 'unreachable'].includes(kind);
+
+type Params = Readonly<Record<string, unknown>>;
+
 /** Never throws; how long it waits is what `waits` says, or twice that while nobody waits for it. */
-export interface GitHubClient {
+export interface GitHubClient extends Pick<RateLimit, 'isLow'> {
   /** `route` as in GitHub's reference: `PATCH /repos/{owner}/{repo}/issues/comments/{comment_id}`. The answer's body. */
-  call(route: string, parameters: Readonly<Record<string, unknown>>): Promise<Result<unknown, GitHubProblem>>;
+  call(route: string, parameters: Params): Promise<Result<unknown, GitHubProblem>>;
 }
 
 export interface ClientOptions {
@@ -25,7 +34,7 @@ export interface ClientOptions {
   /** `GITHUB_API_URL`: GitHub Enterprise Server has its own. Proxies are what `@actions/http-client` finds in the environment. */
   readonly apiUrl: string;
   readonly waits?: Waits;
-  /** The longest `retry-after` that is waited for. */
+  /** The longest rate limit that a call waits out. */
   readonly patienceMs?: number;
   /** How long to wait before a request that failed for no stated reason is sent again. */
   readonly retryMs?: number;
@@ -34,30 +43,69 @@ export interface ClientOptions {
 const PATIENCE_MS = 5_000;
 const RETRY_MS = 500;
 
+type Send = (route: string, parameters: Params) => Promise<{ readonly data: unknown; readonly headers: unknown }>;
+
+/**
+ * Repeats a GET with the ETag of its last response. A 304 does not count against the rate limit: github/docs@058fa63,
+ * best-practices-for-using-the-rest-api.md.
+ */
+const conditional = (send: Send): Send => {
+  const cache = new Map<string, { readonly etag: string; readonly data: unknown }>();
+  return async (route, parameters) => {
+    if (!route.startsWith('GET ')) return send(route, parameters);
+    const key = JSON.stringify([route, parameters]);
+    const cached = cache.get(key);
+    try {
+      const response = await send(route, {
+        ...parameters,
+        ...(cached && { headers: { 'if-none-match': cached.etag } }),
+      });
+      const etag = textAt(response.headers, 'etag');
+      if (etag !== null) cache.set(key, { etag, data: response.data });
+      return response;
+    } catch (error) {
+      // Octokit throws for a 304.
+      if (cached === undefined || numberAt(error, 'status') !== 304) throw error;
+      return { data: cached.data, headers: field(error, 'response', 'headers') };
+    }
+  };
+};
+
 export const createClient = (options: ClientOptions): GitHubClient => {
   const { token, apiUrl, waits = createWaits(), patienceMs = PATIENCE_MS, retryMs = RETRY_MS } = options;
   // Node quotes a header that it refuses, such as a token with a line break in it.
   const redact = redactor([token]);
   const { request } = getOctokit(token, { baseUrl: apiUrl, userAgent: 'canary-rollout', log: SILENT });
-  const once = async (route: string, parameters: Readonly<Record<string, unknown>>): Promise<Attempt> => {
+  const limit = createRateLimit();
+  const send = conditional((route, parameters) =>
+    waits.request((signal) => request(route, { ...parameters, request: { signal } })),
+  );
+  let refusal: Refusal = { status: null, message: 'no requests remain' };
+  const once = async (route: string, parameters: Params): Promise<Attempt> => {
+    if (limit.retryAt() !== null) return rateLimited(limit, refusal);
     try {
-      const { data } = await waits.request((signal) => request(route, { ...parameters, request: { signal } }));
+      const { data, headers } = await send(route, parameters);
+      limit.observe(headers, false);
       waits.answered();
       return { result: ok(data), retryMs: null };
     } catch (error) {
-      const failed = failure(error, { retryMs, redact });
-      if (!failed.result.ok && failed.result.problem.status !== null) waits.answered();
+      const failed = failure(error, { retryMs, redact, limit });
+      const met = failed.result.ok ? null : failed.result.problem;
+      if (met?.kind === 'rate-limited') refusal = met;
+      if (met !== null && met.status !== null) waits.answered();
       return failed;
     }
   };
   return {
+    isLow: limit.isLow,
     call: async (route, parameters) => {
       const wasAwaited = waits.isAwaited();
       const first = await once(route, parameters);
       if (first.retryMs === null || first.retryMs > patienceMs || !mayRepeat(route, first)) return first.result;
       // Who came to wait meanwhile has newer things to send, and who waited has no time for the same again.
       if (waits.isAwaited() && (!wasAwaited || first.isLate)) return first.result;
-      await sleep(first.retryMs);
+      // A timer may fire a millisecond early.
+      await sleep(first.retryMs + 1);
       return (await once(route, parameters)).result;
     },
   };
@@ -84,14 +132,20 @@ const mayRepeat = (route: string, attempt: Attempt): boolean =>
   route === STATUS ||
   (!attempt.result.ok && attempt.result.problem.kind === 'rate-limited');
 
-interface Redacting {
+interface Failing {
+  readonly retryMs: Ms;
   readonly redact: (text: string) => string;
+  readonly limit: RateLimit;
 }
 
-const failure = (
-  error: unknown,
-  { retryMs, redact }: Pick<Required<ClientOptions>, 'retryMs'> & Redacting,
-): Attempt => {
+type Refusal = Pick<GitHubProblem, 'status' | 'message'>;
+
+const rateLimited = (limit: RateLimit, said: Refusal): Attempt => {
+  const retryAt = limit.retryAt() ?? Date.now();
+  return { result: problem({ ...said, kind: 'rate-limited', retryAt }), retryMs: Math.max(0, retryAt - Date.now()) };
+};
+
+const failure = (error: unknown, { retryMs, redact, limit }: Failing): Attempt => {
   const status = numberAt(error, 'status');
   const headers = field(error, 'response', 'headers');
   if (status === null || headers === null) {
@@ -101,8 +155,9 @@ const failure = (
   }
   const said = textAt(error, 'response', 'data', 'message') ?? `HTTP ${status}`;
   const message = plain(redact(said), 200);
-  const limited = status === 429 || (status === 403 && isRateLimit(headers, said));
-  if (limited) return { result: problem({ kind: 'rate-limited', status, message }), retryMs: waitOf(headers) };
+  const isLimited = isRateLimited(status, headers, said);
+  limit.observe(headers, isLimited);
+  if (isLimited) return rateLimited(limit, { status, message });
   return { result: problem({ kind: kindOf(status), status, message }), retryMs: status >= 500 ? retryMs : null };
 };
 
@@ -111,18 +166,6 @@ const kindOf = (status: number): GitHubProblem['kind'] => {
   if (status === 403) return 'forbidden';
   if (status === 404 || status === 410) return 'not-found';
   return status >= 500 ? 'server' : 'invalid';
-};
-
-/** GitHub answers 403 for both limits; only these tell them from a missing right. */
-const isRateLimit = (headers: unknown, message: string): boolean =>
-  textAt(headers, 'retry-after') !== null ||
-  textAt(headers, 'x-ratelimit-remaining') === '0' ||
-  /rate limit/i.test(message);
-
-/** Without `retry-after` the documentation asks for a minute at least: longer than a report may take. */
-const waitOf = (headers: unknown): number | null => {
-  const seconds = Number(textAt(headers, 'retry-after') ?? Number.NaN);
-  return Number.isFinite(seconds) && seconds >= 0 ? seconds * 1000 : null;
 };
 
 /** Octokit and undici put the useful error into `cause`. */

@@ -8,6 +8,7 @@ import type { GitHubClient } from './client.ts';
 import { createClustersReporter } from './clusters/reporter.ts';
 import { type CommentReporter, createCommentReporter } from './comment.ts';
 import type { RunContext } from './context.ts';
+import { throttled } from './progress.ts';
 import type { ClusterSeen, ReportTarget } from './report-target.ts';
 import { createStatusReporter } from './status.ts';
 import { createSummaryReporter, type SummaryReporter } from './summary.ts';
@@ -85,10 +86,15 @@ const onGitHub = (
   const { settings, context } = parts;
   const isNews = (outcome: Outcome): boolean =>
     settings.steers === true ? outcome.kind === 'finished' : !isRefusedComment(outcome, context);
-  const own = [comment, status].flatMap((one) => (one === null ? [] : [withNews(one, isNews)]));
+  const own = [comment, status].flatMap((one) =>
+    one === null ? [] : [throttled(withNews(one, isNews), parts.client)],
+  );
   if (status === null) return { all: own, commentUrl: () => comment?.url() ?? null };
   const clusters = createClustersReporter({ ...parts, ...settings, own: comment, isNews });
-  return { all: [...own.map(clusters.unlessShared), clusters], commentUrl: () => comment?.url() ?? clusters.url() };
+  return {
+    all: [...own.map(clusters.unlessShared), throttled(clusters, parts.client)],
+    commentUrl: () => comment?.url() ?? clusters.url(),
+  };
 };
 
 /** Each is reported once, in the log and in the summary. */

@@ -1,3 +1,4 @@
+import { formatTime } from '../core/text/format.ts';
 import type { GitHubProblem } from './client.ts';
 
 /** One warning for a reporter in a whole run, and no more requests once it is clear that none can work. */
@@ -26,16 +27,18 @@ export const createTrouble = (what: string, permission: string, warn: (text: str
 };
 
 /** `permission`: as in `createTrouble`. */
-export const problemText = ({ kind, status, message }: GitHubProblem, permission: string): string => {
+export const problemText = ({ kind, status, message, retryAt }: GitHubProblem, permission: string): string => {
   switch (kind) {
     case 'forbidden':
       return `GitHub answered 403 (${message}); the job needs \`permissions: ${permission}\``;
     case 'unauthorised':
-      return `GitHub does not accept the token (401, ${message})`;
+      return `GitHub does not accept the token (401, ${message}); a GitHub App token expires after 1 h, \`GITHUB_TOKEN\` after 24 h at most`;
     case 'not-found':
       return `GitHub answered ${status ?? 404} (${message}); does the token reach this repository with \`permissions: ${permission}\`?`;
-    case 'rate-limited':
-      return `GitHub's rate limit is reached (${status ?? 429}, ${message})`;
+    case 'rate-limited': {
+      const said = status === null ? '' : ` (${status}, ${message})`;
+      return `GitHub's rate limit is reached${said}${retryAt === undefined ? '' : ` until ${formatTime(retryAt)}`}`;
+    }
     case 'invalid':
     case 'server':
       return `GitHub answered ${status ?? ''} (${message})`;

@@ -28,8 +28,13 @@ export const ownRef = (environment: Environment): string | null =>
 /** No branch can have this name (git-check-ref-format), so that nothing is ever started on it. */
 const NO_REF = 'canary-rollout..nowhere';
 
+export interface Finder extends Pick<Workflows, 'find' | 'lack'> {
+  /** The inputs that the workflow declares on that branch or tag; null: its file cannot be read. */
+  inputsOf(file: string, ref: string): Promise<readonly string[] | null>;
+}
+
 /** What can be known of a workflow without starting it. */
-export const createFinder = ({ client, repository, ref, parse }: FinderOptions): Pick<Workflows, 'find' | 'lack'> => {
+export const createFinder = ({ client, repository, ref, parse }: FinderOptions): Finder => {
   const { owner, name: repo } = repository;
   const contents = (path: string, at: string): ReturnType<GitHubClient['call']> =>
     client.call('GET /repos/{owner}/{repo}/contents/{path}', { owner, repo, path, ref: at });
@@ -50,6 +55,10 @@ export const createFinder = ({ client, repository, ref, parse }: FinderOptions):
   };
 
   return {
+    inputsOf: async (file, at) => {
+      const found = await read(file, at);
+      return found === null || 'kind' in found ? null : (parse(found.text)?.inputs?.map(({ name }) => name) ?? null);
+    },
     find: async (file) => {
       const [known, workflow] = await Promise.all([
         client.call('GET /repos/{owner}/{repo}', { owner, repo }),

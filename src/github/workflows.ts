@@ -1,7 +1,8 @@
 import type { WorkflowOutcome, WorkflowRun } from '../core/own-checks.ts';
 import type { Result } from '../core/units.ts';
 import type { WorkflowQuestion, Workflows } from '../ports/workflows.ts';
-import type { GitHubClient, GitHubProblem } from './client.ts';
+import { type GitHubClient, type GitHubProblem, isTransient } from './client.ts';
+import { createDispatcher } from './dispatch.ts';
 import { field, listOf, numberAt, textAt } from './json.ts';
 import { problemText } from './trouble.ts';
 import { createFinder, type FinderOptions } from './workflow-files.ts';
@@ -64,17 +65,25 @@ export const createWorkflows = (options: WorkflowsOptions): Workflows => {
     return read.ok ? stateOf(read.value) : unasked(read.problem);
   };
 
+  const { inputsOf, ...finder } = createFinder(options);
+  const dispatch = createDispatcher(call, inputsOf);
+  /** By workflow, the question of this job's last dispatch if GitHub confirmed it: a later question has no run yet. */
+  const confirmed = new Map<string, string>();
+
   return {
-    ...createFinder(options),
+    ...finder,
     needsRunName: !/^https:\/\/api\.(github\.com|[\w-]+\.ghe\.com)$/.test(apiUrl),
     look,
     start: async (question) => {
       // An answer may have been lost, or the runner that waited for it.
-      const found = await seek(question);
-      if (found.ok && found.value !== null) return found.value;
-      if (!found.ok && isPassing(found.problem)) return unasked(found.problem);
-      const sent = await dispatch(call, question);
-      if (!sent.ok) return { ...unasked(sent.problem), final: !isPassing(sent.problem) };
+      const isNew = (confirmed.get(question.file) ?? question.id) !== question.id;
+      confirmed.delete(question.file);
+      const found = isNew ? null : await seek(question);
+      if (found?.ok === true && found.value !== null) return found.value;
+      if (found?.ok === false && isTransient(found.problem)) return unasked(found.problem);
+      const sent = await dispatch(question);
+      if (!sent.ok) return { ...unasked(sent.problem), final: !isTransient(sent.problem) };
+      confirmed.set(question.file, question.id);
       const id = numberAt(sent.value, 'workflow_run_id');
       return { kind: 'running', run: id === null ? null : pageOf(id), waitsFor: null };
     },
@@ -88,46 +97,9 @@ export const createWorkflows = (options: WorkflowsOptions): Workflows => {
   };
 };
 
-/** Asking again may help. */
-const isPassing = ({ kind }: GitHubProblem): boolean => ['rate-limited', 'server', 'unreachable'].includes(kind);
-
 const unasked = (problem: GitHubProblem): Extract<WorkflowOutcome, { kind: 'unasked' }> => ({
   kind: 'unasked',
   why: problemText(problem, PERMISSION),
   final: false,
+  ...(problem.retryAt === undefined ? {} : { retryAt: problem.retryAt }),
 });
-
-type Call = GitHubClient['call'];
-
-/**
- * GitHub refuses what it does not know, and says its name:
- * - `return_run_details`, which names the run, on Enterprise Servers up to 3.19: `"return_run_details" is not a permitted
- *   key.` (benc-uk/workflow-dispatch#86). github/rest-api-description has it for github.com since 2026-02.
- * - inputs that the workflow does not declare: `Unexpected inputs provided: ["weight"]` (Codex-/return-dispatch#188).
- */
-const dispatch = async (call: Call, { file, ref, inputs }: WorkflowQuestion): ReturnType<Call> => {
-  let body: Readonly<Record<string, unknown>> = { ref, inputs, return_run_details: true };
-  for (;;) {
-    const sent = await call(`POST ${OF_WORKFLOW}/dispatches`, { workflow_id: file, ...body });
-    const fewer = sent.ok || sent.problem.kind !== 'invalid' ? null : without(body, sent.problem.message);
-    if (fewer === null) return sent;
-    body = fewer;
-  }
-};
-
-/** null: it was refused for another reason. */
-const without = (
-  { return_run_details: details, ...rest }: Readonly<Record<string, unknown>>,
-  refusal: string,
-): Readonly<Record<string, unknown>> | null => {
-  if (refusal.includes('return_run_details')) return details === undefined ? null : rest;
-  const inputs = Object.entries((rest['inputs'] ?? {}) as Readonly<Record<string, string>>);
-  if (!/unexpected inputs/i.test(refusal) || inputs.length === 0) return null;
-  const known = inputs.filter(([input]) => !refusal.includes(`"${input}"`));
-  const kept = known.length === inputs.length ? [] : known;
-  return {
-    ...rest,
-    inputs: Object.fromEntries(kept),
-    ...(details === undefined ? {} : { return_run_details: details }),
-  };
-};

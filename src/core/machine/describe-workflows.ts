@@ -24,6 +24,11 @@ const sentence = (old: AskedWorkflow | undefined, one: AskedWorkflow): Told | nu
   if (run !== null && old.run === null) return { text: `runs: ${run}${why === null ? '' : `; ${why}`}` };
   if (isJob(one) && one.state === 'started' && old.state === 'asked') return { text: 'runs' };
   if (why === null || why === old.why) return null;
+  if (one.rateLimitedMs !== old.rateLimitedMs)
+    return {
+      text: `is delayed: ${why}. The rollout waits, and this time does not count towards \`within\``,
+      level: 'warning',
+    };
   if (isJob(one) && one.state === 'asked') return { text: `does not run yet: ${why}`, level: 'warning' };
   if (run === null && !isJob(one)) return { text: `has no run yet: ${why}`, level: 'warning' };
   return one.state === 'unheard'

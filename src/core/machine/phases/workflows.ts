@@ -1,16 +1,10 @@
 import { type AskedWorkflow, isJob, type PlannedWorkflow, testKind, type WorkflowOutcome } from '../../own-checks.ts';
-import type { Plan } from '../../plan.ts';
 import type { Reason } from '../../reason.ts';
 import type { Effect, Rollout } from '../../rollout.ts';
 import { formatDuration } from '../../text/format.ts';
 import type { Ms } from '../../units.ts';
 import { isUnmet } from '../may-rise.ts';
 import { type StageRule, splitsRequests, stage } from './rule.ts';
-
-/** Beyond the longest workflow: it says by itself that it took too long. */
-const GRACE_MS: Ms = 60_000;
-
-const longest = ({ workflows = [] }: Plan): Ms => Math.max(0, ...workflows.map(({ withinMs }) => withinMs));
 
 /** The workflows that have to pass before more users get the canary: before the first, or at the weight of this step. */
 const wanted = (rollout: Rollout): readonly PlannedWorkflow[] => {
@@ -40,7 +34,8 @@ export const untested = (rollout: Rollout): string | null => {
 export const workflows: StageRule = stage('workflows', 'check-failed', {
   applies: (rollout) => wanted(rollout).length > 0,
   waitingFor: untested,
-  deadlineMs: (plan) => longest(plan) + GRACE_MS,
+  // Each check has its own deadline, which a rate limit moves.
+  deadlineMs: () => Number.POSITIVE_INFINITY,
 });
 
 // --- asking GitHub or the cluster ---------------------------------------------
@@ -87,22 +82,30 @@ export const askings = (rollout: Rollout, now: Ms): readonly Asking[] =>
       cancels: plannedFor(rollout, one) === null,
     }));
 
+/** `within` counts from here. */
+const countedFrom = ({ askedAt, rateLimitedMs = 0 }: AskedWorkflow): Ms => askedAt + rateLimitedMs;
+
 /** When GitHub is asked next, and when a run has taken too long. */
 export const workflowInstants = (rollout: Rollout): readonly Ms[] => [
   ...unanswered(rollout).map(({ nextAt }) => nextAt),
   ...wanted(rollout).flatMap((one) => {
     const asked = askedFor(rollout, one);
-    return asked === null || asked.endedAt !== null ? [] : [asked.askedAt + one.withinMs, asked.askedAt + UNSEEN_MS];
+    return asked === null || asked.endedAt !== null
+      ? []
+      : [one.withinMs, UNSEEN_MS].map((ms) => countedFrom(asked) + ms);
   }),
 ];
 
 // --- what comes of it -----------------------------------------------------------
 
-/**
- * Of what is under way already: the jobs of a repository share 1,000 requests an hour.
- * github/docs@632fe7a, primary-rate-limit-github-token-in-actions.md
- */
+/** Polls are conditional requests: only one that finds a change counts against the rate limit. */
 const askAgainAfter = (goneMs: Ms): Ms => Math.min(30_000, Math.max(5_000, goneMs / 20));
+
+/** A run that was just dispatched is still queued, and each state that a poll finds costs a request. */
+const FIRST_POLL_MS: Ms = 10_000;
+
+/** For the first requests after a rate limit has ended. */
+const ANSWER_MS: Ms = 30_000;
 
 /** At a Job: users have the canary while its failure is not seen. */
 const lookAgainAfter = (goneMs: Ms): Ms => Math.min(5_000, Math.max(1_000, goneMs / 20));
@@ -124,18 +127,24 @@ const told = (asked: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): AskedWor
       const { state, why } = outcome;
       return { ...asked, state, why, nextAt, endedAt: state === 'asked' || state === 'started' ? null : now };
     }
-    case 'running':
-      return { ...asked, state: 'started', run: outcome.run ?? asked.run, why: outcome.waitsFor, nextAt };
+    case 'running': {
+      const pollAt = asked.state === 'asked' ? now + FIRST_POLL_MS : nextAt;
+      return { ...asked, state: 'started', run: outcome.run ?? asked.run, why: outcome.waitsFor, nextAt: pollAt };
+    }
     case 'over': {
       const { run, conclusion } = outcome;
       return conclusion === 'success'
         ? { ...asked, state: 'passed', run, why: null, endedAt: now }
         : { ...asked, state: 'failed', run, why: ENDS[conclusion] ?? 'ended without success', endedAt: now };
     }
-    case 'unasked':
-      return outcome.final
-        ? { ...asked, state: 'unasked', why: outcome.why, endedAt: now }
-        : { ...asked, state: asked.state === 'asked' ? 'asked' : 'unheard', why: outcome.why, nextAt };
+    case 'unasked': {
+      const { why, final, retryAt } = outcome;
+      if (final) return { ...asked, state: 'unasked', why, endedAt: now };
+      const silent: AskedWorkflow = { ...asked, state: asked.state === 'asked' ? 'asked' : 'unheard', why, nextAt };
+      if (retryAt === undefined) return silent;
+      const until = Math.max(retryAt, nextAt);
+      return { ...silent, nextAt: until, rateLimitedMs: (asked.rateLimitedMs ?? 0) + until - now + ANSWER_MS };
+    }
     case 'cancelled':
       return { ...asked, state: 'dropped', why: null, endedAt: now };
   }
@@ -154,9 +163,9 @@ export const recordWorkflow = (
     const why = outcome.kind === 'unasked' ? outcome.why : null;
     return { ...one, state: 'dropped' as const, why, endedAt: now };
   });
-  const isNews = all.some(({ state, run }, index) => {
+  const isNews = all.some(({ state, run, rateLimitedMs }, index) => {
     const before = rollout.workflows?.[index];
-    return state !== before?.state || run?.id !== before.run?.id;
+    return state !== before?.state || run?.id !== before.run?.id || rateLimitedMs !== before.rateLimitedMs;
   });
   // Who takes over has to find the run.
   return { ...rollout, workflows: all, revision: rollout.revision + (isNews ? 1 : 0) };
@@ -173,8 +182,8 @@ const failureOf = (one: PlannedWorkflow, asked: AskedWorkflow, now: Ms): string 
   if (asked.state === 'unasked') return `the canary could not be tested: ${name}: ${asked.why}`;
   if (asked.endedAt !== null) return null;
   const isUnseen = asked.state === 'started' && asked.run === null && !isJob(asked);
-  if (isUnseen && now - asked.askedAt >= UNSEEN_MS) return `the canary could not be tested: ${name}: ${asked.why}`;
-  if (now - asked.askedAt < one.withinMs) return null;
+  if (isUnseen && now - countedFrom(asked) >= UNSEEN_MS) return `the canary could not be tested: ${name}: ${asked.why}`;
+  if (now - countedFrom(asked) < one.withinMs) return null;
   const why = asked.why === null ? '' : `, ${asked.why}`;
   const within = `within ${formatDuration(one.withinMs)}${why}`;
   if (asked.state === 'asked') return `the canary could not be tested: ${name} could not be started ${within}`;
