@@ -40,6 +40,10 @@ export interface ClientOptions {
   readonly retryMs?: number;
 }
 
+/** Not github.com, nor Enterprise Cloud with data residency. */
+export const isEnterpriseServer = (apiUrl: string): boolean =>
+  !/^https:\/\/api\.(github\.com|[\w-]+\.ghe\.com)$/.test(apiUrl);
+
 const PATIENCE_MS = 5_000;
 const RETRY_MS = 500;
 
@@ -124,7 +128,7 @@ const nothing = (): void => {};
 const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
 /** Of a commit's statuses with the same name only the last counts. */
-const STATUS = 'POST /repos/{owner}/{repo}/statuses/{sha}';
+export const STATUS = 'POST /repos/{owner}/{repo}/statuses/{sha}';
 
 /** A POST that nobody answered may have worked: a second one would make a second comment. One that was refused did not. */
 const mayRepeat = (route: string, attempt: Attempt): boolean =>

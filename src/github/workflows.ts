@@ -1,7 +1,7 @@
 import type { WorkflowOutcome, WorkflowRun } from '../core/own-checks.ts';
 import type { Result } from '../core/units.ts';
 import type { WorkflowQuestion, Workflows } from '../ports/workflows.ts';
-import { type GitHubClient, type GitHubProblem, isTransient } from './client.ts';
+import { type GitHubClient, type GitHubProblem, isEnterpriseServer, isTransient } from './client.ts';
 import { createDispatcher } from './dispatch.ts';
 import { field, listOf, numberAt, textAt } from './json.ts';
 import { problemText } from './trouble.ts';
@@ -72,7 +72,7 @@ export const createWorkflows = (options: WorkflowsOptions): Workflows => {
 
   return {
     ...finder,
-    needsRunName: !/^https:\/\/api\.(github\.com|[\w-]+\.ghe\.com)$/.test(apiUrl),
+    needsRunName: isEnterpriseServer(apiUrl),
     look,
     start: async (question) => {
       // An answer may have been lost, or the runner that waited for it.

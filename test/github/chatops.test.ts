@@ -208,6 +208,7 @@ describe('a comment', () => {
     const context = contextOf(saying(held.github, '/canary abort'));
     const client = clientOf(held.github);
     const renamed = {
+      isLow: () => false,
       call: async (...[route, parameters]: Parameters<typeof client.call>) =>
         client.call(route, route.includes('permission') ? { ...parameters, username: 'admina' } : parameters),
     };

@@ -27,6 +27,7 @@ const aGitHub = async (): Promise<GitHub> => {
 
 /** `turn`: resolves when the request is to arrive. */
 const clientOf = (state: GitHub, turn: (route: string) => unknown = () => null): GitHubClient => ({
+  isLow: () => false,
   call: async (route, body) => {
     await turn(route);
     const [method = '', path = ''] = route.replace(/\{(\w+)\}/g, (_, name: string) => String(body[name])).split(' ');
