@@ -3,7 +3,7 @@ import type { Outcome } from '../core/outcome.ts';
 import type { Run } from '../core/plan.ts';
 import type { ControlSpec, Spec } from '../core/spec.ts';
 import type { Ms } from '../core/units.ts';
-import type { GitHubClient } from '../github/client.ts';
+import { type GitHubClient, isEnterpriseServer } from '../github/client.ts';
 import { type RunContext, runOf } from '../github/context.ts';
 import type { ActionLog } from '../github/log.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -43,10 +43,11 @@ export const createFleet = ({ context, log, client, settings, workload, now }: P
   const voice = { tell: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
   const place = { ...kept, repository: runOf(context).repository };
   const isKnative = workload === knativeWorkload.name;
+  const isServer = isEnterpriseServer(context.apiUrl);
   let cluster: Cluster | null = null;
   return {
     kept,
-    records: createRecordReporter({ ...voice, client, cluster: () => cluster, place, isKnative }),
+    records: createRecordReporter({ ...voice, client, cluster: () => cluster, place, isKnative, isServer }),
     connected: (found) => {
       cluster = found;
     },

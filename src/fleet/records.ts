@@ -18,6 +18,8 @@ export interface RecordOptions {
   /** As this run's inputs have it. What a rollout was begun with counts first. */
   readonly place: Place;
   readonly isKnative: boolean;
+  /** GitHub Enterprise Server. */
+  readonly isServer: boolean;
   readonly tell: (text: string) => void;
   readonly warn: (text: string) => void;
 }
@@ -71,16 +73,22 @@ const recordOf = (
   };
 };
 
-/** 404 is the answer for an image that GitHub does not know too: github/deployment-tracker 1a3f2f4, pkg/deploymentrecord/client.go. */
-const whyNot = (problem: GitHubProblem): string =>
-  problem.kind === 'not-found'
-    ? `GitHub answered 404 (${problem.message}); records need a repository of an organisation, and may need an attestation of the image`
-    : problemText(problem, 'artifact-metadata: write');
+/**
+ * 404 is the answer for an image that GitHub does not know too: github/deployment-tracker 1a3f2f4, pkg/deploymentrecord/client.go.
+ * The route is not in the API descriptions of Enterprise Server 3.17 to 3.19. It is tried, because a later one may have it.
+ */
+const whyNot = (problem: GitHubProblem, isServer: boolean): string => {
+  if (problem.kind !== 'not-found') return problemText(problem, 'artifact-metadata: write');
+  const answered = `GitHub answered 404 (${problem.message})`;
+  return isServer
+    ? `${answered}; GitHub Enterprise Server up to 3.19 has no deployment records, so remove \`deployment-record\`. A later version needs a repository of an organisation, and may need an attestation of the image`
+    : `${answered}; records need a repository of an organisation, and may need an attestation of the image`;
+};
 
 /** Within what a cancelled job has left. */
 const READ_MS = 4_000;
 
-const record = async (ended: Ended | null, { client, cluster, tell, warn }: RecordOptions): Promise<void> => {
+const record = async (ended: Ended | null, { client, cluster, isServer, tell, warn }: RecordOptions): Promise<void> => {
   const reached = cluster();
   if (ended?.place.isRecorded !== true || reached === null) return;
   const fail = (why: string): void =>
@@ -91,7 +99,7 @@ const record = async (ended: Ended | null, { client, cluster, tell, warn }: Reco
   const send = async (one: Running): Promise<void> => {
     if (one.digest === null) return fail(`no node tells the digest of ${one.image}; release it as \`IMAGE@sha256:…\``);
     const answer = await client.call('POST /orgs/{org}/artifacts/metadata/deployment-record', recordOf(ended, one));
-    if (!answer.ok) return fail(whyNot(answer.problem));
+    if (!answer.ok) return fail(whyNot(answer.problem, isServer));
     tell(`deployment record: ${ended.place.environment} runs ${repositoryOf(one.image)}@${one.digest}`);
   };
   await Promise.all(read.value.filter(ended.isReleased).map(send));

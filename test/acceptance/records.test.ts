@@ -71,6 +71,22 @@ describe.concurrent('the deployment record', () => {
     ['no answer within', { kind: 'stall' }],
   ];
 
+  test(
+    'that GitHub Enterprise Server has no route for names the versions without it',
+    inShop({ github: { basePath: '/api/v3' } }, async (shop) => {
+      shop.github.faults.push({
+        matches: ({ path }) => path.startsWith('/orgs/'),
+        answer: { kind: 'status', code: 404 },
+      });
+      const release = await shop.release(RECORD);
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.stdout.match(/No deployment record.*/g)).toEqual([
+        expect.stringContaining('Enterprise Server up to 3.19'),
+      ]);
+    }),
+  );
+
   test.each(everySecond(TROUBLE))('that fails is a warning and no more: %s', (words, answer) =>
     inShop({}, async (shop) => {
       shop.github.faults.push({ matches: ({ path }) => path.startsWith('/orgs/'), answer });
