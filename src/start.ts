@@ -1,11 +1,11 @@
+import { basename } from 'node:path';
 import { INPUTS } from './config/inputs/inputs.ts';
 import { inPieces, secretsOf } from './config/secrets/secrets.ts';
 import { pieceRedactor } from './core/text/redact.ts';
 import { type RunContext, readContext } from './github/context.ts';
-import { type Inputs, maskSecrets, readInputs } from './github/inputs.ts';
+import { type Inputs, maskSecrets, scanInputs } from './github/inputs.ts';
 import { type ActionLog, createLog, outliveReaders, printLine } from './github/log.ts';
 import { onCancel } from './github/signals.ts';
-import { isPost } from './github/state.ts';
 
 /** Everything the process itself is: its environment, its console, and whether somebody asked it to end. */
 export interface Process {
@@ -18,6 +18,12 @@ export interface Process {
   readonly isPost: boolean;
 }
 
+/**
+ * Main and post are one program. The runner starts post by a name of its own: a word that main leaves for it would be
+ * missing where main was cancelled before it could leave one, and post would release.
+ */
+const isPost = (script: string): boolean => basename(script) === 'post.js';
+
 const onCancelText = ({ values }: Inputs): string =>
   /keep/i.test(values['on-cancel'] ?? '')
     ? 'the rollout is left as it is, if it still can be'
@@ -27,7 +33,7 @@ const onCancelText = ({ values }: Inputs): string =>
 export const start = (): Process => {
   outliveReaders([process.stdout, process.stderr]);
   const environment = process.env;
-  const inputs = readInputs(
+  const inputs = scanInputs(
     environment,
     INPUTS.map(({ name }) => name),
   );

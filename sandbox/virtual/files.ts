@@ -18,6 +18,11 @@ const USED = {
   writeFile: disk.writeFileSync,
 } as const;
 
+/** Wrapped when this module loads: @actions/core keeps the functions that it finds, and is loaded before they are replaced. */
+const current = new Map(Object.keys(USED).map((name) => [name, files[name as keyof typeof USED] as Work]));
+for (const name of current.keys())
+  Object.assign(files, { [name]: (...given: readonly unknown[]) => current.get(name)?.(...given) });
+
 /** Other threads would read and write in real time: here it is done at once, and known in the next turn of the event loop. */
 export const installFiles = ({ busy }: Time): void => {
   const atOnce = (work: Work): Work => {
@@ -31,6 +36,6 @@ export const installFiles = ({ busy }: Time): void => {
       }
     };
   };
-  Object.assign(files, Object.fromEntries(Object.entries(USED).map(([name, work]) => [name, atOnce(work as Work)])));
+  for (const [name, work] of Object.entries(USED)) current.set(name, atOnce(work as Work));
   syncBuiltinESMExports();
 };

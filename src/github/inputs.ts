@@ -1,3 +1,4 @@
+// For the first bundle, which masks secrets before @actions/core is loaded. The rest uses toolkit.ts.
 import { command, type Sink } from './commands.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -5,18 +6,17 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 export interface Inputs {
   /** What was given, trimmed, by input name; an input that is empty or absent is not in it. */
   readonly values: Readonly<Record<string, string>>;
-  /** Names that this action does not have, in lower case: the runner passes them on with a mere warning. */
+  /** Names that this action does not have, in lower case: keys of `with:`, or variables of the job. */
   readonly unknown: readonly string[];
 }
 
 const PREFIX = 'INPUT_';
 
 /** The runner gives `fail-on-rollback` as `INPUT_FAIL-ON-ROLLBACK`: upper case, spaces become `_`, hyphens stay. */
-export const readInputs = (environment: Environment, names: readonly string[]): Inputs => {
+export const scanInputs = (environment: Environment, names: readonly string[]): Inputs => {
   const given = Object.entries(environment).flatMap(([key, value]): readonly (readonly [string, string])[] => {
-    const upper = key.toUpperCase();
-    if (!upper.startsWith(PREFIX) || value === undefined || value.trim() === '') return [];
-    return [[upper.slice(PREFIX.length).toLowerCase(), value.trim()]];
+    if (!key.startsWith(PREFIX) || key !== key.toUpperCase() || value === undefined || value.trim() === '') return [];
+    return [[key.slice(PREFIX.length).toLowerCase(), value.trim()]];
   });
   const known = new Set(names);
   return {

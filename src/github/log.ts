@@ -5,7 +5,7 @@ import { cut, plain, visible } from '../report/escape.ts';
 import { command, neutralised, type Sink } from './commands.ts';
 
 export interface ActionLog extends Log {
-  /** Seen as an annotation of the run too. GitHub shows ten of a step; further ones are plain lines. */
+  /** Seen as an annotation of the run too. GitHub shows ten warnings and ten errors of a step; further ones are plain lines. */
   warning(text: string): void;
   error(text: string): void;
   /** Text of several lines, folded under a title. Their indentation stays: they may be there to be pasted. */
@@ -24,15 +24,17 @@ const ANNOTATIONS = 10;
 export const createLog = (print: Sink, hide: (text: string) => string = (text) => text): ActionLog => {
   const clean = (text: string, most?: number): string => plain(hide(text), most);
   let open: string | null = null;
-  let annotations = 0;
+  const annotations = { warning: 0, error: 0 };
   const endGroup = (): void => {
     if (open !== null) print(command('endgroup', ''));
     open = null;
   };
   const annotate = (level: 'warning' | 'error', text: string): void => {
-    annotations += 1;
+    annotations[level] += 1;
     print(
-      annotations > ANNOTATIONS ? neutralised(`${level}: ${clean(text, 2_000)}`) : command(level, clean(text, 2_000)),
+      annotations[level] > ANNOTATIONS
+        ? neutralised(`${level}: ${clean(text, 2_000)}`)
+        : command(level, clean(text, 2_000)),
     );
   };
   return {

@@ -1,6 +1,5 @@
-import { basename } from 'node:path';
+import { getState, saveState } from '@actions/core';
 import { field, textAt } from './json.ts';
-import { addToFile } from './runner-files.ts';
 
 /** What main leaves for the post step: whose rollout it was, and whether anything is left to do. */
 export interface SavedState {
@@ -12,11 +11,11 @@ export interface SavedState {
 
 const KEY = 'rollout';
 
-export const saveRun = (state: SavedState): void => addToFile('GITHUB_STATE', KEY, JSON.stringify(state));
+export const saveRun = (state: SavedState): void => saveState(KEY, JSON.stringify(state));
 
 /** null when main saved nothing: it never got as far as taking the lock. */
 export const loadRun = (): SavedState | null => {
-  const text = process.env[`STATE_${KEY}`] ?? '';
+  const text = getState(KEY);
   if (text === '') return null;
   const json: unknown = parse(text);
   const namespace = textAt(json, 'target', 'namespace');
@@ -34,9 +33,3 @@ const parse = (text: string): unknown => {
     return null;
   }
 };
-
-/**
- * Main and post are one program. The runner starts post by a name of its own: a word that main leaves for it would be
- * missing where main was cancelled before it could leave one, and post would release.
- */
-export const isPost = (script: string): boolean => basename(script) === 'post.js';

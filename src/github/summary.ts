@@ -1,6 +1,7 @@
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { summary } from '@actions/core';
 import type { Ms } from '../core/units.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import { type Extras, renderSummary } from '../report/comment.ts';
@@ -35,9 +36,11 @@ export interface SummaryFile extends Pick<SummaryReporter, 'path'> {
 export const createSummaryFile = ({ context, warn }: Pick<SummaryOptions, 'context' | 'warn'>): SummaryFile => {
   let path: string | null = null;
   let said = false;
+  // The toolkit's `summary` is a singleton that caches its buffer and its path: each writer gets its own.
+  const jobSummary = Object.create(summary) as typeof summary;
   const write = async (text: string): Promise<void> => {
     try {
-      if (context.summaryPath !== null) await writeFile(context.summaryPath, text);
+      if (context.summaryPath !== null) await jobSummary.emptyBuffer().addRaw(text).write({ overwrite: true });
       // A folder of its own: two steps of a job may run side by side.
       path ??= join(await mkdtemp(join(context.temporary ?? tmpdir(), 'canary-rollout-')), 'report.md');
       await writeFile(path, text);

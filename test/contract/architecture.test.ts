@@ -87,6 +87,7 @@ const NEVER: Readonly<Record<string, readonly string[]>> = {
 
 // The only places that know a library. A library that is not named here may not be imported in src/ at all.
 const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
+  '@actions/core': ['github'],
   '@actions/github': ['github'],
   '@kubernetes/client-node': ['kube'],
   'node-fetch': ['net'],

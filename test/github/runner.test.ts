@@ -2,20 +2,25 @@ import { EventEmitter } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { Outcome } from '../../src/core/outcome.ts';
 import { annotate } from '../../src/github/annotations.ts';
 import { command, neutralised } from '../../src/github/commands.ts';
 import { readContext } from '../../src/github/context.ts';
-import { readInputs } from '../../src/github/inputs.ts';
+import { scanInputs } from '../../src/github/inputs.ts';
 import { latestOnly } from '../../src/github/latest.ts';
 import { attempt, createLog, outliveReaders } from '../../src/github/log.ts';
 import { podLogsIn } from '../../src/github/reporters.ts';
 import { onCancel } from '../../src/github/signals.ts';
 import { createSummaryReporter } from '../../src/github/summary.ts';
+import { readInputs } from '../../src/github/toolkit.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { promoted, STORIES } from '../fakes/stories.ts';
 import { aContext } from './server.ts';
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+});
 
 const contextOf = (payload: unknown, environment: Record<string, string> = {}) => {
   const path = join(mkdtempSync(join(tmpdir(), 'event-')), 'event.json');
@@ -51,16 +56,20 @@ test("a runner's file that cannot be written is a warning", () => {
 
 describe('inputs', () => {
   test('are read by their hyphened names, trimmed, and empty ones are absent', () => {
-    const environment = { 'INPUT_FAIL-ON-ROLLBACK': ' false\n', INPUT_IMAGE: '', INPUT_WEIGHTS: '5, 10', PATH: '/bin' };
+    const environment = { 'INPUT_FAIL-ON-ROLLBACK': ' false\n', INPUT_IMAGE: '', INPUT_WEIGHTS: '5, 10' };
+    const [names, values] = [
+      ['fail-on-rollback', 'image', 'weights'],
+      { 'fail-on-rollback': 'false', weights: '5, 10' },
+    ];
+    for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
 
-    expect(readInputs(environment, ['fail-on-rollback', 'image', 'weights'])).toEqual({
-      values: { 'fail-on-rollback': 'false', weights: '5, 10' },
-      unknown: [],
-    });
+    // The first bundle masks what it finds, so it must find what the toolkit does.
+    expect(scanInputs({ ...environment, input_image: 'a', PATH: '/bin' }, names)).toEqual({ values, unknown: [] });
+    expect(readInputs(names)).toEqual(values);
   });
 
   test('that the action does not have are found', () => {
-    expect(readInputs({ INPUT_WEIGHT: '5' }, ['weights']).unknown).toEqual(['weight']);
+    expect(scanInputs({ INPUT_WEIGHT: '5' }, ['weights']).unknown).toEqual(['weight']);
   });
 });
 
@@ -214,6 +223,12 @@ describe('the log', () => {
     expect(lines.filter((line) => line.startsWith('::warning::'))).toHaveLength(10);
     expect(lines.at(-1)).toBe('warning: w11');
   });
+
+  test('annotates an error after ten warnings', () => {
+    const lines = logged((log) => [...Array.from({ length: 10 }, () => log.warning('w')), log.error('e')]);
+
+    expect(lines.at(-1)).toBe('::error::e');
+  });
 });
 
 describe('annotations', () => {
@@ -285,6 +300,8 @@ describe('the job summary', () => {
   test('is replaced as a whole, and lies as a file for later steps', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'summary-'));
     const summaryPath = join(folder, 'summary.md');
+    writeFileSync(summaryPath, '');
+    vi.stubEnv('GITHUB_STEP_SUMMARY', summaryPath);
     const reporter = createSummaryReporter({
       context: aContext({ summaryPath, temporary: folder }),
       podLines: false,
@@ -302,6 +319,7 @@ describe('the job summary', () => {
 
   test('that cannot be written is one warning', async () => {
     const warnings: string[] = [];
+    vi.stubEnv('GITHUB_STEP_SUMMARY', '/does/not/exist/summary.md');
     const reporter = createSummaryReporter({
       context: aContext({ summaryPath: '/does/not/exist/summary.md' }),
       podLines: false,

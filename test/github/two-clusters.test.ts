@@ -62,11 +62,10 @@ interface RunOptions {
 
 const aRun = ({ mark = null, cluster, context = {} }: RunOptions) => {
   const warnings: string[] = [];
-  const summaryPath = join(folder, `${mark}.md`);
   const marks = Array.isArray(mark) ? [...mark] : [mark];
-  const { all } = buildReporters({
+  const { all, reportPath } = buildReporters({
     client: createClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
-    context: aContext({ summaryPath, ...context }),
+    context: aContext({ temporary: folder, ...context }),
     settings: {
       target: { namespace: 'shop', deployment: 'checkout', ...(cluster === undefined ? {} : { cluster }) },
       comment: 'auto',
@@ -85,7 +84,7 @@ const aRun = ({ mark = null, cluster, context = {} }: RunOptions) => {
     Promise.all(all.map((reporter) => reporter.conclude({ kind: 'finished', rollout }, [], [])));
   return {
     warnings,
-    summary: () => readFileSync(summaryPath, 'utf8'),
+    summary: () => readFileSync(reportPath() ?? '', 'utf8'),
     report: (step = 2) => Promise.all(all.map((reporter) => reporter.report(named(aRollout({ step })), []))),
     end: (rollout: Rollout) => endAsSaved(named(rollout)),
     endAsSaved,
