@@ -1,6 +1,9 @@
 import { relative, sep } from 'node:path';
+import { INPUTS } from './config/inputs/inputs.ts';
+import { ignoredWarning, keysOfWith } from './config/inputs/undeclared.ts';
 import { type ConfigRead, type ConfigText, readSpec } from './config/read.ts';
 import type { Catalogue } from './config/release/routes.ts';
+import { hiderOf } from './config/secrets/without-credentials.ts';
 import { credentialsIn } from './config/text/credentials.ts';
 import { DEFAULT_CONFIG_PATHS, missingFile, pathProblem } from './config/text/path.ts';
 import { unquoted } from './config/text/quotes.ts';
@@ -10,8 +13,7 @@ import { unlessFollowed } from './config/unless-followed.ts';
 import { groupOf } from './core/objects/objects.ts';
 import type { Issue } from './core/outcome.ts';
 import type { ControlSpec, Spec } from './core/spec.ts';
-import { maskSecrets } from './github/inputs.ts';
-import { printLine } from './github/log.ts';
+import { mask, readInputs } from './github/toolkit.ts';
 import { readWorkspaceFile } from './github/workspace-file.ts';
 import { PRESET_NAMES } from './metrics/presets/index.ts';
 import { STORES } from './metrics/stores/index.ts';
@@ -22,6 +24,27 @@ import type { Process } from './start.ts';
 /** `${{ github.workspace }}/k8s/web.yaml` names a file of the workspace too. */
 export const withinWorkspace = (path: string, workspace: string): string =>
   path.startsWith(`${workspace}${sep}`) ? relative(workspace, path) : path;
+
+/** `GITHUB_WORKFLOW_REF` is `owner/name/.github/workflows/FILE@REF`. */
+const keysInWorkflow = ({ environment, context }: Process): readonly string[] => {
+  const path = /\/(\.github\/workflows\/[^/@]+)@/.exec(environment['GITHUB_WORKFLOW_REF'] ?? '')?.[1];
+  const read = path === undefined ? null : readWorkspaceFile(context.workspace ?? process.cwd(), path);
+  return keysOfWith({
+    workflow: read?.kind === 'read' ? read.text : '',
+    job: environment['GITHUB_JOB'] ?? '',
+    action: environment['GITHUB_ACTION_REPOSITORY'] ?? '',
+  });
+};
+
+/** An undeclared name is an error only where the workflow file shows it under `with:`. Any other is ignored with a warning. */
+export const withInputs = (run: Process): Process => {
+  const values = readInputs(INPUTS.map(({ name }) => name));
+  const written = run.inputs.unknown.length === 0 ? [] : keysInWorkflow(run);
+  const ignored = run.inputs.unknown.filter((name) => !written.includes(name));
+  if (ignored.length > 0 && !run.isPost)
+    run.log.warning(hiderOf({ inputs: values, unknownInputs: ignored, file: null })(ignoredWarning(ignored)));
+  return { ...run, inputs: { values, unknown: run.inputs.unknown.filter((name) => written.includes(name)) } };
+};
 
 /** The config file: the one named, or the usual one when it is there. */
 const readFile = ({
@@ -66,7 +89,7 @@ export const configure = (run: Process): ConfigRead => {
 export const configureAs = (run: Process, as: 'own' | 'followed'): ConfigRead => {
   const { issue, ...files } = readFile(run);
   // None belongs there, and whoever put one there has published it already.
-  maskSecrets(credentialsIn(files.file?.text ?? ''), printLine);
+  mask(credentialsIn(files.file?.text ?? ''));
   const { values, unknown } = run.inputs;
   const workspace = run.context.workspace ?? process.cwd();
   const { temporary } = run.context;

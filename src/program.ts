@@ -1,7 +1,7 @@
 import { connectTo, meansOf, type Shell, shellOf, storeOf, token } from './compose.ts';
 import { NO_METRICS } from './config/release/followed.ts';
 import type { Settings } from './config/settings.ts';
-import { askedIn, configure, configureAgain, isMigration } from './configure.ts';
+import { askedIn, configure, configureAgain, isMigration, withInputs } from './configure.ts';
 import type { Control } from './control.ts';
 import type { Outcome } from './core/outcome.ts';
 import { misconfigured, rejection, unconnected } from './core/rejection.ts';
@@ -239,7 +239,9 @@ const crashed = (run: Process, error: unknown): number => {
 
 /** All that a process does, to its exit. */
 export const program = async (run: Process): Promise<void> => {
-  const code = await (run.isPost ? runPost(run) : runMain(run)).catch((error: unknown) => crashed(run, error));
+  const code = await (run.isPost ? runPost(withInputs(run)) : runMain(withInputs(run))).catch((error: unknown) =>
+    crashed(run, error),
+  );
   // Open keep-alive connections must not hold the step.
   process.stdout.write('', () => process.exit(code));
 };

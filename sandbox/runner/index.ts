@@ -212,9 +212,10 @@ export const runAction = async (options: RunOptions): Promise<RunResult> => {
   const env = {
     ...systemEnv(temp),
     ...githubEnv(options, workspace, temp),
-    ...inputEnv(action, options),
     GITHUB_EVENT_PATH: eventPath,
     ...options.env,
+    // Every declared input replaces the job's variable of the same name: actions/runner 02523b9, Handler.cs.
+    ...inputEnv(action, options),
   };
   const deaths = [options.die, options.crash].filter((signal) => signal !== undefined);
   const mortal = { ...options, ...(deaths.length > 0 && { die: AbortSignal.any(deaths) }) };

@@ -27,7 +27,7 @@ import { asList, asMeant, typedInput } from './typed-inputs.ts';
 export interface ConfigText {
   /** Only those that were given, by their kebab-case name. An empty text counts as not given. */
   readonly inputs: Readonly<Record<string, string>>;
-  /** Names given in the workflow that action.yml does not have. */
+  /** Keys of the step's `with:` that action.yml does not have. */
   readonly unknownInputs: readonly string[];
   /** null when there is none. */
   readonly file: ConfigFile | null;

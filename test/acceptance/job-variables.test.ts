@@ -1,0 +1,94 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { scratchFolder } from '../../sandbox/scratch.ts';
+import { expectRejected, GOOD, inShop, type Release } from './shop.ts';
+import { begin, HOLDING } from './steering.ts';
+
+const RUNNER = {
+  GITHUB_ACTION_REPOSITORY: 'acme/canary-rollout',
+  GITHUB_WORKFLOW_REF: 'acme/checkout/.github/workflows/release.yml@refs/heads/main',
+};
+
+/** A checkout whose release step has this line under `with:`. Another action and another job have `version`. */
+const checkout = (line: string): string => {
+  const workspace = scratchFolder('canary-job-variables-');
+  onTestFinished(() => rmSync(workspace, { recursive: true }));
+  mkdirSync(join(workspace, '.github/workflows'), { recursive: true });
+  writeFileSync(
+    join(workspace, '.github/workflows/release.yml'),
+    `jobs:
+  release:
+    steps:
+      - { uses: azure/setup-helm@v4, with: { version: '3' } }
+      - { uses: acme/canary-rollout@v1, with: { ${line} } }
+  other:
+    steps:
+      - { uses: acme/canary-rollout@v1, with: { version: '3' } }
+`,
+  );
+  return workspace;
+};
+
+const ignored = ({ annotations }: Release): readonly string[] =>
+  annotations.flatMap(({ level, message }) => (level === 'warning' && message.startsWith('Ignored') ? [message] : []));
+
+describe('a variable INPUT_* of the job', () => {
+  const env = { ...RUNNER, INPUT_VERSION: '7', INPUT_GITHUB_TOKEN: 'x', 'INPUT_NODE-VERSION': '24' };
+
+  test.each([
+    ['without a checkout', () => ({})],
+    ['with a checkout', () => ({ workspace: checkout('deployment: checkout') })],
+  ])('does not reject a release %s', (_, options) =>
+    inShop({ post: true }, async (shop) => {
+      const release = await shop.release({}, { env, ...options() });
+
+      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
+      expect(ignored(release)).toEqual([expect.stringContaining('`version`, `github_token`, `node-version`')]);
+      expect(release.post?.annotations).toEqual([]);
+    })(),
+  );
+
+  test(
+    'does not replace an input, in whatever case it is written',
+    inShop({}, async (shop) => {
+      const release = await shop.release({}, { env: { INPUT_IMAGE: 'other:1', input_command: 'plan' } });
+
+      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
+      expect(JSON.stringify(shop.object('Deployment', 'checkout'))).toContain(GOOD);
+    }),
+  );
+
+  test(
+    'does not reject an abort',
+    inShop({}, async (shop) => {
+      const running = begin(shop, { interval: '60s' });
+      await running.said(HOLDING);
+      await shop.release({ command: 'abort', image: '' }, { env: { INPUT_CONTEXTS: 'a', INPUT_ENV: 'prod' } });
+
+      expect((await running.ended).outputs).toMatchObject({ status: 'aborted' });
+    }),
+  );
+});
+
+describe('an undeclared key of `with:`', () => {
+  test(
+    'rejects the release when the workflow file is checked out',
+    inShop({}, async (shop) => {
+      const release = await shop.release({ 'dry-run': 'true' }, { env: RUNNER, workspace: checkout('Dry-Run: true') });
+
+      expectRejected(shop, release, 'invalid-config');
+      expect(release.summary).toContain('`command: plan`');
+    }),
+  );
+
+  test(
+    'is a warning with a suggestion when it is not',
+    inShop({}, async (shop) => {
+      const release = await shop.release({ command: 'plan', wieghts: '5' }, { env: RUNNER });
+
+      expect(release.outputs['status']).toBe('planned');
+      expect(ignored(release)).toEqual([expect.stringContaining('did you mean `weights`?')]);
+    }),
+  );
+});
