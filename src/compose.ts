@@ -15,11 +15,11 @@ import { type FanOut, fanOut } from './drive/reporting.ts';
 import { createFleet, type Fleet } from './fleet/index.ts';
 import { createClient, type GitHubClient } from './github/client.ts';
 import { runOf } from './github/context.ts';
-import { maskSecrets } from './github/inputs.ts';
 import { readJobFile } from './github/job-file.ts';
-import { printLine } from './github/log.ts';
-import { buildReporters, type Reporters } from './github/reporters.ts';
+import { createOutbox, type Outbox, saveUnsent } from './github/outbox.ts';
+import { buildReporters, type Reporters, type ReportSettings } from './github/reporters.ts';
 import { saveRun } from './github/state.ts';
+import { mask } from './github/toolkit.ts';
 import { createWaits, type Waits } from './github/waits.ts';
 import { ownRef } from './github/workflow-files.ts';
 import { createWorkflows } from './github/workflows.ts';
@@ -49,6 +49,7 @@ export interface Shell {
   readonly journal: Journal;
   readonly reporters: Reporters;
   readonly reports: FanOut;
+  readonly outbox: Outbox;
   /** null: nobody outside of GitHub is told. */
   readonly witness: ReturnType<typeof receiversOf>;
   readonly github: GitHubClient | null;
@@ -64,42 +65,54 @@ export interface Shell {
 type Asked = Pick<Spec | ControlSpec, 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
   Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs'>>;
 
+const reportSettingsOf = (run: Process, settings: Settings, asked: Asked | null, named: Named): ReportSettings => {
+  // What was refused as a name is still in the inputs as it was written.
+  const written = (name: string): string | null => {
+    const value = run.inputs.values[name];
+    return value === undefined || isDnsSubdomain(value) ? (value ?? null) : hideWritten(run)(value);
+  };
+  return {
+    target: {
+      namespace: asked?.namespace ?? written('namespace'),
+      deployment: asked?.deployment ?? written('deployment') ?? '',
+      ...named,
+    },
+    clusters: settings.clusters,
+    comment: settings.comment,
+    commitStatus: settings.commitStatus,
+    podLogs: asked?.podLogs ?? 'off',
+    steers: asked !== null && !('images' in asked),
+  };
+};
+
 export const shellOf = (run: Process, settings: Settings, asked: Asked | null): Shell => {
-  const { context, log, inputs } = run;
+  const { context, log } = run;
   const waits = createWaits();
   const github =
     settings.githubToken === null ? null : createClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits });
   const warn = (text: string): void => log.warning(text);
   const clusterMark = createClusterMark();
   const named: Named = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
-  // What was refused as a name is still in the inputs as it was written.
-  const written = (name: string): string | null => {
-    const value = inputs.values[name];
-    return value === undefined || isDnsSubdomain(value) ? (value ?? null) : hideWritten(run)(value);
-  };
-  const reporters = buildReporters({
+  const reportSettings = reportSettingsOf(run, settings, asked, named);
+  const outbox = createOutbox({
     client: github,
+    settings: reportSettings,
+    clusterMark: clusterMark.of,
+    sending: (unsent) => saveUnsent(unsent, context.temporary),
+  });
+  const reporters = buildReporters({
+    client: outbox.client,
     context,
-    settings: {
-      target: {
-        namespace: asked?.namespace ?? written('namespace'),
-        deployment: asked?.deployment ?? written('deployment') ?? '',
-        ...named,
-      },
-      clusters: settings.clusters,
-      comment: settings.comment,
-      commitStatus: settings.commitStatus,
-      podLogs: asked?.podLogs ?? 'off',
-      steers: asked !== null && !('images' in asked),
-    },
+    settings: reportSettings,
     now: systemClock.now,
     warn,
-    clusterMark: clusterMark.of,
+    clusterMark: outbox.clusterMark,
   });
   const fleet = createFleet({ ...run, client: github, settings, workload: asked?.workload, now: systemClock.now });
   const witness = receiversOf(run, settings, fleet.kept);
-  const reports = fanOut([...reporters.all, fleet.records, ...(witness === null ? [] : [witness])], warn);
-  return { journal: createJournal(), reporters, reports, witness, github, waits, clusterMark, named, fleet };
+  const all = [outbox.reporter, ...reporters.all, fleet.records, ...(witness === null ? [] : [witness])];
+  const reports = fanOut(all, warn);
+  return { journal: createJournal(), reporters, reports, outbox, witness, github, waits, clusterMark, named, fleet };
 };
 
 const receiversOf = ({ environment, context, cancelled, log }: Process, { receivers }: Settings, named: Named) =>
@@ -188,7 +201,7 @@ const sourceOf = ({ environment }: Process, { sources }: Asked, cluster: Cluster
     clock: systemClock,
     environment,
     readFile: readJobFile,
-    mask: (secrets) => maskSecrets(secrets, printLine),
+    mask,
   });
   const source = createSources(sources, { ...ways, cluster, clock: systemClock });
   const rest = source && readingAhead(source, sources, { cluster, clock: systemClock });

@@ -14,8 +14,11 @@ import { type Asker, findAsker, mayNotRelease } from './github/asker.ts';
 import { fitsRollout } from './github/chatops.ts';
 import { resolveContext, runOf } from './github/context.ts';
 import { attempt, printLine } from './github/log.ts';
+import { loadUnsent, saveUnsent, type Unsent } from './github/outbox.ts';
 import { writeOutputs } from './github/outputs.ts';
+import { patient } from './github/patient.ts';
 import { withPullRequest } from './github/pull-request.ts';
+import { resend } from './github/resend.ts';
 import { loadRun, saveRun } from './github/state.ts';
 import { openThread, type Thread } from './github/thread.ts';
 import { listOpen } from './kube/open-rollouts.ts';
@@ -75,7 +78,7 @@ const threadOf = (run: Process, shell: Shell, word: string): Thread => {
   const warn = (text: string): void => run.log.warning(text);
   return openThread({
     ...shell.named,
-    client: shell.github,
+    client: shell.outbox.replyClient,
     context: run.context,
     command: word,
     now: systemClock.now,
@@ -119,7 +122,8 @@ const commanded = async (
   settings: Settings,
   proven: () => void,
 ): Promise<Released> => {
-  const asker = await findAsker(run.context, shell.github, spec.command);
+  const github = shell.github && patient(shell.github, run.cancelled, run.log.headline);
+  const asker = await findAsker(run.context, github, spec.command);
   if (!('ok' in asker)) return released(rejection(asker.refused.code, asker.refused.text));
   proven();
   const ids = newIds();
@@ -171,6 +175,9 @@ const conclude = async (
   run.log.headline(statusDescription(outcome, systemClock.now(), shell.named.cluster));
   const left = loadRunOfThis(outcome);
   if (left !== null) attempt(run.log, 'state for the post step', () => saveRun(left));
+  const { unsent } = shell.outbox;
+  if (run.isPost) await retryReports(run, unsent);
+  else attempt(run.log, 'state for the post step', () => saveUnsent(unsent(), run.context.temporary));
   return code;
 };
 
@@ -199,8 +206,25 @@ const loadRunOfThis = (outcome: Outcome): Parameters<typeof saveRun>[0] | null =
 
 const POST_MS = 4 * 60_000;
 
-/** Finishes what main was not given the time for: same holder, the state from the cluster, driven to its end. */
+/** Never fails the job. */
+const retryReports = async (run: Process, unsent: () => Unsent | null): Promise<void> => {
+  try {
+    const reports = unsent();
+    const token = reports === null ? null : configureAgain(run).settings.githubToken;
+    if (reports !== null && token !== null) await resend(reports, { ...run, token });
+  } catch (error) {
+    run.log.warning(`The final report was not sent: ${error instanceof Error ? error.message : String(error)}`);
+  }
+};
+
 const runPost = async (run: Process): Promise<number> => {
+  const code = await finishRollout(run);
+  await retryReports(run, loadUnsent);
+  return code;
+};
+
+/** Finishes what main was not given the time for: same holder, the state from the cluster, driven to its end. */
+const finishRollout = async (run: Process): Promise<number> => {
   const saved = loadRun();
   if (saved === null || saved.finished) return 0;
   run.log.headline('canary-rollout: main did not finish this rollout; finishing it now');
@@ -237,11 +261,11 @@ const crashed = (run: Process, error: unknown): number => {
   return 1;
 };
 
+const step = async (run: Process): Promise<number> => (run.isPost ? runPost : runMain)(withInputs(run));
+
 /** All that a process does, to its exit. */
 export const program = async (run: Process): Promise<void> => {
-  const code = await (run.isPost ? runPost(withInputs(run)) : runMain(withInputs(run))).catch((error: unknown) =>
-    crashed(run, error),
-  );
+  const code = await step(run).catch((error: unknown) => crashed(run, error));
   // Open keep-alive connections must not hold the step.
   process.stdout.write('', () => process.exit(code));
 };

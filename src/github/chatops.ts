@@ -7,6 +7,7 @@ import type { GitHubClient } from './client.ts';
 import { type CommentEvent, type CommentSeen, commentOf } from './comment-event.ts';
 import type { RunContext } from './context.ts';
 import { lackOf, permissionOf } from './permission.ts';
+import { problemText } from './trouble.ts';
 
 /** A comment that may steer: re-read from GitHub, by somebody who may write to the repository. */
 export interface Proof {
@@ -37,6 +38,12 @@ const refusal = (code: ReasonCode, text: string): Refused => ({
 });
 const untrusted = (text: string): Refused => refusal('untrusted-event', text);
 const refused = (text: string): Refused => refusal('command-refused', text);
+
+/** Unverified, even `abort` would let anybody who can comment end a release. Both other ways need no API request. */
+const rateLimited = (why: string): Refused =>
+  refused(
+    `the comment and its author could not be verified: ${why}; to abort now, cancel the release's workflow run, or run \`command: abort\` from a \`workflow_dispatch\``,
+  );
 
 export interface CommandLine {
   readonly name: string;
@@ -75,6 +82,7 @@ export const provenCommand = async (
     permissionOf(github, repository, person),
   ]);
   if (typeof createdAt !== 'number') return createdAt;
+  if (permission.kind === 'unknown' && permission.isRateLimited) return rateLimited(permission.why);
   const lack = lackOf(permission, person.login);
   if (lack !== null) return refused(lack);
   return {
@@ -103,6 +111,7 @@ const readAgain = async (
     comment_id: id,
   });
   if (!answer.ok && answer.problem.kind === 'not-found') return refused('the comment is not there any more');
+  if (!answer.ok && answer.problem.kind === 'rate-limited') return rateLimited(problemText(answer.problem, ''));
   if (!answer.ok) return refused(`the comment could not be read again (${answer.problem.message})`);
   const now = commentOf(answer.value);
   if (!isSame(now, then)) return refused('the comment was changed; write a new one');

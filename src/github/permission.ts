@@ -1,12 +1,13 @@
 import { plain } from '../report/escape.ts';
 import type { GitHubClient } from './client.ts';
 import { numberAt, textAt } from './json.ts';
+import { problemText } from './trouble.ts';
 
 export type Permission =
   | { readonly kind: 'may' }
   | { readonly kind: 'may-not'; readonly role: string }
   /** Not known is not allowed. */
-  | { readonly kind: 'unknown'; readonly why: string };
+  | { readonly kind: 'unknown'; readonly why: string; readonly isRateLimited?: true };
 
 const WRITING = new Set(['admin', 'maintain', 'write']);
 const READING = new Set(['triage', 'read', 'none']);
@@ -27,6 +28,8 @@ export const permissionOf = async (
     repo: repository.name,
     username: person.login,
   });
+  if (!answer.ok && answer.problem.kind === 'rate-limited')
+    return { kind: 'unknown', why: problemText(answer.problem, ''), isRateLimited: true };
   if (!answer.ok) {
     return answer.problem.kind === 'not-found'
       ? { kind: 'may-not', role: 'none' }

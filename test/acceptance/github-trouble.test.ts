@@ -20,7 +20,7 @@ const ANSWERS: readonly (readonly [what: string, answer: GitHubFault['answer'], 
   ['403', { kind: 'status', code: 403 }, /403/],
   ['404', { kind: 'status', code: 404 }, /404/],
   ['422', { kind: 'status', code: 422 }, /422/],
-  ['429', { kind: 'status', code: 429, retryAfterSeconds: 600 }, /rate limit/],
+  ['429', { kind: 'status', code: 429, retryAfterSeconds: 3_600 }, /rate limit/],
   ['500', { kind: 'status', code: 500 }, /500/],
   ['nothing', { kind: 'reset' }, /not reached/],
 ];

@@ -22,9 +22,11 @@ export interface Turn {
   readonly alone: () => Promise<void>;
 }
 
+export const SHARED_MARKER = '<!-- canary-rollout-clusters:';
+
 /** Of a commit: the waves of two commits of one pull request may be under way together. */
 const markerOf = ({ namespace, deployment }: Shared, sha: string): string =>
-  `<!-- canary-rollout-clusters:${markerText(`${namespace}/${deployment}/${sha}`)} -->`;
+  `${SHARED_MARKER}${markerText(`${namespace}/${deployment}/${sha}`)} -->`;
 
 type Comment = (context: RunContext, text: string, isLast: boolean) => Promise<void>;
 
