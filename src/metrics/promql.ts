@@ -1,4 +1,6 @@
 import { parser } from '@prometheus-io/lezer-promql';
+import { linearOf } from '../core/promql/arithmetic.ts';
+import { isCall, parseQuery } from '../core/promql/expression.ts';
 import { promqlDurationMs } from '../core/text/promql-duration.ts';
 import type { Ms } from '../core/units.ts';
 
@@ -63,18 +65,11 @@ const toSelector = (node: Node, expression: string): Selector => {
 const unquote = (literal: string): string => literal.slice(1, -1);
 
 /** What a query multiplies a `histogram_quantile` by; null: it is something else than that and numbers. */
-export const quantileFactor = (expression: string): number | null => {
-  const numberOf = (node: Node | null): number =>
-    Number(node === null ? Number.NaN : expression.slice(node.from, node.to));
-  const factorOf = (node: Node | null): number => {
-    if (node?.name === 'ParenExpr') return factorOf(node.firstChild);
-    if (node?.getChild('FunctionIdentifier')?.firstChild?.name === 'HistogramQuantile') return 1;
-    if (node?.getChild('Div')) return factorOf(node.firstChild) / numberOf(node.lastChild);
-    if (!node?.getChild('Mul')) return Number.NaN;
-    return factorOf(node.firstChild) * numberOf(node.lastChild) || factorOf(node.lastChild) * numberOf(node.firstChild);
-  };
-  const factor = factorOf(parser.parse(expression).topNode.firstChild);
-  return factor > 0 ? factor : null;
+export const quantileFactor = (query: string): number | null => {
+  const expression = parseQuery(query);
+  if (expression === null) return null;
+  const { offset, factor, of } = linearOf(expression);
+  return offset === 0 && factor > 0 && isCall(of, 'histogram_quantile') ? factor : null;
 };
 
 /** The shortest `[…]` behind a selector, without subqueries; null: there is none, or it is no plain duration. */

@@ -1,6 +1,8 @@
 import type { Plan } from '../plan.ts';
+import { nodesOf, readable } from '../promql/tree.ts';
 import type { MetricSpec } from '../spec.ts';
 import { toldAfter } from '../stores/planned.ts';
+import { placeholdersIn } from '../text/placeholders.ts';
 import type { Ms } from '../units.ts';
 
 /** A point has the time at which its scrape began, and can be asked for when that is over. */
@@ -9,19 +11,15 @@ const STORED_MS: Ms = 1_000;
 /** What a query reads beside the newest points: nothing, the window that it is given, or a range of its own. */
 type Reach = 'nothing' | 'window' | 'range';
 
-/** Texts of a query in which a bracket means nothing. */
-export const QUOTED = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/g;
-const WINDOW = /\[\s*\{\{\s*window\s*\}\}[^\]]*\]/g;
-/** Outside of quotes PromQL has brackets for ranges only. */
-const RANGE = /\[|\boffset\b|@/;
-
-export const unquoted = (query: string): string => query.replaceAll(QUOTED, '""');
-
+/** By the syntax tree, which has these nodes even where MetricsQL makes the query invalid as PromQL. */
 export const reachOf = (query: string): Reach => {
-  const bare = unquoted(query);
-  const rest = bare.replaceAll(WINDOW, '');
-  if (RANGE.test(rest)) return 'range';
-  return rest === bare ? 'nothing' : 'window';
+  const windows = placeholdersIn(query).filter(({ name }) => name === 'window');
+  const reaches = nodesOf(readable(query).top).flatMap((node): readonly Reach[] => {
+    if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') return ['range'];
+    if (node.name !== 'MatrixSelector' && node.name !== 'SubqueryExpr') return [];
+    return [windows.some(({ from }) => from === node.getChild('DurationExpr')?.from) ? 'window' : 'range'];
+  });
+  return reaches.includes('range') ? 'range' : (reaches[0] ?? 'nothing');
 };
 
 /** Index of a step, or the return of the traffic to the updated stable. */

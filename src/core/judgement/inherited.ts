@@ -1,8 +1,9 @@
+import { parseQuery, selectorsOf } from '../promql/expression.ts';
 import type { Rollout } from '../rollout.ts';
 import type { MeasuredSpec } from '../spec.ts';
 import { placeholdersIn } from '../text/placeholders.ts';
 import type { Ms } from '../units.ts';
-import { reachOf, shortestWindow, unquoted } from './asking.ts';
+import { reachOf, shortestWindow } from './asking.ts';
 import { measure } from './threshold.ts';
 
 /** `level:metric:rate5m`, https://prometheus.io/docs/practices/rules/#naming */
@@ -20,7 +21,8 @@ const holdsOldVersion = (
   if (store !== undefined || endpoint !== undefined || placeholdersIn(query).some(({ name }) => name === 'pods'))
     return null;
   const reach = reachOf(query);
-  if (reach === 'range' || RECORDED_RANGE.test(unquoted(query)))
+  const isRecorded = selectorsOf(parseQuery(query)).some(({ metric }) => RECORDED_RANGE.test(metric ?? ''));
+  if (reach === 'range' || isRecorded)
     return 'the range of the query still holds the old version, which was beyond the limit; `[{{window}}]` would not';
   const areEnding = stage.name === 'return-some' && now - stage.since < ENDING_MS + shortestWindow(plan);
   return reach === 'nothing' && areEnding
