@@ -25,6 +25,8 @@ const MEAN = queryOf(
   'mean latency',
   `sum(http_request_duration_seconds_sum{${PODS}}) / sum(http_request_duration_seconds_count{${PODS}})`,
 );
+/** A version that never fails has no series for this selector. */
+const ERRORS_ONLY = `- { name: errors, query: 'sum(rate(http_requests_total{${PODS}, code=~"5.."}[{{window}}])) or vector(0)', max: 0.5 }\n`;
 
 /** The same release, judged in another way. */
 export interface Way {
@@ -36,6 +38,7 @@ export interface Way {
 export const WAYS = {
   counted: { name: 'counted, scraped every second', metrics: ERRORS_METRIC, scrapeSeconds: 1 },
   query: { name: '`query` with {{window}}, every second', metrics: P99, scrapeSeconds: 1 },
+  errorsOnly: { name: '`query` for errors only, every second', metrics: ERRORS_ONLY, scrapeSeconds: 1 },
   slowCounted: { name: 'counted, every 15 s', metrics: ERRORS_METRIC, scrapeSeconds: 15 },
   slowWindow: { name: '`query` with {{window}}, every 15 s', metrics: P99, scrapeSeconds: 15 },
   slowPlain: { name: '`query` without, every 15 s', metrics: MEAN, scrapeSeconds: 15 },

@@ -9,4 +9,6 @@ export const METRIC_ALLOWANCES = {
   failing: 'failing-stable',
   /** It counts, whatever it is called. */
   gauge: 'not-a-counter',
+  /** The gate is right, although stable's value suggests another unit, direction or selector. */
+  gate: 'unusual-gate',
 } as const;

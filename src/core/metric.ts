@@ -90,6 +90,15 @@ export interface OpenReading extends Reading {
   readonly warmth: 'cold' | 'started' | 'warm';
 }
 
+/** 5xx responses in the series of `requests` that the series of `failures` lack. */
+export interface UncountedErrors {
+  readonly errors: number;
+  /** What `failures` counted meanwhile, where it is another metric. */
+  readonly counted: number;
+  /** The newest point that was read. */
+  readonly until: Ms;
+}
+
 /** The part of a metric's state that comparing readings adds to. */
 export type Compared = Pick<MetricState, 'streams' | 'responses' | 'latency'>;
 
@@ -148,6 +157,8 @@ export interface MetricState {
   readonly scrapedUntil?: Ms;
   /** Counters went down without a restart, so some requests were not counted. */
   readonly isPartial?: true;
+  /** Of a user's own `requests` and `failures`, from the first such response on. */
+  readonly uncounted?: Readonly<Record<Arm, UncountedErrors>>;
   /** Of a preset's failures. */
   readonly responses?: readonly StepResponses[] | undefined;
   readonly traffic?: TrafficCounts | undefined;

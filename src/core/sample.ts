@@ -73,6 +73,10 @@ export type BoundQuery = {
       readonly counters?: true;
       readonly points?: true;
       readonly cut?: Cut;
+      /** Selectors that show when the version is scraped, for when the query's own have no series. The best first. */
+      readonly targets?: readonly string[];
+      /** Its default value, such as `or vector(0)`, does not count until one of `targets` was scraped twice. */
+      readonly needsTarget?: true;
       /** During a rollout: its `min` is above 0, so that 0 passes nothing. */
       readonly failsAtZero?: true;
       /** Before the start: what the canary will be held to. */

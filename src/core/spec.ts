@@ -250,6 +250,19 @@ export interface MeasuredSpec extends CommonMetric {
   /** Failed measurements of the whole rollout at which it is rolled back; the weight stands while one fails. null: off. */
   readonly failedChecks: number | null;
   readonly everyMs: Ms;
+  /** Limits that were written with a unit, such as `99%`, for the plan. */
+  readonly written?: { readonly min?: string; readonly max?: string };
+  /** Preflight runs and removes them. */
+  readonly stableChecks?: readonly StableCheck[];
+}
+
+/** A suspicion about a query or its limits that only stable's data can confirm. */
+export interface StableCheck {
+  /** Stable's value lies in this interval, or this other query returns nothing. */
+  readonly when: { readonly above: number; readonly upTo: number | null } | { readonly isEmpty: string };
+  readonly severity: 'error' | 'warning';
+  readonly message: string;
+  readonly advice: string | null;
 }
 
 /** How evidence becomes a verdict. */

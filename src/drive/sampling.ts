@@ -1,9 +1,13 @@
+import { reachOf } from '../core/judgement/asking.ts';
+import { subjectOf } from '../core/judgement/metric-state.ts';
 import { cutOf } from '../core/judgement/own-range.ts';
 import type { Seen } from '../core/objects/objects.ts';
+import { namesOf } from '../core/placeholder-names.ts';
 import type { Target } from '../core/plan.ts';
+import { hasDefaultValue, targetSelectors } from '../core/promql/scrape-targets.ts';
 import type { Rollout } from '../core/rollout.ts';
 import type { BoundQuery, Sample } from '../core/sample.ts';
-import type { MetricSpec, Placeholder } from '../core/spec.ts';
+import type { MeasuredSpec, MetricSpec, Placeholder } from '../core/spec.ts';
 import { bindEndpoint, bindText } from '../core/text/endpoint-placeholders.ts';
 import { bindPlaceholders } from '../core/text/placeholders.ts';
 import type { Arm, Ms } from '../core/units.ts';
@@ -21,11 +25,7 @@ const valuesOf = (
   pods: string | null,
   windowMs: Ms,
 ): Readonly<Record<Placeholder, string>> => ({
-  namespace: target.namespace,
-  deployment: arm === 'stable' ? target.deployment : target.canaryDeployment,
-  service: (arm === 'stable' ? target.service : target.canaryService) ?? target.service ?? '',
-  route: target.routes[0]?.name ?? '',
-  arm,
+  ...namesOf(target, arm),
   pods: pods ?? NO_PODS,
   window: `${Math.max(1, Math.ceil(windowMs / 1000))}s`,
 });
@@ -59,6 +59,22 @@ interface During {
   readonly isJoined?: boolean;
 }
 
+/** Not for a range of the query's own: the scrape interval says nothing about when that is filled. */
+const withTargets = (query: BoundQuery, spec: MetricSpec, bind: (text: string) => string): BoundQuery => {
+  const targets =
+    spec.kind === 'measured' && reachOf(spec.query) !== 'range' ? targetSelectors(spec.query).map(bind) : [];
+  return query.kind === 'measured' && targets.length > 0 ? { ...query, targets } : query;
+};
+
+/** Prometheus needs up to this long to discover and scrape new pods. Later a version without series may just be idle. */
+const DISCOVERY_MS: Ms = 30_000;
+
+const needsTarget = (spec: MeasuredSpec, arm: Arm, { rollout, now }: During): boolean =>
+  arm === subjectOf(rollout) &&
+  spec.onNoData === 'wait' &&
+  now - (rollout.stage.verifiedAt ?? rollout.stage.since) < Math.min(DISCOVERY_MS, rollout.plan.timings.noDataMs / 2) &&
+  hasDefaultValue(spec.query);
+
 const toBeJudged = (
   query: BoundQuery,
   spec: MetricSpec,
@@ -70,6 +86,7 @@ const toBeJudged = (
   return {
     ...query,
     ...(cut !== null && { cut: { ...cut, query: bind(cut.query), earlier: cut.earlier.map(bind) } }),
+    ...(needsTarget(spec, query.arm, during) && { needsTarget: true }),
     ...((spec.min ?? 0) > 0 && { failsAtZero: true }),
   };
 };
@@ -101,7 +118,8 @@ export const bindQueries = (
       if (spec.store !== undefined)
         return { ...boundQuery(spec, common, (text) => text, options.raw ?? null), store: { ...spec.store, values } };
       const bind = (text: string): string => bindPlaceholders(text, values);
-      return toBeJudged(boundQuery(spec, common, bind, options.raw ?? null), spec, bind, options.during);
+      const query = withTargets(boundQuery(spec, common, bind, options.raw ?? null), spec, bind);
+      return toBeJudged(query, spec, bind, options.during);
     }),
   );
 };

@@ -77,6 +77,7 @@ export const metricState = z.object({
   routes: z.array(text).max(100).exactOptional(),
   scrapedUntil: instant.exactOptional(),
   isPartial: z.literal(true).exactOptional(),
+  uncounted: perArm(z.object({ errors: count, counted: count, until: instant })).exactOptional(),
   responses: z.array(responses).max(100).optional(),
   traffic: traffic.optional(),
   degraded: z.object({ since: instant, at: instant, index: step, ratio: count }).optional(),

@@ -32,6 +32,13 @@ export const gaugesIn = (query: Counters, why: (name: string) => string | null):
   });
 };
 
+/** A name is only a convention. Preflight refuses the series if stable's history shows that they fall. */
+export const recordedRatesIn = (query: Counters): readonly Finding[] =>
+  gaugesIn(query, (name) => (isRecordedRate(name) ? 'is a recorded rate by its name' : null)).map((finding) => ({
+    ...finding,
+    severity: 'warning',
+  }));
+
 const gauge = ({ metric }: Counters, key: string, what: string): Finding => ({
   severity: 'error',
   code: 'metric-invalid',

@@ -1,4 +1,5 @@
 import { parser } from '@prometheus-io/lezer-promql';
+import { selectsGrpcErrors } from '../core/promql/statuses.ts';
 import { type Matcher, readSelector } from './scrape/selector.ts';
 import { FIXED } from './statuses.ts';
 
@@ -70,7 +71,9 @@ export const withoutFailures = (query: string): Filled | null => {
 };
 
 /** What leaves any success out by `!=` or `!~` takes the words for it that the label does not have. */
-const asksForFailures = ({ label, operator, matches }: Matcher): boolean => {
+const asksForFailures = (matcher: Matcher): boolean => {
+  const { label, operator, matches } = matcher;
+  if (selectsGrpcErrors(matcher)) return true;
   const taken = SUCCESSES.filter(matches).length;
   const isWithoutSuccess = operator.startsWith('!') ? taken < SUCCESSES.length : taken === 0;
   return !FIXED.includes(label) && isWithoutSuccess && FAILURES.some(matches);

@@ -1,4 +1,5 @@
 import { METRIC_ALLOWANCES } from '../core/metric-allowances.ts';
+import { patternInstead } from '../core/promql/statuses.ts';
 import type { Finding } from '../core/reason.ts';
 import type { LabelledSeries } from './prometheus-answer.ts';
 import { type Matcher, readSelector } from './scrape/selector.ts';
@@ -30,11 +31,11 @@ export const nothingLeftOut = (
 };
 
 /** A label for errors comes with the first one. */
-const isAgainstFailures = ({ label, operator, matches }: Matcher): boolean =>
-  operator.startsWith('!') &&
-  !/error/i.test(label) &&
-  ['', '200'].every(matches) &&
-  !['500', '5xx', '5XX'].every(matches);
+const isAgainstFailures = (matcher: Matcher): boolean => {
+  const { label, operator, matches } = matcher;
+  if (!operator.startsWith('!') || /error/i.test(label)) return false;
+  return patternInstead(matcher) !== null || (['', '200'].every(matches) && !['500', '5xx', '5XX'].every(matches));
+};
 
 const doubtOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
   const { text, label, matches } = matcher;

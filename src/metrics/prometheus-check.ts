@@ -3,7 +3,7 @@ import type { Finding } from '../core/reason.ts';
 import type { BoundQuery } from '../core/sample.ts';
 import type { Ms } from '../core/units.ts';
 import type { SourceCheck } from '../ports/metric-source.ts';
-import { gaugesIn, isRecordedRate } from './gauges.ts';
+import { recordedRatesIn } from './gauges.ts';
 import { beyondLastBucket } from './last-bucket.ts';
 import { withoutFailures } from './no-failures.ts';
 import { nothingLeftOut, successesLeftIn } from './nothing-left-out.ts';
@@ -15,6 +15,7 @@ import { withoutSuccesses } from './prometheus-sample.ts';
 import { withoutReplicas } from './prometheus-series.ts';
 import { onlyFailures, unseenFailures, unseenInside } from './prometheus-unseen.ts';
 import { rangeOf, scalarsIn, selectorsIn, shortestRange } from './promql.ts';
+import { firstSeries } from './targets.ts';
 
 /** Raw points are read whole each time: more often than this they would weigh more on the store than they tell. */
 const PACE_MS = 5_000;
@@ -43,9 +44,17 @@ const NO_FINDINGS = { findings: [], notices: [] } as const;
 
 const checkQuery = async (ask: Ask, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
   const checked = await checkKind(ask, query, signal);
-  if (query.kind === 'measured') return checked;
-  const rates = gaugesIn(query, (name) => (isRecordedRate(name) ? 'is a recorded rate by its name' : null));
-  return { ...checked, findings: [...checked.findings, ...rates] };
+  if (query.kind === 'measured') {
+    const others = checked.raw.length === 0 ? (query.targets ?? []) : [];
+    const scraped = await firstSeries(
+      ask,
+      others.map((one) => rangeOf(one, RAW_RANGE)),
+      null,
+      signal,
+    );
+    return { ...checked, raw: [...checked.raw, ...(scraped ?? [])] };
+  }
+  return { ...checked, findings: [...checked.findings, ...recordedRatesIn(query)] };
 };
 
 const checkKind = (ask: Ask, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {

@@ -8,6 +8,7 @@ import { boundOf, toBuckets, toSeries, withoutReplicas } from './prometheus-seri
 import { rangeOf, selectorsIn, sumOfHistogram } from './promql.ts';
 import { readSelector } from './scrape/selector.ts';
 import { FIXED } from './statuses.ts';
+import { isUnscraped } from './targets.ts';
 
 /**
  * How far before `from` raw points are asked for, so that each series' last point before it is there. As long as
@@ -153,6 +154,8 @@ const missing = (
 /** Only where the store has something to leave out: a shorter range also changes a rate, which is taken over all of it. */
 const sampleWithCut = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
   const { cut } = query;
+  if (query.needsTarget === true && (await isUnscraped(ask, query.targets ?? [], to, signal)))
+    return { metric: query.metric, arm: query.arm, kind: 'no-data', why: 'empty' };
   const sample = await sampleMeasured(ask, query, to, signal);
   if (cut === undefined || sample.kind !== 'value') return sample;
   const counts = cut.earlier.map((range) => `count(count_over_time(${range}))`);

@@ -1,3 +1,4 @@
+import { patternInstead } from '../core/promql/statuses.ts';
 import type { Matcher } from './scrape/selector.ts';
 
 /** What a matcher that nothing satisfies yet has to expect of a label with these values. */
@@ -69,6 +70,8 @@ export const prospectOf = (matcher: Matcher, values: readonly string[]): Prospec
     ...LISTS.filter((list) => values.some((value) => list.includes(value)) && !isOfOther(list, values)),
   ];
   if (lists.some((list) => list.some(matches))) return { kind: 'will' };
+  const pattern = values.every(isStatus) ? patternInstead(matcher) : null;
+  if (pattern !== null) return { kind: 'never', instead: pattern };
   if (isWord(matcher)) return { kind: 'open' };
   if (values.every(isCode)) return { kind: 'never', instead: asCodes(matcher) };
   if (values.every(isClass)) return { kind: 'never', instead: asClasses(matcher, classes) };

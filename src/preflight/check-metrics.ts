@@ -15,7 +15,7 @@ import type { Ms } from '../core/units.ts';
 import { hasErrors } from '../drive/findings.ts';
 import { bindQueries } from '../drive/sampling.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { MetricSource } from '../ports/metric-source.ts';
+import type { MetricSource, SourceCheck } from '../ports/metric-source.ts';
 import type { Preset } from '../ports/preset.ts';
 import type { Workload } from '../ports/workload.ts';
 import { allowing } from './allowances.ts';
@@ -24,6 +24,7 @@ import { browsing } from './own-counters.ts';
 import { whereOf } from './preset-findings.ts';
 import { withSeriesRead } from './preset-signals.ts';
 import { resolvePresets } from './presets.ts';
+import { confirmedChecks, withoutChecks } from './stable-checks.ts';
 import { calibrateAll, type Past, pastOf, readPast, sampleOf, withoutProbes } from './stable-history.ts';
 
 export interface MetricsInput {
@@ -47,6 +48,9 @@ export type CheckedMetrics = Pick<
 
 /** Prometheus is not asked more often, and knows nothing newer. */
 const USUAL_PACE_MS: Ms = 5_000;
+
+/** Providers that aggregate into buckets publish them minutes late. */
+const RECENT_MS: Ms = 15 * 60_000;
 
 const NOTHING: CheckedMetrics = {
   metrics: [],
@@ -81,7 +85,7 @@ const checkOnce = async (input: MetricsInput, target: Target, seen: Seen): Promi
   );
   if (hasErrors(resolved.findings)) return { ...NOTHING, findings: resolved.findings };
   const queries = ask(resolved.metrics);
-  const answered = await source.check(queries, signal);
+  const answered = await checkOnStable(input, source, resolved.metrics, ask);
   const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = answered;
   const { allow } = spec.surroundings;
   // A preset's selectors are known to be right.
@@ -97,7 +101,7 @@ const checkOnce = async (input: MetricsInput, target: Target, seen: Seen): Promi
   // While the fewest of them are judged, one that differs by chance weighs most.
   const stablePods = input.workload.observe(seen, target).stable?.replicas ?? 1;
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
-  const checked = { metrics: resolved.metrics, scrapeIntervalMs, counterIntervalMs, paceMs };
+  const checked = { metrics: resolved.metrics.map(withoutChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
   if (hasErrors(findings)) return { ...checked, calibrations: {}, findings };
   const [read, ahead] = await Promise.all([readPast(input, source, queries), source.readAhead?.(queries, signal)]);
   const probes = probesOf(input, target, seen);
@@ -115,10 +119,28 @@ const checkOnce = async (input: MetricsInput, target: Target, seen: Seen): Promi
   return {
     ...checked,
     ...calibrated,
-    metrics: resolved.metrics.map((metric) => calibrated.metrics.find(({ name }) => name === metric.name) ?? metric),
+    metrics: checked.metrics.map((metric) => calibrated.metrics.find(({ name }) => name === metric.name) ?? metric),
     ahead: ahead ?? undefined,
     findings: [...findings, ...calibrated.findings, ...allowing(untold.map(mild), allow), ...workers, ...thin],
   };
+};
+
+/** The source's own check, and then the checks that the configuration left to stable's data. */
+const checkOnStable = async (
+  { spec, now, signal }: MetricsInput,
+  source: MetricSource,
+  metrics: readonly MetricSpec[],
+  bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
+): Promise<SourceCheck> => {
+  const answered = await source.check(bind(metrics), signal);
+  const confirmed = await confirmedChecks(
+    metrics,
+    async (metric) => (await source.sample(bind([metric]), now - RECENT_MS, now, signal))[0],
+  );
+  // A suspicious gate is no reason to hold up a rollback.
+  const mild = (finding: Finding): Finding =>
+    spec.command === 'rollback' ? { ...finding, severity: 'warning' } : finding;
+  return { ...answered, findings: [...confirmed.map(mild), ...answered.findings] };
 };
 
 /** Of the containers that are released: a sidecar answers its own probes. */

@@ -30,7 +30,7 @@ describe('the name of a recorded series', () => {
 });
 
 describe('a check', () => {
-  test('refuses recorded rates in a store as requests, failures and histogram', async () => {
+  test('warns of names of recorded rates in a store as requests, failures and histogram', async () => {
     const { source } = storeWith(
       samplesOf('a:r:rate5m{code="500"} 3\na:b:rate5m{le="0.5"} 1\na:b:rate5m{le="+Inf"} 1'),
     );
@@ -41,6 +41,7 @@ describe('a check', () => {
 
     const { findings } = await source.check(queries, signal);
 
+    expect(findings.map(({ severity }) => severity)).toEqual(['warning', 'warning', 'warning']);
     expect(findings.map(({ message, allow }) => `${allow} ${message}`)).toEqual([
       'not-a-counter `requests` needs counters, whose increase is taken here, and a:r:rate5m is a recorded rate by its name.',
       'not-a-counter `failures` needs counters, whose increase is taken here, and a:r:rate5m is a recorded rate by its name.',

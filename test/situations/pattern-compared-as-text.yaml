@@ -10,7 +10,7 @@ with:
           / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))
       min: 0.95
 users: httproute/web
-ends: rejected invalid-config
+ends: rejected metric-not-found
 shows:
   - '!~'
 ---

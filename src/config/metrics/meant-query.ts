@@ -1,3 +1,4 @@
+import type { MetricFields } from './metric-fields.ts';
 import { LONGEST_QUERY, nodesOf, onlySelector, type PromqlUse, promqlProblems, readable } from './promql.ts';
 
 /** The time that a dashboard or Flagger looks at: https://grafana.com/docs/grafana/latest/datasources/prometheus/template-variables/ */
@@ -38,17 +39,21 @@ const counterIn = (text: string): string => {
   return (isOfCounter ? onlySelector(top, query) : null) ?? query;
 };
 
-/** A text with its quotes, in which a backslash may stand before any character. */
-const TEXT = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'/gs;
 /** Those that PromQL knows: https://prometheus.io/docs/prometheus/latest/querying/basics/#string-literals */
 const UNKNOWN_ESCAPE = /\\(?:([abfnrtv\\"'0-7xuU])|(.))/gs;
 
 /** `code=~"5\d\d"`, as regular expressions are written elsewhere: every store refuses the `\d`, which needs a second backslash. */
 const escaped = (query: string): string =>
-  query.replace(TEXT, (text) =>
-    text.replace(UNKNOWN_ESCAPE, (whole: string, _known?: string, other?: string) =>
-      other === undefined ? whole : `\\\\${other}`,
-    ),
+  nodesOf(readable(query).top)
+    .filter(({ name, from }) => name === 'StringLiteral' && query.charAt(from) !== '`')
+    .reduceRight(
+      (text, { from, to }) => text.slice(0, from) + withEscapes(text.slice(from, to)) + text.slice(to),
+      query,
+    );
+
+const withEscapes = (literal: string): string =>
+  literal.replace(UNKNOWN_ESCAPE, (whole: string, _known?: string, other?: string) =>
+    other === undefined ? whole : `\\\\${other}`,
   );
 
 /** `expr` of a dashboard as it stands in its file, with or without the quotes round it: all of its own have a backslash. */
@@ -63,11 +68,36 @@ const fromJson = (text: string): string => {
 const uncopied = (text: string): string =>
   fromJson(text).replace(/[“”„]/g, '"').replace(/[‘’]/g, "'").replaceAll('\u00a0', ' ').trimEnd().replace(/;$/, '');
 
-/** A query with slips that leave no doubt, as it was meant. Any other is as it was written, for the places of its mistakes. */
+/**
+ * A valid query is returned as it is. An invalid one is returned with the fewest corrections that make it valid, or else as it
+ * was written, so that errors point to the right place.
+ */
 export const meantQuery = (text: string, use: PromqlUse): string => {
+  if (text.length > LONGEST_QUERY) return text;
   const query = escaped(text);
   if (promqlProblems(query, use).length === 0) return query;
-  const plain = spelt(escaped(uncopied(text)));
-  const meant = use === 'expression' ? plain : counterIn(plain);
-  return promqlProblems(meant, use).length === 0 ? meant : query;
+  const corrected = [query, escaped(uncopied(text))].map((one) =>
+    use === 'expression' ? spelt(one) : counterIn(spelt(one)),
+  );
+  return corrected.find((one) => promqlProblems(one, use).length === 0) ?? query;
 };
+
+const LONGEST_SHOWN = 300;
+
+const USES: Readonly<Record<string, PromqlUse>> = {
+  query: 'expression',
+  requests: 'counter',
+  failures: 'counter',
+  histogram: 'histogram',
+};
+
+/** One warning for each query that is not sent as it was written. */
+export const corrections = ({ scalar }: MetricFields): readonly string[] =>
+  Object.entries(USES).flatMap(([key, use]) => {
+    const written = scalar(key)?.text.trim() ?? '';
+    const meant = meantQuery(written, use).trim();
+    if (meant === written) return [];
+    const line = meant.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
+    const shown = line.length > LONGEST_SHOWN || line.includes('`') ? '`command: plan` shows' : `\`${line}\``;
+    return [`\`${key}\` cannot be used as written, and is read as ${shown}. Write it that way to remove this warning`];
+  });

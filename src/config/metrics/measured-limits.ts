@@ -1,8 +1,11 @@
+import { constantOf } from '../../core/promql/arithmetic.ts';
+import { isOperator, parseQuery } from '../../core/promql/expression.ts';
 import type { MeasuredSpec } from '../../core/spec.ts';
 import { parseDuration } from '../text/durations.ts';
 import { increaseProblem, parsePercentage } from '../text/ratios.ts';
 import { entryOf } from '../text/tree.ts';
 import { listed } from '../text/words.ts';
+import { reportAmbiguousUnit } from './limit-units.ts';
 import type { MetricFields } from './metric-fields.ts';
 
 const EVERY_DEFAULT_MS = 10_000;
@@ -20,6 +23,7 @@ export const readMeasuredLimits = (fields: MetricFields): Limits => {
       tree.place,
       `a metric with \`query\` needs a limit: at least one of ${listed(LIMITS)}${limitWithin(fields.scalar('query')?.text ?? '')}`,
     );
+  reportAmbiguousUnit(fields, ['min', 'max']);
   if (min !== null && max !== null && min > max) report(tree.place, `\`min\` ${min} is above \`max\` ${max}`);
   if (entryOf(tree, 'failure-limit') !== null && entryOf(tree, 'failed-checks') !== null)
     report(
@@ -38,9 +42,10 @@ export const readMeasuredLimits = (fields: MetricFields): Limits => {
 
 /** An alert compares for what is bad, a condition for what is good: only the user knows which this is. */
 const limitWithin = (query: string): string => {
-  const [, sign, limit] = /([<>])=?\s*(\d[\d.e+-]{0,20})\s*$/.exec(query) ?? [];
-  if (limit === undefined) return '';
-  const [alert, condition] = sign === '>' ? ['max', 'min'] : ['min', 'max'];
+  const whole = parseQuery(query) ?? undefined;
+  const limit = isOperator(whole, '>', '>=', '<', '<=') ? constantOf(whole?.args[1]) : null;
+  if (limit === null) return '';
+  const [alert, condition] = isOperator(whole, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
   return `; take the comparison out of the query, and write \`${alert}: ${limit}\` if it says what is bad, as an alert does, else \`${condition}: ${limit}\``;
 };
 

@@ -12,16 +12,16 @@ import { formatDuration } from '../text/durations.ts';
 import { entryOf, type MapTree, type Place, type Report, type Reports, type Tree } from '../text/tree.ts';
 import { below, quote, suggestion } from '../text/words.ts';
 import { readEvidenceLimits } from './evidence-limits.ts';
-import { meantQuery } from './meant-query.ts';
+import { conversionsOf, reportAmbiguousUnit, unitWarnings } from './limit-units.ts';
+import { corrections, meantQuery } from './meant-query.ts';
 import { readMeasuredLimits } from './measured-limits.ts';
 import { fieldsOf, type MetricFields } from './metric-fields.ts';
 import { kindOf } from './metric-kinds.ts';
 import { unitOfBound } from './number-words.ts';
 import { isOfPods, reportPodsKeys } from './pods-preset.ts';
 import { presetNamed } from './preset-words.ts';
-import { metricNameOf, type PromqlUse, promqlProblems, tellsArmsApart } from './promql.ts';
-import { meaningProblems } from './promql-meaning.ts';
-import { vainLimits } from './vain-limits.ts';
+import { type PromqlUse, promqlProblems } from './promql.ts';
+import { withQueryChecks } from './query-checks.ts';
 
 const LONGEST_NAME = 80;
 const LONGEST_UNIT = 16;
@@ -107,10 +107,13 @@ const readMetric = (tree: MapTree, known: Known, reports: Reports): AskedMetric 
   if (metric?.kind === 'preset') reportPreset(fields, known.presets);
   if (isOfPods(metric)) reportPodsKeys(fields);
   if (!sound || name === null || metric === null) return null;
+  const isPromql = endpoint === null && known.store === null;
+  const conversions = metric.kind === 'preset' ? [] : unitWarnings(fields);
+  for (const text of [...(isPromql ? corrections(fields) : []), ...conversions])
+    reports.warn(`metric ${quote(name)}: ${text}`);
   if (endpoint !== null) return atEndpoint(metric, endpoint, fields, reports);
   if (known.store !== null) return asStored(metric, known.store, reports.warn);
-  doubtMetric(metric, fields, reports);
-  return metric;
+  return withQueryChecks(metric, fields, reports);
 };
 
 type Common = Pick<AskedMetric, 'name' | 'onNoData' | 'dryRun' | 'replicaLabels'>;
@@ -140,6 +143,7 @@ const metricOf = (kind: AskedMetric['kind'], common: Common, fields: MetricField
     case 'latency': {
       const histogram = query('histogram', 'histogram');
       reportBoundless(fields);
+      reportAmbiguousUnit(fields, ['bound']);
       const bound = fields.number('bound');
       return { kind, ...common, histogram, bound, unit: readUnit(fields), ...readEvidenceLimits(fields) };
     }
@@ -147,9 +151,10 @@ const metricOf = (kind: AskedMetric['kind'], common: Common, fields: MetricField
       return {
         kind,
         ...common,
-        query: sinceWeight(query('query', 'expression'), fields),
+        query: query('query', 'expression'),
         unit: readUnit(fields),
         ...readMeasuredLimits(fields),
+        ...conversionsOf(fields),
       };
     case 'preset': {
       const preset = presetNamed(fields.scalar('preset')?.text ?? '');
@@ -166,15 +171,6 @@ const metricOf = (kind: AskedMetric['kind'], common: Common, fields: MetricField
     }
   }
 };
-
-/**
- * `sum(rate(x[5m]))` with `min` is the least traffic, and in a weight that has just begun most of the five minutes were
- * before it: the same rate since then is what can be meant. A share has the same time on both sides.
- */
-const sinceWeight = (query: string, { number }: MetricFields): string =>
-  number('min') === null || query.includes('/')
-    ? query
-    : query.replace(/(\brate\s*\([^()[\]]*)\[\d+[smh]\]/g, '$1[{{window}}]');
 
 /** A preset has a name already; every other metric is given one. */
 const readName = ({ tree, scalar, report }: MetricFields, names: Map<string, Place>): string | null => {
@@ -241,46 +237,4 @@ const readQuery = ({ scalar, report }: MetricFields, key: string, use: PromqlUse
     report(place, hidden ? `${message} (character ${offset + 1} of the query)` : message);
   }
   return query.trim();
-};
-
-/** By their keys. */
-const queriesOf = (metric: AskedMetric): Readonly<Record<string, string>> => {
-  switch (metric.kind) {
-    case 'counted':
-      return { requests: metric.requests, failures: metric.failures };
-    case 'latency':
-      return { histogram: metric.histogram };
-    case 'measured':
-      return { query: metric.query };
-    case 'preset':
-      return {};
-  }
-};
-
-/** What is sound, and cannot tell a bad version. */
-const doubtMetric = (metric: AskedMetric, { placeOf }: MetricFields, { doubt, warn }: Reports): void => {
-  for (const [key, query] of Object.entries(queriesOf(metric)))
-    for (const { message } of meaningProblems(query)) doubt(placeOf(key), message);
-  const limits = metric.kind === 'measured' ? vainLimits(metric) : [];
-  for (const { key, message, isSure } of limits)
-    if (isSure) doubt(placeOf(key), message);
-    else warn(`metric ${quote(metric.name)}: ${message}`);
-  warnOfSelectors(metric, warn);
-  warnOfSeries(metric, warn);
-};
-
-/** Warned of only: pods that are read themselves are told apart anyway, and beside other metrics it does no harm. */
-const warnOfSelectors = (metric: AskedMetric, warn: Reports['warn']): void => {
-  if (!Object.values(queriesOf(metric)).every(tellsArmsApart))
-    warn(
-      `metric ${quote(metric.name)} reads the same for canary and stable: select by \`{{pods}}\`, \`{{deployment}}\`, \`{{service}}\` or \`{{arm}}\``,
-    );
-};
-
-const warnOfSeries = (metric: AskedMetric, warn: Reports['warn']): void => {
-  const series = metric.kind === 'latency' ? metricNameOf(metric.histogram) : null;
-  if (series !== null && !series.endsWith('_bucket'))
-    warn(
-      `metric ${quote(metric.name)}: \`histogram\` reads ${quote(series)}, which does not end in \`_bucket\` as the series of a classic histogram do`,
-    );
 };

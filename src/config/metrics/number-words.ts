@@ -1,4 +1,9 @@
+import { rounded } from '../../core/promql/arithmetic.ts';
+import { parseQuery } from '../../core/promql/expression.ts';
 import { entryOf, type MapTree } from '../text/tree.ts';
+import { meantQuery } from './meant-query.ts';
+import { type Dimension, scaleOf } from './query-scale.ts';
+import { shareOf, wholeOf } from './shares.ts';
 
 const NUMBER = '(-?\\d+(?:\\.\\d+)?)';
 const PLAIN = new RegExp(`^${NUMBER}$`);
@@ -11,68 +16,99 @@ const CONDITIONS: Readonly<Record<string, RegExp>> = {
 };
 const TIME = new RegExp(`^${NUMBER}\\s*(ms|milliseconds?|s|secs?|seconds?)$`, 'i');
 const PERCENTAGE = new RegExp(`^${NUMBER}\\s*%$`);
+const BYTES = new RegExp(`^${NUMBER}\\s*([kKMGT])(i?)B?$`);
+const MILLICORES = new RegExp(`^${NUMBER}m$`);
 
-/**
- * A number as people write limits, in the unit that the metric has. null: none, or one that could be two. What a metric
- * measures is in its name: https://prometheus.io/docs/practices/naming/#base-units
- */
+/** A number as people write limits, in the unit that the query returns. null: none, or its scale is ambiguous. */
 export const numberMeant = (key: string, text: string, metric: MapTree): number | null => {
   if (PLAIN.test(text)) return Number(text);
   if (WITH_COMMA.test(text)) return Number(text.replace(',', '.'));
   const compared = CONDITIONS[key]?.exec(text)?.[1];
   if (compared !== undefined) return Number(compared);
-  const query = ['query', 'histogram'].map((one) => textIn(metric, one)).join('');
-  const seconds = secondsIn(text);
-  if (seconds !== null) return key === 'bound' && textIn(metric, 'preset') !== '' ? seconds : timeIn(query, seconds);
-  const quantity = quantityIn(query, text);
-  if (quantity !== null) return quantity;
-  const share = PERCENTAGE.exec(text)?.[1];
-  return share === undefined || !query.includes('/') ? null : shareIn(query, Number(share));
+  const quantity = quantityOf(text);
+  if (quantity === null) return null;
+  if (key === 'bound' && quantity.dimension === 'time' && textIn(metric, 'preset') !== '') return quantity.value;
+  const found = unitOf(metric, quantity.dimension);
+  return found === null ? null : rounded(quantity.value * found.unit.factor);
 };
 
-const secondsIn = (text: string): number | null => {
+export interface Quantity {
+  readonly dimension: Dimension;
+  /** As a fraction, or in seconds, bytes or cores. */
+  readonly value: number;
+}
+
+/** `5%`, `500ms`, and `512Mi` or `500m` as in the resources of a pod. */
+export const quantityOf = (text: string): Quantity | null => {
   const [, time, unit = ''] = TIME.exec(text) ?? [];
-  return time === undefined ? null : Number(time) / (/^m/i.test(unit) ? 1000 : 1);
+  if (time !== undefined) return { dimension: 'time', value: Number(time) / (/^m/i.test(unit) ? 1000 : 1) };
+  const [, count, prefix = '', binary] = BYTES.exec(text) ?? [];
+  const power = 'KMGT'.indexOf(prefix.toUpperCase()) + 1;
+  if (count !== undefined) return { dimension: 'bytes', value: Number(count) * (binary ? 1024 : 1000) ** power };
+  const [cores, percentage] = [MILLICORES.exec(text)?.[1], PERCENTAGE.exec(text)?.[1]];
+  if (cores !== undefined) return { dimension: 'cores', value: Number(cores) / 1000 };
+  return percentage === undefined ? null : { dimension: 'ratio', value: Number(percentage) / 100 };
 };
 
 /** Which histogram a preset finds is not known yet: a bound that was written with its unit is kept in seconds. */
 export const unitOfBound = (metric: MapTree): { readonly boundUnit?: 's' } =>
-  secondsIn(textIn(metric, 'bound').trim()) === null ? {} : { boundUnit: 's' };
+  quantityOf(textIn(metric, 'bound').trim())?.dimension === 'time' ? { boundUnit: 's' } : {};
 
-const textIn = (metric: MapTree, key: string): string => {
+export const textIn = (metric: MapTree, key: string): string => {
   const value = entryOf(metric, key)?.value;
   return value?.kind === 'scalar' ? value.text : '';
 };
 
-const rounded = (value: number): number => Number(value.toPrecision(12));
+export interface Unit {
+  readonly name: string;
+  readonly symbols: readonly string[];
+  readonly dimension: Dimension;
+  readonly factor: number;
+  /** Completes "the query returns …". */
+  readonly words: string;
+}
 
-/** Without its texts, in which any sign may stand. */
-const bare = (query: string): string => query.replace(/"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'/g, '');
+export const UNITS: readonly Unit[] = [
+  { name: 'ratio', symbols: [], dimension: 'ratio', factor: 1, words: 'a ratio from 0 to 1' },
+  { name: 'percent', symbols: ['%'], dimension: 'ratio', factor: 100, words: 'a percentage from 0 to 100' },
+  { name: 'seconds', symbols: ['s', 'sec', 'secs'], dimension: 'time', factor: 1, words: 'seconds' },
+  { name: 'milliseconds', symbols: ['ms', 'msec', 'msecs'], dimension: 'time', factor: 1000, words: 'milliseconds' },
+  { name: 'bytes', symbols: ['b'], dimension: 'bytes', factor: 1, words: 'bytes' },
+  { name: 'cores', symbols: [], dimension: 'cores', factor: 1, words: 'cores' },
+];
 
-const THOUSANDFOLD = /\*\s*(?:1000|1e3)\s*$|^\s*(?:1000|1e3)\s*\*/i;
-const THOUSANDTH = /\/\s*(?:1000|1e3)\s*$/i;
-
-const timeIn = (query: string, seconds: number): number | null => {
-  const [isOfSeconds, isOfMs] = ['seconds', '(?:milliseconds|ms)'].map((unit) =>
-    new RegExp(`_${unit}(?:_bucket|_sum|_max)?\\b`).test(query),
-  );
-  const conversion = isOfMs === true ? THOUSANDTH : THOUSANDFOLD;
-  if (isOfSeconds === isOfMs || /1000|1e3/i.test(bare(query).replace(conversion, ''))) return null;
-  return rounded(isOfMs === conversion.test(query) ? seconds : seconds * 1000);
+export const unitNamed = (text: string | null): Unit | undefined => {
+  const lower = text?.trim().toLowerCase() ?? '';
+  return UNITS.find(({ name, symbols }) => name === lower || symbols.includes(lower));
 };
 
-const BYTES = new RegExp(`^${NUMBER}\\s*([kKMGT])(i?)B?$`);
-const MILLICORES = new RegExp(`^${NUMBER}m$`);
+export interface QueryUnit {
+  readonly unit: Unit;
+  /** `proved`: the query is a part of a counter over all of it. `inferred`: from arithmetic and names. */
+  readonly source: 'proved' | 'declared' | 'inferred' | 'guessed';
+  /** What the query and `unit` say, where they disagree. */
+  readonly conflict: { readonly inferred: Unit; readonly declared: Unit } | null;
+}
 
-/** `512Mi` and `500m`, as the resources of a pod have them. What a query multiplies or divides has another unit. */
-const quantityIn = (query: string, text: string): number | null => {
-  if (/[*/]/.test(bare(query))) return null;
-  const [, count, prefix = '', binary] = BYTES.exec(text) ?? [];
-  if (count !== undefined && /_bytes(?:_total)?\b|_memory_rss\b/.test(query))
-    return Number(count) * (binary === 'i' ? 1024 : 1000) ** ('KMGT'.indexOf(prefix.toUpperCase()) + 1);
-  const cores = MILLICORES.exec(text)?.[1];
-  return cores !== undefined && /rate\s*\(\s*\w*cpu\w*_seconds_total\b/.test(query) ? Number(cores) / 1000 : null;
+/**
+ * The unit that a metric's query returns; null: it is ambiguous. The name of a unit overrides an inference. A symbol does not,
+ * because `unit: "%"` has always been allowed as a mere label beside a ratio with `max: 5%`.
+ */
+export const unitOf = (metric: MapTree, dimension: Dimension): QueryUnit | null => {
+  const histogram = textIn(metric, 'histogram');
+  const query =
+    histogram === ''
+      ? meantQuery(textIn(metric, 'query'), 'expression')
+      : `histogram_quantile(1, ${meantQuery(histogram, 'histogram')}\n)`;
+  const scale = scaleOf(query, dimension);
+  const inferred = UNITS.find((one) => one.dimension === dimension && one.factor === scale?.factor);
+  const written = textIn(metric, 'unit');
+  const declared = unitNamed(written)?.dimension === dimension ? unitNamed(written) : undefined;
+  if (inferred === undefined) return declared ? { unit: declared, source: 'declared', conflict: null } : null;
+  const conflict = declared !== undefined && declared !== inferred ? { inferred, declared } : null;
+  const share = dimension === 'ratio' ? shareOf(parseQuery(query)) : null;
+  if (share !== null && wholeOf(share) === inferred.factor) return { unit: inferred, source: 'proved', conflict };
+  if (declared === inferred || declared?.name === written.trim().toLowerCase())
+    return { unit: declared, source: 'declared', conflict };
+  return { unit: inferred, source: scale?.isGuess ? 'guessed' : 'inferred', conflict };
 };
-
-const shareIn = (query: string, percentage: number): number =>
-  /\*\s*100\b|\b100\s*\*/.test(query) ? percentage : rounded(percentage / 100);

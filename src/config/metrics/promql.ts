@@ -1,9 +1,12 @@
 import type { SyntaxNode } from '@lezer/common';
-import { parser } from '@prometheus-io/lezer-promql';
+import { parseQuery, VERSION_PLACEHOLDERS } from '../../core/promql/expression.ts';
+import { childrenOf, nodesOf, readable } from '../../core/promql/tree.ts';
 import { PLACEHOLDERS } from '../../core/spec.ts';
 import { isPlaceholder, placeholdersIn, unclosedPlaceholders } from '../../core/text/placeholders.ts';
 import { nearest, quote } from '../text/words.ts';
 import { syntaxHint } from './promql-hints.ts';
+
+export { nodesOf, readable };
 
 export interface PromqlProblem {
   /** Offset in the text as the user wrote it. */
@@ -24,18 +27,20 @@ export const promqlProblems = (query: string, use: PromqlUse): readonly PromqlPr
   if (query.trim() === '') return [{ offset: 0, message: 'the query is empty' }];
   if (query.length > LONGEST_QUERY)
     return [{ offset: 0, message: `the query is longer than ${LONGEST_QUERY} characters` }];
-  const wrong = placeholderProblems(query);
+  const { top, text: bound } = readable(query);
+  const isInQuery = ({ offset }: PromqlProblem): boolean => !isInComment(top, offset);
+  const wrong = placeholderProblems(query).filter(isInQuery);
   if (wrong.length > 0) return wrong;
-  const bound = standIns(query);
-  const top = parser.parse(bound).topNode;
   const syntax = syntaxProblem(top, query, bound);
   if (syntax !== null) return use === 'expression' && isForTheStore(syntax, bound) ? [] : [syntax];
   return [
-    ...placementProblems(top, query),
+    ...placementProblems(top, query).filter(isInQuery),
     ...kindProblems(top, use, query),
     ...(use === 'histogram' ? bucketProblems(top, bound) : []),
   ];
 };
+
+const isInComment = (top: SyntaxNode, offset: number): boolean => top.resolveInner(offset, 1).name === 'LineComment';
 
 /** What Flagger calls them: https://docs.flagger.app/usage/metrics#custom-metrics */
 const ELSEWHERE: Readonly<Record<string, string>> = { interval: 'window', target: 'deployment', ingress: 'route' };
@@ -72,32 +77,6 @@ const placeholderProblems = (query: string): readonly PromqlProblem[] => [
       return { offset: use.from, message: `unknown placeholder ${quote(`{{${use.name}}}`)}${known}` };
     }),
 ];
-
-/** Every placeholder replaced by something of its own length and kind, so that offsets stay the user's. */
-const standIns = (query: string): string => {
-  let text = query;
-  for (const use of placeholdersIn(query)) {
-    const length = use.to - use.from;
-    const standIn = use.name === 'window' ? '5m'.padEnd(length) : 'x'.repeat(length);
-    text = text.slice(0, use.from) + standIn + text.slice(use.to);
-  }
-  return text;
-};
-
-/** A query as a tree, whose offsets are the user's in `text` too. */
-export const readable = (query: string): { readonly top: SyntaxNode; readonly text: string } => {
-  const text = standIns(query);
-  return { top: parser.parse(text).topNode, text };
-};
-
-/** The node itself and all below it. */
-export const nodesOf = (top: SyntaxNode): readonly SyntaxNode[] => {
-  const nodes: SyntaxNode[] = [];
-  top.cursor().iterate((node) => {
-    nodes.push(node.node);
-  });
-  return nodes;
-};
 
 /** Words of MetricsQL where PromQL has none; `or` stands between matchers, `5i` is a number of steps. */
 const METRICSQL = /^\s*(?:(?:default|if|ifnot|keep_metric_names|limit|or)\b|i\s*[\]:])/;
@@ -164,16 +143,12 @@ const placementProblems = (top: SyntaxNode, query: string): readonly PromqlProbl
   });
 
 /** A comment may come first. */
-export const expressionOf = (top: SyntaxNode): SyntaxNode | null => {
-  let node = top.firstChild;
-  while (node?.name === 'LineComment') node = node.nextSibling;
-  return node;
-};
+export const expressionOf = (top: SyntaxNode): SyntaxNode | null => childrenOf(top)[0] ?? null;
 
 const WRAPPERS = ['ParenExpr', 'OffsetExpr', 'StepInvariantExpr', 'UnaryExpr'];
 
 /** The expression within its parentheses. */
-export const innermost = (node: SyntaxNode | null): SyntaxNode | null => {
+const innermost = (node: SyntaxNode | null): SyntaxNode | null => {
   if (node === null || !WRAPPERS.includes(node.name)) return node;
   const inner = node.name === 'UnaryExpr' ? node.lastChild : node.firstChild;
   return innermost(inner);
@@ -229,18 +204,10 @@ const bucketProblems = (top: SyntaxNode, text: string): readonly PromqlProblem[]
 
 /** The name of the metric that a sound selector reads; null where an expression or nothing names it. */
 export const metricNameOf = (selector: string): string | null => {
-  const text = standIns(selector);
-  const { topNode } = parser.parse(text);
-  const vector = topNode.getChild('VectorSelector');
-  // `{"name", …}` has no operator: https://prometheus.io/docs/guides/utf8/#querying
-  const bare = vector?.getChild('Identifier') ?? vector?.getChild('LabelMatchers')?.getChild('QuotedLabelName');
-  if (bare !== null && bare !== undefined) return unquoted(text.slice(bare.from, bare.to));
-  const named = matchersOf(topNode, text).find(({ label }) => label === '__name__')?.node.parent;
-  const value = named?.getChild('StringLiteral');
-  const isExact = named?.getChild('MatchOp')?.firstChild?.name === 'EqlSingle';
-  return isExact && value !== null && value !== undefined ? unquoted(text.slice(value.from, value.to)) : null;
+  const expression = parseQuery(selector);
+  return expression?.kind === 'selector' ? expression.metric : null;
 };
 
 /** Whether a query can tell the arms apart: one of its placeholders has another value for each. */
 export const tellsArmsApart = (query: string): boolean =>
-  placeholdersIn(query).some((use) => ['pods', 'deployment', 'service', 'arm'].includes(use.name));
+  placeholdersIn(query).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));

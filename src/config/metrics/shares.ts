@@ -1,132 +1,111 @@
-import type { SyntaxNode } from '@lezer/common';
-import { innermost, nodesOf } from './promql.ts';
+import { constantOf, linearOf, rounded } from '../../core/promql/arithmetic.ts';
+import { type Expression, isCall, isOperator, type Selector } from '../../core/promql/expression.ts';
+import type { Matcher } from '../../core/promql/matcher.ts';
+import { COUNTER_FUNCTIONS } from '../../core/promql/ranges.ts';
+import { type Outcome, outcomeOf } from '../../core/promql/statuses.ts';
 
-/** A query that gives a part of the requests. */
+/** A query that provably divides some series of a counter by all of them. */
 export interface Share {
-  /** What all of them would give. */
-  readonly all: 1 | 100;
-  /** null: its matchers do not say. */
-  readonly of: 'successes' | 'failures' | null;
-  /** All requests are divided by all. */
+  /** Its value when the numerator selects no request, and when it selects all. */
+  readonly ends: readonly [none: number, all: number];
+  /** What the numerator selects, going by its status matchers: a guess. */
+  readonly selects: Outcome | null;
+  /** Numerator and denominator are the same. */
   readonly isConstant: boolean;
-  /** What alone tells the part from all is kept by `by (…)`, so that each group is divided by itself. null: it is not so. */
+  /** The only label that narrows the numerator is kept by `by (…)`, so that each group is divided by itself. */
   readonly keptLabel: string | null;
 }
 
-const OTHERS = { successes: 'failures', failures: 'successes' } as const;
+/** `a / b` with any arithmetic on numbers round it: `100 * a / b`, `(1 - a / b) * 100`. null: it may be anything. */
+export const shareOf = (expression: Expression | null): Share | null => {
+  if (expression === null) return null;
+  const { offset, factor, of } = linearOf(expression);
+  const share = isOperator(of, '/') ? quotientOf(of) : guardedShare(of);
+  if (share === null) return null;
+  const [none, all] = share.ends;
+  return { ...share, ends: [rounded(offset + factor * none), rounded(offset + factor * all)] };
+};
 
-/** `a / b`, also in percent and as what is left of all: `100 * a / b`, `(1 - a / b) * 100`. null: it may be anything. */
-export const shareOf = (node: SyntaxNode, text: string): Share | null => {
-  const whole = unguarded(node, text, '[01]');
-  const hundredth = hundredthOf(whole, text);
-  if (hundredth !== null) {
-    const share = shareOf(hundredth, text);
-    return share?.all === 1 ? { ...share, all: 100 } : null;
-  }
-  const { firstChild: left, lastChild: right } = whole;
-  if (left === null || right === null) return null;
-  if (whole.getChild('Sub') !== null) {
-    const rest = shareOf(right, text);
-    return rest?.all === numberIn(left, text) ? { ...rest, of: rest.of && OTHERS[rest.of] } : null;
-  }
-  const part = hundredthOf(left, text) ?? left;
-  if (whole.getChild('Div') === null || !isPart(unguarded(part, text, '0'), unguarded(right, text, '[01]'), text))
-    return null;
-  const [some, every] = [unguarded(part, text, '0'), unguarded(right, text, '[01]')].map(({ from, to }) =>
-    text.slice(from, to).replace(/\s+/g, ''),
+/** The value for all requests of a fraction (1) or a percentage (100); null: the share is scaled in another way. */
+export const wholeOf = ({ ends }: Share): 1 | 100 | null => {
+  const most = Math.max(...ends);
+  return Math.min(...ends) === 0 && (most === 1 || most === 100) ? most : null;
+};
+
+/** The responses with which the value rises. */
+export const risesWith = ({ ends: [none, all], selects }: Share): Outcome | null => {
+  if (selects === null || all > none) return selects;
+  return selects === 'failures' ? 'successes' : 'failures';
+};
+
+/** `x > 0` and `x or vector(N)` handle missing data or traffic. `value`: that N. */
+const guardOf = (expression: Expression): { readonly of: Expression; readonly value: number | null } | null => {
+  const [of, right] = expression.args;
+  const number = constantOf(right);
+  if (expression.kind !== 'binary' || expression.isBool || of === undefined || number === null) return null;
+  if (expression.operator === 'or') return { of, value: number };
+  return expression.operator === '>' && number === 0 ? { of, value: null } : null;
+};
+
+const guardedShare = (expression: Expression): Share | null => {
+  const guard = guardOf(expression);
+  const share = shareOf(guard?.of ?? null);
+  if (share === null || guard?.value == null) return share;
+  return Math.min(...share.ends) <= guard.value && guard.value <= Math.max(...share.ends) ? share : null;
+};
+
+interface Counter {
+  readonly factor: number;
+  readonly selector: Selector;
+  /** The functions and the range round the selector, outermost first. */
+  readonly around: readonly Expression[];
+}
+
+/** A multiple of one selector's sum, rate or increase. `defaults`: the values that `or vector(…)` may put in its place. */
+const counterOf = (expression: Expression | undefined, defaults: readonly number[]): Counter | null => {
+  if (expression === undefined) return null;
+  const { offset, factor, of } = linearOf(expression);
+  if (offset !== 0) return null;
+  if (of.kind === 'selector') return { factor, selector: of, around: [] };
+  const guard = guardOf(of);
+  const isGuard = guard !== null && (guard.value === null || defaults.includes(guard.value));
+  const isCounting = isCall(of, 'sum', ...COUNTER_FUNCTIONS) || (of.kind === 'range' && of.duration !== null);
+  const inner = isGuard || isCounting ? counterOf(of.args[0], defaults) : null;
+  return inner && { ...inner, factor: factor * inner.factor, around: isGuard ? inner.around : [of, ...inner.around] };
+};
+
+/** An increase over a longer range may be above that over a shorter one. */
+const shapeOf = ({ around, selector }: Counter): string =>
+  JSON.stringify([
+    selector.metric,
+    around.map((part) =>
+      part.kind === 'call'
+        ? [part.name, part.grouping?.isExcluding, part.grouping?.labels.toSorted()]
+        : part.kind === 'range' && part.duration,
+    ),
+  ]);
+
+const lacking = (matchers: readonly Matcher[], from: Selector): readonly Matcher[] =>
+  matchers.filter(
+    ({ label, operator, value }) =>
+      !from.matchers.some((one) => one.label === label && one.operator === operator && one.value === value),
   );
-  const of = outcomeIn(text.slice(part.from, part.to));
-  const kept = keptIn(unguarded(part, text, '0'), unguarded(right, text, '[01]'), text);
-  // Another group may be one of failures, which is there only when there are some.
-  const keptLabel = of === 'successes' || kept === 'le' ? kept : null;
-  return { all: part === left ? 1 : 100, of, isConstant: some === every, keptLabel };
+
+const quotientOf = ({ args }: Expression): Share | null => {
+  const [part, all] = [counterOf(args[0], [0]), counterOf(args[1], [0, 1])];
+  if (part === null || all === null || part.selector.metric === null || shapeOf(part) !== shapeOf(all)) return null;
+  if (lacking(all.selector.matchers, part.selector).length > 0) return null;
+  const own = lacking(part.selector.matchers, all.selector);
+  const [outcome = null, ...others] = new Set(own.flatMap((matcher) => outcomeOf(matcher) ?? []));
+  const selects = others.length === 0 ? outcome : null;
+  const kept = keptLabelOf(part, own);
+  // A group of failures only exists while there are some, so its presence says something.
+  const keptLabel = selects === 'successes' || kept === 'le' ? kept : null;
+  return { ends: [0, part.factor / all.factor], selects, isConstant: own.length === 0, keptLabel };
 };
 
-const ARITHMETIC: Readonly<Record<string, (left: number, right: number) => number>> = {
-  Add: (left, right) => left + right,
-  Sub: (left, right) => left - right,
-  Mul: (left, right) => left * right,
-  Div: (left, right) => left / right,
-};
-
-/** What a share with numbers round it gives for none and for all of the requests. null: it may be anything. */
-export const endsOf = (node: SyntaxNode, text: string): readonly number[] | null => {
-  // `innermost` passes a sign over.
-  if (nodesOf(node).some(({ name }) => name === 'UnaryExpr')) return null;
-  const share = shareOf(node, text);
-  if (share !== null) return [0, share.all];
-  const whole = innermost(node) ?? node;
-  const { firstChild: left, lastChild: right } = whole;
-  const [name, work] = Object.entries(ARITHMETIC).find(([one]) => whole.getChild(one) !== null) ?? [];
-  if (left === null || right === null || work === undefined) return null;
-  const [before, after] = [numberIn(left, text), numberIn(right, text)];
-  if (Number.isFinite(after)) return endsOf(left, text)?.map((end) => work(end, after)) ?? null;
-  return Number.isFinite(before) && name !== 'Div'
-    ? (endsOf(right, text)?.map((end) => work(before, end)) ?? null)
-    : null;
-};
-
-const numberIn = (node: SyntaxNode | null, text: string): number =>
-  node?.name === 'NumberDurationLiteral' ? Number(text.slice(node.from, node.to)) : Number.NaN;
-
-/** The `x` of `x * 100` and `100 * x`. */
-const hundredthOf = (node: SyntaxNode, text: string): SyntaxNode | null => {
-  if (node.getChild('Mul') === null) return null;
-  if (numberIn(node.firstChild, text) === 100) return node.lastChild;
-  return numberIn(node.lastChild, text) === 100 ? node.firstChild : null;
-};
-
-const COUNTING = ['Sum', 'Rate', 'Irate', 'Increase'];
-
-/** Without what stands in where there is no data or no traffic, `or vector(0)` and `> 0`: a share stays one with them. */
-const unguarded = (node: SyntaxNode, text: string, instead: string): SyntaxNode => {
-  const inner = innermost(node) ?? node;
-  const first = inner.name === 'BinaryExpr' ? inner.firstChild : null;
-  if (first === null) return inner;
-  const guard = text.slice(first.to, inner.to).replace(/\s+/g, '');
-  const isGuard = new RegExp(`^(?:or(?:on\\(\\))?vector\\(${instead}\\)|>0)$`, 'i').test(guard);
-  return isGuard ? unguarded(first, text, instead) : inner;
-};
-
-const SUCCESSES = /(?:code|status)\w*\s*(?:![~=]\s*["'](?:5|\[45\]|4\.\.\|5)|=~?\s*["'](?:2|\[23\]|\[1-4\]))/i;
-const FAILURES = /(?:code|status)\w*\s*=~?\s*["'](?:5|\[45\]|4\.\.\|5)/i;
-
-const outcomeIn = (part: string): Share['of'] =>
-  SUCCESSES.test(part) ? 'successes' : FAILURES.test(part) ? 'failures' : null;
-
-/** Some of the series, and nothing else that could change the number. */
-const isPart = (part: SyntaxNode, all: SyntaxNode, text: string): boolean => {
-  const isCounting = [part, all]
-    .flatMap(nodesOf)
-    .every(
-      ({ name, firstChild }) =>
-        !['BinaryExpr', 'NumberDurationLiteral', 'UnaryExpr', 'OffsetExpr'].includes(name) &&
-        (!['FunctionIdentifier', 'AggregateOp'].includes(name) || COUNTING.includes(firstChild?.name ?? '')),
-    );
-  const [some, every] = [selectorOf(part, text), selectorOf(all, text)];
-  if (!isCounting || some === null || every === null) return false;
-  if (some.around !== every.around || some.metric !== every.metric) return false;
-  return every.matchers.every((one) => some.matchers.includes(one));
-};
-
-const keptIn = (part: SyntaxNode, all: SyntaxNode, text: string): string | null => {
-  const [some, every] = [selectorOf(part, text), selectorOf(all, text)];
-  const groups = [...(some?.around ?? '').matchAll(/by\(([\w,]*)\)/g)].map(([, labels = '']) => labels.split(','));
-  const isOneSum = groups.length === 1 && some?.around.match(/sum/g)?.length === 1;
-  const own = (some?.matchers ?? [])
-    .filter((one) => !every?.matchers.includes(one))
-    .map((one) => one.replace(/\W.*/s, ''));
-  return isOneSum && own.every((label) => groups[0]?.includes(label)) ? (own[0] ?? null) : null;
-};
-
-/** The only selector; null: there are several, or it names no metric. */
-const selectorOf = (node: SyntaxNode, text: string) => {
-  const [only, ...others] = nodesOf(node).filter(({ name }) => name === 'VectorSelector');
-  const name = only?.getChild('Identifier') ?? null;
-  if (only === undefined || others.length > 0 || name === null) return null;
-  const matchers = nodesOf(only).filter((one) => one.name === 'UnquotedLabelMatcher');
-  const written = matchers.map(({ from, to }) => text.slice(from, to).replace(/\s+/g, ''));
-  // `sum(rate([1m]))`: an increase over a longer time may be above that over a shorter one.
-  const around = `${text.slice(node.from, only.from)}${text.slice(only.to, node.to)}`.replace(/\s+/g, '');
-  return { metric: text.slice(name.from, name.to), matchers: written, around };
+const keptLabelOf = ({ around }: Counter, own: readonly Matcher[]): string | null => {
+  const [sum, ...others] = around.filter((part) => isCall(part, 'sum'));
+  const by = sum?.kind === 'call' && others.length === 0 && sum.grouping?.isExcluding === false ? sum.grouping : null;
+  return by !== null && own.every(({ label }) => by.labels.includes(label)) ? (own[0]?.label ?? null) : null;
 };

@@ -1,68 +1,79 @@
+import { constantOf } from '../promql/arithmetic.ts';
+import {
+  type Expression,
+  isCall,
+  isOperator,
+  parseQuery,
+  partsOf,
+  type Range,
+  selectsVersion,
+} from '../promql/expression.ts';
+import { COUNTER_FUNCTIONS, comparesRanges, isAmount } from '../promql/ranges.ts';
 import type { Rollout } from '../rollout.ts';
 import type { Cut, Sample } from '../sample.ts';
 import type { MeasuredSpec } from '../spec.ts';
-import { placeholdersIn } from '../text/placeholders.ts';
-import { promqlDurationMs } from '../text/promql-duration.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../units.ts';
-import { QUOTED, unquoted } from './asking.ts';
 import { subjectOf } from './metric-state.ts';
 
-// A range such as `[5m]` reaches back to what is not judged: a canary before this one, stable before its update, or an
+// A range such as `[5m]` reaches back to what is not analysed: a canary before this one, stable before its update, or an
 // incident that the canary was not there for.
-
-const OF_A_VERSION = ['pods', 'deployment', 'service', 'arm'];
-
-const SELECTOR = String.raw`[\w:]*\s*\{(?:${QUOTED.source}|[^{}"'\x60#])*\}`;
-/** Texts are matched too, so that nothing in them is taken for a selector. */
-const RANGED = new RegExp(
-  String.raw`${QUOTED.source}|(?<![\w:])(?:(?<of>\w+)\s*\(\s*)?(?<selector>${SELECTOR})\s*\[\s*(?<range>(?:\d+(?:ms|[smhdwy]))+)\s*\]`,
-  'dg',
-);
-/** Subqueries, `offset` and `@` look back by themselves, whatever the range. */
-const LOOKS_BACK = /\[[^\]]*:|\boffset\b|@/;
 
 interface Ranged {
   /** The function that it is given to. */
   readonly of: string;
   readonly selector: string;
+  /** 0: `{{window}}`, which is always filled. */
   readonly ms: Ms;
-  /** Where the duration stands in the query. */
-  readonly at: readonly [from: number, to: number];
+  readonly at: Range['at'];
 }
 
-/** The selectors of one version that have a range of their own. */
-const rangedIn = (query: string): readonly Ranged[] =>
-  LOOKS_BACK.test(unquoted(query))
-    ? []
-    : [...query.matchAll(RANGED)].flatMap(({ groups: { of = '', selector = '', range = '' } = {}, indices }) => {
-        const at = indices?.groups?.['range'];
-        const isOfVersion = placeholdersIn(selector).some(({ name }) => OF_A_VERSION.includes(name));
-        return at !== undefined && isOfVersion ? [{ of, selector, ms: promqlDurationMs(range) ?? 0, at }] : [];
-      });
+const expressionOf = ({ query, store, endpoint }: MeasuredSpec): Expression | null =>
+  store === undefined && endpoint === undefined ? parseQuery(query) : null;
 
-const rangedOf = ({ query, store, endpoint }: MeasuredSpec): readonly Ranged[] =>
-  store === undefined && endpoint === undefined ? rangedIn(query) : [];
+/** The range selectors of one version. None where subqueries, `offset` or `@` look back by themselves, whatever the range. */
+const rangedIn = (expression: Expression | null): readonly Ranged[] => {
+  const parts = partsOf(expression);
+  if (parts.some(({ kind }) => kind === 'subquery' || kind === 'shift')) return [];
+  return parts
+    .flatMap((call) => (call.kind === 'call' ? call.args.map((range) => ({ of: call.name, range })) : []))
+    .flatMap(({ of, range }): readonly Ranged[] => {
+      const [selector] = range.args;
+      if (range.kind !== 'range' || range.duration === null || selector?.kind !== 'selector') return [];
+      const ms = range.duration === 'window' ? 0 : range.duration;
+      return selector.matchers.some(selectsVersion) ? [{ of, selector: selector.text, ms, at: range.at }] : [];
+    })
+    .sort((one, other) => one.at[0] - other.at[0]);
+};
 
-/** Pods that are ending still show their gauges, but count nothing any more. */
-const isCounted = ({ of }: Ranged): boolean => ['rate', 'irate', 'increase'].includes(of);
+const isCounted = ({ of }: Ranged): boolean => COUNTER_FUNCTIONS.includes(of);
 
 /** Whether a shorter range gives the same number, but for chance. A peak or a sum would be less, and a good canary look worse. */
-const isAverage = (query: string, ranged: readonly Ranged[]): boolean => {
-  const isShare = /\/|\bhistogram_quantile\b/.test(unquoted(query));
+const isAverage = (expression: Expression | null, ranged: readonly Ranged[]): boolean => {
+  const isShare = partsOf(expression).some(
+    (part) => isCall(part, 'histogram_quantile') || (isOperator(part, '/') && constantOf(part.args[1]) === null),
+  );
   return ranged.every(({ of }) => ['rate', 'avg_over_time'].includes(of) || (of === 'increase' && isShare));
 };
 
 /** From when on an arm's series count; null: as far back as the query says. */
-const countsSince = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, ranged: readonly Ranged[]): Ms | null => {
+const countsSince = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  arm: Arm,
+  expression: Expression | null,
+  ranged: readonly Ranged[],
+): Ms | null => {
+  if (comparesRanges(expression)) return null;
   if (arm === 'canary') return rollout.startedAt;
   if (subjectOf(rollout) === 'stable') return ranged.every(isCounted) ? rollout.stage.since : null;
-  return spec.maxIncrease !== null && isAverage(spec.query, ranged) ? rollout.startedAt : null;
+  return spec.maxIncrease !== null && isAverage(expression, ranged) ? rollout.startedAt : null;
 };
 
 /** An arm's query with ranges that end where what is judged began, placeholders and all; null: none reaches further. */
 export const cutOf = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, now: Ms): Cut | null => {
-  const ranged = rangedOf(spec);
-  const at = countsSince(rollout, spec, arm, ranged);
+  const expression = expressionOf(spec);
+  const ranged = rangedIn(expression).filter(({ ms }) => ms > 0);
+  const at = countsSince(rollout, spec, arm, expression, ranged);
   if (at === null) return null;
   const seconds = Math.max(1, Math.floor((now - at) / 1_000));
   const longer = ranged.filter(({ ms }) => ms >= (seconds + 1) * 1_000);
@@ -75,22 +86,31 @@ export const cutOf = (rollout: Rollout, spec: MeasuredSpec, arm: Arm, now: Ms): 
   return { query, at, earlier: [...new Set(earlier)] };
 };
 
-/** What grows with the requests that are counted: sums of rates or increases, and their multiples. */
-const isAmount = (query: string, ranged: readonly Ranged[]): boolean =>
-  ranged.length > 0 && ranged.every(isCounted) && !/[-+/%^]|\bhistogram_\w+\s*\(|\bbool\b/.test(unquoted(query));
-
 /**
- * Whether an amount of the updated stable would reach `min` with all traffic and a whole range: it has had a part of the one,
- * for a part of the other. `isCut`: the value is that of the cut query.
+ * Whether a rate or an increase is below `min` only because the version has had traffic for a part of the range, or the updated
+ * stable only a part of the traffic. `isCut`: the value is that of the cut query.
  */
 export const makesUpMin = (rollout: Rollout, spec: MeasuredSpec, value: number, isCut: boolean, now: Ms): boolean => {
-  // A window is whole however short it is.
-  const ranged = rangedOf({ ...spec, query: spec.query.replaceAll(/\{\{\s*window\s*\}\}/g, '1s') });
-  if (spec.min === null || subjectOf(rollout) !== 'stable' || !isAmount(spec.query, ranged)) return false;
+  if (spec.min === null || value <= 0 || value >= spec.min) return false;
+  const expression = expressionOf(spec);
+  const ranged = rangedIn(expression);
+  if (ranged.length === 0 || !isAmount(expression)) return false;
+  const shortest = Math.min(...ranged.map(({ ms }) => ms));
+  if (subjectOf(rollout) === 'canary')
+    return ranged.every(({ of }) => of === 'rate') && value >= spec.min * filledByCanary(rollout, shortest, isCut, now);
   const isRate = ranged.every(({ of }) => of === 'irate' || (of === 'rate' && isCut));
-  const ofRange = isRate ? 1 : Math.min(1, (now - rollout.stage.since) / Math.min(...ranged.map(({ ms }) => ms)));
+  const ofRange = isRate ? 1 : filled(now - rollout.stage.since, shortest);
   const ofTraffic = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  return value > 0 && value >= spec.min * ofRange * ofTraffic;
+  return value >= spec.min * ofRange * ofTraffic;
+};
+
+const filled = (elapsed: Ms, range: Ms): number => (range === 0 ? 1 : Math.min(1, elapsed / range));
+
+/** `rate` divides by the whole range, and sees nothing before the first scrape of a new pod or after the last. */
+const filledByCanary = ({ traffic, plan, startedAt }: Rollout, range: Ms, isCut: boolean, now: Ms): number => {
+  const elapsed = now - (traffic.firstAt ?? startedAt);
+  const scraped = Math.max(elapsed / 2, elapsed - plan.timings.minWindowMs / 2);
+  return filled(scraped, isCut ? Math.min(range, now - startedAt) : range);
 };
 
 /** The answer to the cut query, where there was something to leave out. */

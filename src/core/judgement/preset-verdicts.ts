@@ -32,7 +32,7 @@ interface Subject {
 type Test = (subject: Subject) => MetricVerdict | null;
 
 /** The tests on routes and statuses need so many times the evidence of the error rate, each. */
-const STRICTER = 3;
+export const STRICTER = 3;
 /** A route must fail twice as often as on stable: that adds next to no false positives. */
 const ROUTE_TOLERANCE = 2;
 
@@ -47,7 +47,7 @@ const failed = (cause: Cause, odds: number | null, explanation: string): MetricV
 const rateOf = ({ requests, failures }: Tally): string =>
   `${formatRatio(requests > 0 ? Math.min(1, failures / requests) : 0)} (${formatCount(failures)}/${formatCount(requests)})`;
 
-const rates = ({ canary, stable }: Pick<Comparison, 'canary' | 'stable'>): string =>
+export const rates = ({ canary, stable }: Pick<Comparison, 'canary' | 'stable'>): string =>
   `canary ${rateOf(canary)}, stable ${rateOf(stable)}`;
 
 const failuresOn =

@@ -12,6 +12,7 @@ import { ofOwnPods } from '../judgement/own-pods.ts';
 import { makesUpMin, withoutEarlier } from '../judgement/own-range.ts';
 import { withSignals } from '../judgement/preset-verdicts.ts';
 import { judgeMeasured, measure } from '../judgement/threshold.ts';
+import { withUncounted, withUncountedVerdict } from '../judgement/uncounted-errors.ts';
 import { POD_NAME } from '../judgement/verdict-text.ts';
 import type { MetricState, Observation, Rollout, StageName } from '../rollout.ts';
 import type { Sample } from '../sample.ts';
@@ -40,11 +41,14 @@ export const foldSamples = (
         : foldCounted(rollout, asked, spec, of, now);
     if (spec.store !== undefined) return foldLate(rollout, asked, spec.store, { of, askedAt, now, fold });
     const { metric: next, dropped } = fold(of);
-    return { metric: { ...next, nextAt: Math.max(next.nextAt, now + askedToWait(samples)) }, dropped };
+    return {
+      metric: { ...withUncounted(rollout, next, spec, of), nextAt: Math.max(next.nextAt, now + askedToWait(samples)) },
+      dropped,
+    };
   });
   const counted = withWarning(
     sooner(
-      { ...withAssumed(withUntoldHarm(rollout), samples), metrics: folded.map(({ metric }) => metric) },
+      { ...withAssumed(withUntoldHarm(rollout), samples, now), metrics: folded.map(({ metric }) => metric) },
       samples,
       askedAt,
       now,
@@ -62,11 +66,22 @@ const assumedIn = (sample: Sample): readonly string[] => {
   return [...(read === sample ? [] : [CUT]), ...(read.assumed === undefined ? [] : [read.assumed])];
 };
 
+const PRORATED = 'the canary has had traffic for only a part of the range of `rate`, so `min` applies to that part';
+
+const prorated = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
+  const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
+  const read = withoutEarlier(sample);
+  if (sample.arm !== 'canary' || spec?.kind !== 'measured' || read?.kind !== 'value') return [];
+  return makesUpMin(rollout, spec, read.value, read !== sample, now) ? [PRORATED] : [];
+};
+
 /** What a verdict rests on beside its number, once for each metric. */
-const withAssumed = (rollout: Rollout, samples: readonly Sample[]): Rollout => {
+const withAssumed = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const told = samples
     .filter(({ arm }) => arm === subjectOf(rollout))
-    .flatMap((sample) => assumedIn(sample).map((text) => `metric "${sample.metric}": ${text}`));
+    .flatMap((sample) =>
+      [...assumedIn(sample), ...prorated(rollout, sample, now)].map((text) => `metric "${sample.metric}": ${text}`),
+    );
   const fresh = told.filter((text) => !rollout.warnings.includes(text));
   return fresh.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...fresh] };
 };
@@ -149,7 +164,8 @@ const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
   return metrics.map((metric) => {
     const [spec, verdict] = [specOf(metric), byName.get(metric.name)];
     if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
-    return { ...metric, verdict: withSignals(rollout, spec, metric, verdict) };
+    const withErrors = withUncountedVerdict(rollout, spec, metric, verdict);
+    return { ...metric, verdict: withSignals(rollout, spec, metric, withErrors) };
   });
 };
 

@@ -17,8 +17,8 @@ const cut = (query: string, arm: Arm = 'canary', change: Partial<MeasuredSpec> =
 
 describe('a range of a query’s own', () => {
   test('begins with the rollout for the canary, and names what it leaves out', () => {
-    expect(cut(`sum(rate(${OWN}[5m])) / sum(rate(${OWN} [ 1m30s ]))`)).toEqual({
-      query: `sum(rate(${OWN}[40s])) / sum(rate(${OWN} [ 40s ]))`,
+    expect(cut(`sum(rate(${OWN}[5m])) + sum(rate(${OWN} [ 1m30s ]))`)).toEqual({
+      query: `sum(rate(${OWN}[40s])) + sum(rate(${OWN} [ 40s ]))`,
       at: START,
       earlier: [`${OWN}[260s]`, `${OWN}[50s]`],
     });
@@ -34,6 +34,8 @@ describe('a range of a query’s own', () => {
   test.each([
     ['is within the rollout', `rate(${OWN}[30s])`],
     ['is the window', `rate(${OWN}[{{window}}])`],
+    ['is subtracted from another range', `rate(${OWN}[1m]) - rate(${OWN}[30m])`],
+    ['divides another range', `rate(${OWN}[1m]) / rate(${OWN}[30m])`],
     ['has an offset', `rate(${OWN}[5m] offset 1m)`],
     ['is in a subquery', `max_over_time(rate(${OWN}[1m])[5m:])`],
   ])('is not cut where it %s', (_where, query) => expect(cut(query)).toBeNull());
@@ -107,4 +109,25 @@ describe('an amount of the updated stable that is below `min`', () => {
     ['is no amount, but a share', `100 * sum(rate(${OWN}[5m])) / sum(rate(${OWN}[5m]))`, 8_000, [50, 99], 'failed'],
     ['is no amount, but a rest', `101 - sum(rate(${OWN}[5m]))`, 8_000, [50, 99], 'failed'],
   ])('%s', (_is, query, weight, stable, kind) => expect(verdict(query, weight, stable)).toBe(kind));
+});
+
+describe('a rate of the canary that is below `min` while its range is not filled', () => {
+  const folded = (query: string, value: number): Rollout => {
+    const rollout = baking({ metrics: [{ ...LATENCY, query, max: null, min: 100 }] });
+    const served = { ...rollout, traffic: { ...rollout.traffic, firstAt: START } };
+    return foldSamples(served, ['p99'], [sampleOf('canary', [value]), sampleOf('stable', [500])], NOW);
+  };
+
+  test('passes with a warning where it fits the time that the canary has had traffic', () => {
+    const rollout = folded(`sum(rate(${OWN}[5m]))`, 14);
+
+    expect(metricOf(rollout).verdict.kind).toBe('pass');
+    expect(rollout.warnings).toHaveLength(1);
+  });
+
+  test.each([
+    ['is too little even for that time', `sum(rate(${OWN}[5m]))`, 5],
+    ['is over the window', `sum(rate(${OWN}[{{window}}]))`, 99],
+    ['is a difference of two rates', `sum(rate(${OWN}[1m])) - sum(rate(${OWN}[30m]))`, 99],
+  ])('fails where it %s', (_, query, value) => expect(metricOf(folded(query, value)).verdict.kind).toBe('failed'));
 });

@@ -1,0 +1,65 @@
+// A mistake that the expression proves is an error. A guess is a warning, and an error only once stable's data confirms it.
+import type { AskedMetric, StableCheck } from '../../core/spec.ts';
+import type { Reports } from '../text/tree.ts';
+import { quote } from '../text/words.ts';
+import type { MetricFields } from './metric-fields.ts';
+import { metricNameOf, tellsArmsApart } from './promql.ts';
+import { meaningProblems } from './promql-meaning.ts';
+import { vainLimits } from './vain-limits.ts';
+
+/** By their keys. */
+const queriesOf = (metric: AskedMetric): Readonly<Record<string, string>> => {
+  switch (metric.kind) {
+    case 'counted':
+      return { requests: metric.requests, failures: metric.failures };
+    case 'latency':
+      return { histogram: metric.histogram };
+    case 'measured':
+      return { query: metric.query };
+    case 'preset':
+      return {};
+  }
+};
+
+interface Problem {
+  readonly key: string;
+  readonly message: string;
+  readonly isSure: boolean;
+  readonly confirmedBy?: StableCheck['when'];
+}
+
+const problemsOf = (metric: AskedMetric): readonly Problem[] => [
+  ...Object.entries(queriesOf(metric)).flatMap(([key, query]) =>
+    meaningProblems(query).map(({ probe, ...problem }) => ({
+      ...problem,
+      key,
+      ...(probe !== undefined && { confirmedBy: { isEmpty: probe } }),
+    })),
+  ),
+  ...(metric.kind === 'measured' ? vainLimits(metric) : []),
+];
+
+/** Reports valid PromQL that could not detect a bad version, and returns the metric with what preflight has to check. */
+export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, reports: Reports): AskedMetric => {
+  const warn = (message: string): void => reports.warn(`metric ${quote(metric.name)}${message}`);
+  const problems = problemsOf(metric);
+  const isError = ({ isSure }: Problem): boolean => isSure && !metric.dryRun;
+  for (const { key, message } of problems.filter(isError)) reports.doubt(placeOf(key), message);
+  for (const message of new Set(problems.flatMap((one) => (isError(one) ? [] : [one.message])))) warn(`: ${message}`);
+  // Pods that are read themselves are told apart anyway, and beside other metrics it does no harm.
+  if (!Object.values(queriesOf(metric)).every(tellsArmsApart))
+    warn(' reads the same for canary and stable: select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`');
+  const series = metric.kind === 'latency' ? metricNameOf(metric.histogram) : null;
+  if (series !== null && !series.endsWith('_bucket'))
+    warn(
+      `: \`histogram\` reads ${quote(series)}, which does not end in \`_bucket\` as the series of a classic histogram do`,
+    );
+  const checks = problems.flatMap(({ message, isSure, confirmedBy: when }): readonly StableCheck[] =>
+    isSure || when === undefined ? [] : [{ when, severity: 'error', message: sentence(message), advice: null }],
+  );
+  return metric.kind === 'measured' && checks.length > 0
+    ? { ...metric, stableChecks: [...(metric.stableChecks ?? []), ...checks] }
+    : metric;
+};
+
+const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
