@@ -10,13 +10,14 @@ import { engineLine } from './follow/sections.ts';
 import { foresightSections } from './foresight.ts';
 import { code, type Inline, joined, link, say, toMarkdown } from './inline.ts';
 import { storeLines, withStoreText } from './late-store.ts';
+import { metricsSection } from './plan-metrics.ts';
 import { previewPlanLine } from './preview.ts';
 import { findingSections } from './rejected.ts';
 import { aheadLine, podsPlanLine } from './signs.ts';
 import { besideText, routeNames, versions } from './subject.ts';
 import { plannedWorkflows } from './workflows.ts';
 
-/** What `command: plan` tells: steps, duration, what stable's past foretells, every object and field that would be written, rights, peak pods, warnings. */
+/** What `command: plan` tells: steps, duration, queries and limits, what stable's past foretells, every object and field that would be written, rights, peak pods, warnings. */
 export const planSections = (details: PlanDetails): readonly (Section | null)[] => [
   section(null, [subject(details.plan)]),
   ...findingSections(details.findings),
@@ -26,6 +27,7 @@ export const planSections = (details: PlanDetails): readonly (Section | null)[] 
     ...storeLines(details.plan, details.durationMs),
     ...conductLines(details.plan),
   ]),
+  metricsSection(details.plan),
   ...foresightSections(details.plan, details.foresight),
   section(say`What would be written`, [touchTable(details)]),
   section(say`Rights it needs`, [markdownFence(details.role, 'yaml')]),
