@@ -7,6 +7,7 @@ import { fieldsOf } from '../core/text/shape.ts';
 import type { Json } from '../core/units.ts';
 import { hasErrors, problemFinding } from '../drive/findings.ts';
 import type { FirstReady } from '../drive/first-release.ts';
+import { allowing } from './allowances.ts';
 import { withPlaceInFile } from './check-references.ts';
 import { checkTemplate, type TemplateInput } from './check-template.ts';
 import { runningAlready } from './running-already.ts';
@@ -17,13 +18,14 @@ const POD_NAME_LIMIT = 63;
 export const checkFirst = async (
   input: TemplateInput,
   found: Omit<FirstReady, 'kind'>,
+  allow: readonly string[] = [],
 ): Promise<FirstReady | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }> => {
   const { version } = found.request;
   const template = version.kind === 'manifest' ? version.template : null;
   if (template === null || hasErrors(found.findings)) return { kind: 'rejected', findings: found.findings };
   const findings = [
     ...found.findings,
-    ...(await runningAlready(input, found.request.deployment, template)),
+    ...allowing(await runningAlready(input, found.request.deployment, template), allow),
     ...(await checkTemplate(input, template)),
     ...(await checkPod(input, found, template)).map((one) => withPlaceInFile(one, input.spec.manifest)),
   ];

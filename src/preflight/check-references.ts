@@ -3,7 +3,7 @@ import { CONFIG_MAP, type KubeObject, listRef, objectRef, SECRET } from '../core
 import { type Reference, referencesOf } from '../core/objects/references.ts';
 import type { Finding } from '../core/reason.ts';
 import type { Manifest, ManifestObject } from '../core/spec.ts';
-import { fieldsOf } from '../core/text/shape.ts';
+import { fieldsOf, listOf } from '../core/text/shape.ts';
 import type { Json } from '../core/units.ts';
 import { errorFinding } from '../drive/findings.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
@@ -69,6 +69,7 @@ const missingFindings = async (
   );
   return missing.map((reference) => {
     const { kind, name, where } = reference;
+    if (kind === 'Secret' && syncsSecrets(checked.template)) return mayBeSynced(reference, checked);
     return errorFinding(
       codeOf(checked),
       `${whereOf(checked)}: ${where}`,
@@ -77,6 +78,23 @@ const missingFindings = async (
     );
   });
 };
+
+/**
+ * The Secrets Store CSI driver creates a synced Secret only when a pod mounts its volume (secrets-store-csi-driver at 02f84b4,
+ * docs/book/src/topics/sync-as-kubernetes-secret.md).
+ */
+const syncsSecrets = (template: Json): boolean =>
+  listOf(fieldsOf(fieldsOf(template)['spec'])['volumes']).some(
+    (volume) => fieldsOf(fieldsOf(volume)['csi'])['driver'] === 'secrets-store.csi.k8s.io',
+  );
+
+const mayBeSynced = ({ name, where }: Reference, checked: CheckedTemplate): Finding => ({
+  severity: 'warning',
+  code: codeOf(checked),
+  where: `${whereOf(checked)}: ${where}`,
+  message: `Secret ${checked.namespace}/${name} does not exist yet; the Secrets Store CSI driver may create it when the first pod starts`,
+  advice: 'if it is not among the `secretObjects` of the SecretProviderClass, create it before the release',
+});
 
 const applyFirst = ({ file }: Manifest, { line }: ManifestObject): string =>
   `${file} has it on line ${line}: apply it before the release, which takes only the Deployment from there`;

@@ -1,6 +1,7 @@
 import { shortestDuration } from '../core/machine/make-plan.ts';
 import type { Plan } from '../core/plan.ts';
 import type { Finding } from '../core/reason.ts';
+import { predictingRollback } from '../core/rollback-risk.ts';
 import { formatDuration } from '../core/text/format.ts';
 import type { Ms } from '../core/units.ts';
 import { errorFinding } from '../drive/findings.ts';
@@ -29,8 +30,8 @@ export const credentialsEnd = (endsAt: Ms | null, now: Ms, plan: Plan): readonly
 };
 
 /**
- * The same for the credentials of a store, without which a good version goes back for want of data. A token in a header is
- * refused only where that is sure to happen. `hasPods`: counters are read from the pods, too.
+ * The same for the credentials of a store, without which a good version goes back for want of data. An estimated end only
+ * warns, and a token in a header is refused only where that is sure to happen. `hasPods`: counters are read from the pods, too.
  */
 export const sourceCredentialsEnd = (
   { source, now }: { readonly source: Pick<MetricSource, 'credentialEnds'> | null; readonly now: Ms },
@@ -47,14 +48,14 @@ export const sourceCredentialsEnd = (
     const needed = shortestDuration(plan) + (from === 'login' ? readyMs : 0);
     const when = isKnown ? `end in ${inMinutes(left)}` : 'usually end an hour after they were issued';
     const ends = `the credentials for the metrics cannot be renewed and ${when}`;
-    if (left < needed && (from === 'login' || (isKnown && isMissed))) {
+    if (left < needed && isKnown && (from === 'login' || isMissed)) {
       const message = `${ends}; the rollout needs about ${inMinutes(needed)}, and could not be judged to its end`;
       return [errorFinding('credentials-expire', where, message, advice)];
     }
     const message = `${ends}; the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`)`;
-    return isKnown && left >= timeoutMs
-      ? []
-      : [{ severity: 'warning', code: 'credentials-expire', where, message, advice }];
+    if (isKnown && left >= timeoutMs) return [];
+    const finding: Finding = { severity: 'warning', code: 'credentials-expire', where, message, advice };
+    return [left < needed && isMissed ? predictingRollback(finding, 'no-series') : finding];
   });
 };
 

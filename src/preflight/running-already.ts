@@ -16,7 +16,7 @@ const appOf = (template: unknown): string => {
 
 /**
  * A first release of what runs under another name: a worker beside its web app, or a manifest that was rendered with other
- * values. The latter would end green while users keep the old version.
+ * values. The latter would end green while users keep the old version, so it needs an `allow`.
  */
 export const runningAlready = async (
   { cluster, namespace, signal }: TemplateInput,
@@ -32,6 +32,7 @@ export const runningAlready = async (
   return [
     {
       severity: isUnnamed ? 'error' : 'warning',
+      ...(isUnnamed && { allow: 'release-name' }),
       code: 'invalid-config',
       where: 'manifest',
       message: `the Deployment ${deployment} is new, and the same app runs as ${names.slice(0, MOST_NAMED).join(', ')}, which this release does not update`,

@@ -57,7 +57,8 @@ test(
       AWS_SESSION_TOKEN: 'session-of-job',
     };
     const header = `Authorization: Bearer ${jwtOf({ exp: Date.now() / 1000 + 1_800 })}`;
-    for (const given of [{ 'prometheus-login': 'aws region=eu-west-1' }, { 'prometheus-headers': header }]) {
+    const login = `aws region=eu-west-1 expires=${new Date(Date.now() + 1_800_000).toISOString()}`;
+    for (const given of [{ 'prometheus-login': login }, { 'prometheus-headers': header }]) {
       const inputs = { ...given, metrics, scrape: 'off' };
       expectRejected(shop, await shop.release({ ...inputs, interval: '70m' }, { env }), 'credentials-expire');
 

@@ -69,6 +69,15 @@ describe('what a pod template names', () => {
     ]);
   });
 
+  test('is only warned of when it is a Secret that the Secrets Store CSI driver may create', async () => {
+    const volumes = [{ name: 'vault', csi: { driver: 'secrets-store.csi.k8s.io' } }];
+    const cluster = fakeCluster({ objects: [configMap('config-7g2k', { LEVEL: 'info' })] });
+
+    expect(await check(cluster, [], { spec: { ...TEMPLATE.spec, volumes } })).toEqual([
+      expect.stringMatching(/^warning .*Secret shop\/keys/),
+    ]);
+  });
+
   test('is pointed at where the same file has it, and it was not applied', async () => {
     const found = await check(fakeCluster({ objects: [secret('keys')] }), [
       other('ConfigMap', 'config-7g2k', { data: {} }),

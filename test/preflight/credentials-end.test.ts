@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { credentialsEnd } from '../../src/preflight/credentials-end.ts';
+import { credentialsEnd, sourceCredentialsEnd } from '../../src/preflight/credentials-end.ts';
 import { aPlan } from '../drive/adapters.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
@@ -51,4 +51,14 @@ describe('credentials', () => {
 
     expect(finding?.advice).toMatch(/--duration.*exec.*tokenFile.*shorter/);
   });
+});
+
+test.each([
+  [true, 'error'],
+  [false, 'warning'],
+])('a login that ends before the rollout, with its end known: %s, is reported as %s', (isKnown, severity) => {
+  const end = { where: 'prometheus-login', at: NOW + MINUTE, isKnown, from: 'login', advice: '' } as const;
+  const source = { credentialEnds: () => [end] };
+
+  expect(sourceCredentialsEnd({ source, now: NOW }, aPlan(), false)).toMatchObject([{ severity }]);
 });
