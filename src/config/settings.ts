@@ -2,6 +2,7 @@ import type { ReceiverSettings } from '../core/bulletin.ts';
 import { readClusterName } from './cluster-name.ts';
 import { type FleetSettings, readFleet } from './fleet/settings.ts';
 import { readReceivers } from './receivers.ts';
+import { warnOfSources } from './sources/source-warnings.ts';
 import { choiceOf, type Reading, textOf } from './text/fields.ts';
 
 /** Inputs that only the surroundings need: they say nothing about the rollout itself. */
@@ -24,6 +25,7 @@ export type Switch = 'auto' | 'true' | 'false';
 const SWITCH = ['auto', 'true', 'false'] as const;
 
 export const readSettings = (reading: Reading): Settings => {
+  warnOfSources(reading);
   const clusterName = readClusterName(reading);
   return {
     kubeconfig: textOf(reading, 'kubeconfig'),

@@ -1,7 +1,14 @@
 import type { Finding } from './reason.ts';
 
 /** Why a warning expects a rollback. The first line of a plan names it. */
-export type RollbackCause = 'too-little-traffic' | 'pods-do-not-start' | 'no-nodes' | 'no-series' | 'metric' | 'check';
+export type RollbackCause =
+  | 'too-little-traffic'
+  | 'pods-do-not-start'
+  | 'no-nodes'
+  | 'no-series'
+  | 'metric'
+  | 'check'
+  | 'image';
 
 export interface RollbackRisk {
   readonly cause: RollbackCause;

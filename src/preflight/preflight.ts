@@ -48,6 +48,7 @@ import { withScrapedCopies } from './scraped-copies.ts';
 import { rememberServed } from './served.ts';
 import { smokePermissions, tryChecks } from './smoke.ts';
 import { withUnaskedCopies } from './unasked-copies.ts';
+import { unlikelyImages } from './unlikely-images.ts';
 import { requestOf } from './workload-request.ts';
 
 export interface PreflightInput extends Routing, Partial<Pick<Means, 'clock' | 'log'>> {
@@ -105,7 +106,11 @@ export const preflight = async (given: PreflightInput): Promise<Preflight> => {
     const taken = (await resolveIn(input, request, survey.seen)).findings.filter(
       ({ where }) => where !== refText(creation.ref),
     );
-    return checkFirst(input, { request, creation, findings: [...ofManifest, ...taken], permissions });
+    return checkFirst(
+      input,
+      { request, creation, findings: [...ofManifest, ...taken], permissions },
+      spec.surroundings.allow,
+    );
   }
   if (!hasErrors(ofManifest) && workload.isUnchanged(survey.seen, request))
     return {
@@ -261,7 +266,7 @@ const withTarget = async (
     { cluster, router, workload, watchdog: input.watchdog, guard, seen: admitted, plan: planned.plan },
     signal,
   );
-  const notices = spec.command === 'plan' ? input.sourceNotices : [];
+  const notices = spec.command === 'plan' ? [...unlikelyImages(spec), ...input.sourceNotices] : [];
   const findings = [
     ...found,
     ...refused.map((one) => withPlaceInFile(one, spec.manifest)),

@@ -23,6 +23,7 @@ const CAUSES: Readonly<Record<RollbackCause, string>> = {
   'no-nodes': 'the nodes have no room for its pods',
   'no-series': 'a metric would have no data for it',
   metric: 'stable already fails a metric',
+  image: 'an image looks like a mistake',
   check: 'stable does not pass a check',
 };
 

@@ -1,10 +1,11 @@
-situation: an image that Python has printed without a value is refused with the cause
+situation: a plan warns of an image that Python has printed without a value
 source: https://github.com/jupyterhub/zero-to-jupyterhub-k8s/issues/472
 with:
+  command: plan
   image: "None:None"
   deployment: web
-ends: rejected invalid-config
-shows: ["found none"]
+ends: planned planned
+shows: ["a missing value", "may be rolled back"]
 ---
 apiVersion: apps/v1
 kind: Deployment

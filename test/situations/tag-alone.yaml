@@ -1,12 +1,12 @@
-situation: the version that docker/metadata-action prints is no image by itself
+situation: a plan warns of the version that docker/metadata-action prints, given as the image
 source: https://github.com/docker/metadata-action/issues/46
 with:
+  command: plan
   image: sha-860c190
   deployment: web
 users: httproute/web
-ends: rejected invalid-config
-shows:
-  - "write its repository before it"
+ends: planned planned
+shows: ["write its repository before it", "may be rolled back"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,10 +1,11 @@
-situation: the tag of a commit by itself is no image, although it could be the name of one
+situation: a plan warns of the tag of a commit by itself, which could be the name of an image
 source: https://github.com/bcgov/traction/pull/695
 with:
+  command: plan
   image: sha-18c0499
   deployment: web
-ends: rejected invalid-config
-shows: ["is a tag alone", ":sha-18c0499"]
+ends: planned planned
+shows: ["a tag alone", "may be rolled back"]
 ---
 apiVersion: apps/v1
 kind: Deployment

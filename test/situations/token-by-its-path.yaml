@@ -1,4 +1,4 @@
-situation: the path of a token is no header, and is refused with the header to write
+situation: the path of a token as a header fails to authenticate, and a warning has the header to write
 source: https://github.com/pyrra-dev/pyrra/pull/1540
 with:
   image: ghcr.io/acme/web:2
@@ -10,7 +10,7 @@ with:
     - preset: auto
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
-ends: rejected invalid-config
+ends: rejected metrics-unreachable
 shows: ["Authorization: Bearer"]
 hides: ["sandbox-reader-52be07a1"]
 ---

@@ -1,4 +1,4 @@
-situation: a token in the angle brackets of a manual is refused with those brackets
+situation: a token in the angle brackets of a manual fails to authenticate, and a warning names the brackets
 source: https://github.com/grafana/grafana/pull/126321
 with:
   image: ghcr.io/acme/web:2
@@ -10,7 +10,7 @@ with:
     - preset: auto
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
-ends: rejected invalid-config
+ends: rejected metrics-unreachable
 shows: ["brackets"]
 hides: ["sandbox-reader-52be07a1"]
 ---

@@ -2,7 +2,7 @@ import { CLUSTER_NAME_RULE, isClusterName, MOST_CLUSTERS } from '../../core/clus
 import type { Run } from '../../core/plan.ts';
 import { parseYaml } from '../text/document.ts';
 import { choiceOf, missing, type Reading, scalarOf, textOf } from '../text/fields.ts';
-import { pathProblem } from '../text/path.ts';
+import { pathProblem, variableIn } from '../text/path.ts';
 import { linesOf, type ScalarTree, type Tree } from '../text/tree.ts';
 import { quote, suggestion, unfilled } from '../text/words.ts';
 
@@ -54,9 +54,11 @@ const readEnvironment = (reading: Reading): string | null => {
   const name = textOf(reading, 'environment');
   if (name === null) return null;
   const fits = name.length <= LONGEST_ENVIRONMENT && !/\p{C}/u.test(name);
-  const why = fits ? unfilled(name) : `one name of at most ${LONGEST_ENVIRONMENT} characters is expected`;
-  if (why !== null) reading.report(missing('environment'), `${quote(name)} is no environment: ${why}`);
-  return why === null ? name : null;
+  const expected = `one name of at most ${LONGEST_ENVIRONMENT} characters is expected`;
+  if (!fits) reading.report(missing('environment'), `${quote(name)} is no environment: ${expected}`);
+  const variable = fits ? unfilled(name) : null;
+  if (variable !== null) reading.warn(`the \`environment\` ${quote(name)} is used as written: ${variable}`);
+  return fits ? name : null;
 };
 
 /** Names, whether they are parted by commas, spaces or lines, or written as a list of JSON or YAML. */
@@ -105,11 +107,14 @@ const readPage = (reading: Reading): PageSettings | null => {
   const history = readHistory(reading);
   if (history !== null) has(reading, 'page', '`page-history` is shown on the page in that folder');
   if (folder === null) return null;
+  const hint = /\.html?$|^(?:true|false)$/i.test(folder)
+    ? `${quote(folder)} does not look like one`
+    : variableIn(folder);
+  if (hint !== null) reading.warn(`\`page\` is used as the name of a folder, such as \`site\`; ${hint}`);
   const problems = [
     textOf(reading, 'command') === 'status'
       ? null
       : 'a page is written by `command: status`; give it a step of its own',
-    /\.html?$|^(?:true|false)$/i.test(folder) ? `${quote(folder)}: name a folder, such as \`site\`` : null,
     pathProblem(folder, 'the folder of the page'),
     reading.given('cluster-name') === null ? 'the page needs a name for this cluster; add `cluster-name`' : null,
   ].filter((problem) => problem !== null);

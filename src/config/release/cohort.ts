@@ -9,18 +9,10 @@ const FORM = /^(?:(header|cookie)\b\s*:?\s*)?([^\s:=]+)\s*(?:[:=]\s*(.+))?$/i;
 /** As ingress-nginx has it where no value is given; then all routers agree. */
 const USUAL_VALUE = 'always';
 const EXAMPLE = 'write `header x-canary=always` or `cookie canary=always`';
-/** Proxies, browsers and apps rely on these. */
-const TAKEN = [
-  'accept',
-  'authorization',
-  'connection',
-  'content-length',
-  'content-type',
-  'host',
-  'origin',
-  'te',
-  'upgrade',
-];
+/** Proxies remove or rewrite these, and the value of `authorization` would be printed in reports. */
+const TAKEN = ['authorization', 'connection', 'content-length', 'host', 'te', 'upgrade'];
+/** Clients send these unasked. */
+const COMMON = ['accept', 'content-type', 'origin'];
 
 /** null: not given, or reported. */
 const readCohort = (reading: Reading, input: 'preview' | 'match'): Cohort | null => {
@@ -43,6 +35,10 @@ const readCohort = (reading: Reading, input: 'preview' | 'match'): Cohort | null
     );
   if (!COHORT_VALUE.test(value))
     return refuse(`the value ${quote(value)} may have letters, digits, \`-\` and \`_\`; ${EXAMPLE}`);
+  if (kind === 'header' && COMMON.includes(name.toLowerCase()))
+    reading.warn(
+      `clients send the header ${quote(name)} by themselves, so \`${input}\` may select more requests than intended; prefer one such as \`x-canary\``,
+    );
   return { kind, name, value };
 };
 

@@ -1,3 +1,4 @@
+import { unlikelyImage } from '../../core/objects/unlikely-image.ts';
 import { quote, unfilled } from '../text/words.ts';
 
 // https://github.com/distribution/reference/blob/main/reference.go: [domain/]path[:tag][@digest]
@@ -14,8 +15,6 @@ export const isReference = (image: string): boolean => REFERENCE.test(image);
 const DIGEST_ALONE = /^(?:sha256:)?[0-9a-f]{64}$/;
 /** What `${{ … }}` gives for them: actions/runner, Expressions2/EvaluationResult.cs, ConvertToString. */
 export const LIST_AS_TEXT = /^(?:Array|Object)$/;
-/** A version, the number of a run, or a commit: valid names of images that nobody has. */
-const TAG_ALONE = /^(?:v?\d+(?:\.\d+)*(?:[-+.][\w.+-]*)?|(?:sha-)?(?=[a-f]*\d)[0-9a-f]{7,40})$/;
 
 interface Slip {
   readonly found: RegExp;
@@ -38,9 +37,6 @@ const SLIPS: readonly Slip[] = [
   ),
   saying(/<[^<>]+>|#\{\w+\}#?/, 'nothing fills in this placeholder; write the value, or an expression of GitHub'),
   saying(/\s/, 'an image has no spaces; several images go one per line'),
-  // What `jq -r`, JavaScript and Python print for a value that is not there.
-  saying(/(?:^|:)(?:null|undefined|None)$/, 'whatever should have printed the version has found none'),
-  saying(/^refs\/(?:heads|tags|pull)\//, 'this is a ref of git; write the repository of the image, `:` and its tag'),
   {
     found: /:[-.][\w.-]*$/,
     why: (image) =>
@@ -79,10 +75,6 @@ const ALONE: readonly Slip[] = [
     why: () =>
       'is what GitHub makes of a list or an object; write `toJSON(…)` round it in the expression, or take one of its values',
   },
-  {
-    found: TAG_ALONE,
-    why: (image) => `is a tag alone; write its repository before it: ${quote(`ghcr.io/acme/checkout:${image}`)}`,
-  },
 ];
 
 /** Why an image reference cannot be one; null when it can. */
@@ -98,7 +90,15 @@ export const imageProblem = (image: string): string | null => {
   if (alone !== undefined) return `${quote(image)} ${alone.why(image)}`;
   if (image.startsWith('/'))
     return `${quote(image)}: the registry before the first \`/\` is empty; does the variable that holds it exist? An output that holds a secret reaches no other job`;
-  return isReference(image) ? null : formProblem(image);
+  if (isReference(image)) return null;
+  const hint = unlikelyImage(image);
+  return hint === null ? formProblem(image) : `${quote(image)} ${hint}`;
+};
+
+/** A valid reference that is probably a mistake is released as written; null: nothing suggests one. */
+export const imageWarning = (image: string): string | null => {
+  const hint = imageProblem(image) === null ? unlikelyImage(image) : null;
+  return hint === null ? null : `${quote(image)} ${hint}`;
 };
 
 const formProblem = (image: string): string => {

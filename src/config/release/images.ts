@@ -1,10 +1,10 @@
-import { repositoryOf } from '../../core/objects/image-name.ts';
+import { repositoryOf, wholeName } from '../../core/objects/image-name.ts';
 import type { ImageChange } from '../../core/spec.ts';
 import { isDnsLabel, nameProblem } from '../text/names.ts';
 import { unquoted } from '../text/quotes.ts';
 import { type Part, piecesOf, type Reports, type Tree } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
-import { imageProblem, isReference, LIST_AS_TEXT, withLowerCase } from './image-problems.ts';
+import { imageProblem, imageWarning, isReference, LIST_AS_TEXT, withLowerCase } from './image-problems.ts';
 import { isOneImage, tagToRelease } from './image-tags.ts';
 
 /** As others name where an image comes from: skopeo, Helm, the status of a pod, and the login to Amazon's registry. */
@@ -79,6 +79,7 @@ export const readImages = (
   }
   const read = parts.map((part) => ({ part, image: readLine(part, report) }));
   const images = read.flatMap(({ image }) => image ?? []);
+  for (const warning of images.flatMap(({ image }) => imageWarning(image) ?? [])) warn(warning);
   if (images.length !== parts.length) {
     // Lines without any container may be tags of one image.
     if (parts.some(({ text }) => text.includes('='))) reportTwice(read, report);
@@ -103,14 +104,26 @@ const twoDigests = (tree: Tree, report: Report): null => {
 const oneOfEach = (images: readonly string[], warn: Reports['warn']): readonly ImageChange[] | null => {
   const groups = Map.groupBy(images, repositoryOf);
   if (![...groups.values()].every(isOneImage)) return null;
-  return [...groups.values()].map((tags) => {
+  const chosen = [...groups.values()].map((tags) => {
     const image = tagToRelease(tags);
     if (tags.length > 1)
       warn(
         `\`image\` has ${tags.length} tags of one image: ${quote(image)} is released, and stable will run it by that name; to choose another, give it alone`,
       );
-    return { container: null, image };
+    return image;
   });
+  warnOfNamesakes(chosen, warn);
+  return chosen.map((image) => ({ container: null, image }));
+};
+
+/** Images with the same last name are taken for copies in several registries. With different tags they may not be. */
+const warnOfNamesakes = (images: readonly string[], warn: Reports['warn']): void => {
+  const versionOf = (image: string): string => wholeName(image).slice(repositoryOf(image).length);
+  for (const same of Map.groupBy(images, (image) => repositoryOf(image).split('/').at(-1)).values())
+    if (new Set(same.map(versionOf)).size > 1)
+      warn(
+        `${same.map(quote).join(' and ')} have the same name and different versions; only those whose repository a container already runs are released. To choose, write \`container=image\``,
+      );
 };
 
 interface ReadLine {

@@ -2,7 +2,7 @@ import { JOB_PLACEHOLDERS, type JobCheck } from '../../core/own-checks.ts';
 import { fieldsOf, listOf } from '../../core/text/shape.ts';
 import type { Json, Ms } from '../../core/units.ts';
 import type { Reading } from '../text/fields.ts';
-import { pathProblem } from '../text/path.ts';
+import { pathProblem, variableIn } from '../text/path.ts';
 import { inputTree, type MapTree, type Place } from '../text/tree.ts';
 import { nearest, quote } from '../text/words.ts';
 import { readDocuments } from './manifest-documents.ts';
@@ -34,7 +34,7 @@ const textAt = (path: string, place: Place, { workspaceFile, report }: Reading):
   const read = why === null ? workspaceFile(path) : ({ kind: 'refused', why } as const);
   if (read.kind === 'read') return read.text;
   const missing = `${quote(path)} does not exist in the workspace; \`job\` names a file with a Job of Kubernetes. Is there a checkout step before this one?`;
-  report(place, read.kind === 'missing' ? missing : read.why);
+  report(place, read.kind === 'missing' ? (variableIn(path) ?? missing) : read.why);
   return null;
 };
 
@@ -54,7 +54,7 @@ const disguised = (path: string, text: string, { warn }: Reading): string =>
 
 const jobIn = (path: string, text: string, reading: Reading): Json => {
   const { report } = reading;
-  const { objects, issues } = readDocuments(path, disguised(path, text, reading));
+  const { objects, issues } = readDocuments(path, disguised(path, text, reading), reading.warn);
   for (const { message, ...place } of issues) report(place, message);
   if (objects === null || issues.length > 0) return null;
   const job = objects.find(({ kind, content }) => kind === 'Job' && content['apiVersion'] === 'batch/v1');

@@ -50,7 +50,7 @@ const asKubectl = (tags: Tags): Tags =>
   );
 
 /** All objects of a manifest: of several documents, and of Lists in them. Empty documents do not count. Never throws. */
-export const readDocuments = (file: string, text: string): ManifestText => {
+export const readDocuments = (file: string, text: string, warn?: (message: string) => void): ManifestText => {
   const start: Place = { file, line: 1, column: 1, path: '' };
   const refuse = (message: string, place = start): ManifestText => ({ objects: null, issues: [{ ...place, message }] });
   if (text.length > LONGEST_TEXT) return refuse('the text is longer than 1 MiB');
@@ -62,7 +62,7 @@ export const readDocuments = (file: string, text: string): ManifestText => {
     return { file, line: Math.max(1, line), column: Math.max(1, col), path };
   };
   try {
-    const parsed = parseAllDocuments(withSpaces(text), {
+    const parsed = parseAllDocuments(repaired(file, text, warn), {
       lineCounter: lines,
       prettyErrors: false,
       version: '1.1',
@@ -79,6 +79,15 @@ export const readDocuments = (file: string, text: string): ManifestText => {
   } catch (error) {
     return refuse(`it cannot be read as YAML: ${error instanceof Error ? error.message.split('\n')[0] : 'unknown'}`);
   }
+};
+
+const repaired = (file: string, text: string, warn?: (message: string) => void): string => {
+  const spaced = withSpaces(text);
+  if (spaced !== text)
+    warn?.(
+      `${quote(file)} has non-breaking spaces (U+00A0); all are read as spaces, in values too. Replace them in the file`,
+    );
+  return spaced;
 };
 
 interface Slip {

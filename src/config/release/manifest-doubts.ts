@@ -1,14 +1,18 @@
 // What the API server takes of a pod template, and no pod runs as it was meant.
 import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
 import { quote } from '../text/words.ts';
+import { imageWarning } from './image-problems.ts';
 
 const MOST_TOLD = 10;
 
-/** Warnings, each with its next step. Values of the environment are not shown. */
-export const templateDoubts = (template: Fields): readonly string[] => {
+/** Warnings, each with its next step. `given`: the images of the input `image`, which has its own. Values of the environment are not shown. */
+export const templateDoubts = (template: Fields, given: readonly string[]): readonly string[] => {
   const podSpec = fieldsOf(template['spec']);
   const containers = [...listOf(podSpec['containers']), ...listOf(podSpec['initContainers'])].map(fieldsOf);
   return [
+    ...containers.flatMap(({ image }) =>
+      typeof image !== 'string' || given.includes(image) ? [] : (imageWarning(image) ?? []),
+    ),
     ...unfilledVariables(containers),
     ...containers.flatMap(unfilledArguments),
     ...containers.flatMap(openReferences),

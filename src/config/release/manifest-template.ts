@@ -116,8 +116,8 @@ const chooseImages = (
   return chosen;
 };
 
-const PLACEHOLDER =
-  /\$[{(]|\{\{|[<>%]|(?:^|[^a-z])(?:place-?holder|change[-_]?me|replace[-_]?(?:me|this|with)|to[-_]be[-_]replaced|your[-_]image|todo|tbd)(?:[^a-z]|$)|^[A-Z_]+$|:[A-Z]+_[A-Z_]+$/;
+/** None of these is a valid image. */
+const PLACEHOLDER = /\$[{(]|\{\{|[<>%]|^[A-Z_]+$/;
 
 const readContainer = (
   container: Fields,
@@ -145,7 +145,7 @@ const readContainer = (
       where,
       `the image of ${quote(name)} is no text; is this a template that was not rendered? Else put it in quotes`,
     );
-  else if (PLACEHOLDER.test(image) || /placeholder|changeme/i.test(image))
+  else if (PLACEHOLDER.test(image))
     report(
       where,
       `${quote(image)}, the image of ${quote(name)}, is a placeholder that nothing has replaced; ${advice}`,
@@ -166,11 +166,12 @@ const checkEnv = (env: unknown, path: readonly (string | number)[], report: Repo
   });
 };
 
+/** A key without a value, as charts render an empty one, is accepted by the API server. */
 const checkTexts = (template: Fields, report: Report): void => {
   const metadata = fieldsOf(template['metadata']);
   for (const member of ['labels', 'annotations'])
     for (const [key, value] of Object.entries(fieldsOf(metadata[member])))
-      if (typeof value !== 'string')
+      if (value !== null && typeof value !== 'string')
         report(['spec', 'template', 'metadata', member, key], `${quote(key)} must be a text; put it in quotes`);
 };
 

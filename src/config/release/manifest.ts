@@ -34,15 +34,18 @@ export const readManifest = (reading: Reading, wanted: Wanted | null): Manifest 
   const manifest = manifestOf(file.path, file.objects, { ...wanted, follows: reading.follows === true }, (issue) =>
     reading.report(issue, issue.message),
   );
-  for (const doubt of manifest === null ? [] : templateDoubts(writtenTemplate(manifest)))
+  const given = wanted.images.map(({ image }) => image);
+  for (const doubt of manifest === null ? [] : templateDoubts(writtenTemplate(manifest), given))
     reading.warn(`${quote(file.path)}: ${doubt}`);
   return manifest;
 };
 
+const silent = (reading: Reading): Reading => ({ ...reading, report: () => undefined, warn: () => undefined });
+
 /** Where `deployment` is left out: the name of the only one in `manifest`. Mistakes are left to `readManifest`. */
 export const onlyDeployment = (reading: Reading, images: readonly ImageChange[]): string | null => {
   if (reading.given('deployment') !== null || reading.unread('deployment')) return null;
-  const objects = readObjects({ ...reading, report: () => undefined })?.objects ?? [];
+  const objects = readObjects(silent(reading))?.objects ?? [];
   const [only, ...others] = objects.filter(({ kind }) => kind === 'Deployment');
   if (only === undefined || others.length > 0 || runsInstead(objects, images) !== null) return null;
   return isDnsSubdomain(only.name) ? only.name : null;
@@ -65,7 +68,7 @@ const runsInstead = (objects: readonly Found[], images: readonly ImageChange[]):
 
 /** For the message that `deployment` is missing: why `manifest` does not tell it. null: it may, once it can be read. */
 export const deploymentsHint = (reading: Reading, images: readonly ImageChange[]): string | null => {
-  const file = readObjects({ ...reading, report: () => undefined });
+  const file = readObjects(silent(reading));
   if (file === null) return null;
   const deployments = file.objects.filter(({ kind }) => kind === 'Deployment');
   const other = deployments.length === 1 ? runsInstead(file.objects, images) : null;
@@ -113,7 +116,7 @@ const readObjects = (reading: Reading): { readonly path: string; readonly object
     );
     return null;
   }
-  const { objects, issues } = readDocuments(path, read.text);
+  const { objects, issues } = readDocuments(path, read.text, reading.warn);
   for (const { message, ...place } of issues) reading.report(place, message);
   return objects === null || issues.length > 0 ? null : { path, objects };
 };

@@ -39,7 +39,7 @@ export const baseUrl = ({ origin, pathname, search }: URL): string => {
   const path = pathname.replace(/\/+$/, '');
   if (PAGE_OF_A_QUERY.test(`${path}${search}`)) return `${origin}${path.replace(/\/(?:graph|query)$/, '')}`;
   const sent = SENT_TO.find(([pattern]) => pattern.test(path));
-  const base = sent === undefined ? path.replace(API, '').replace(PAGE, '') : path.replace(...sent);
+  const base = sent === undefined ? path.replace(API.test(path) ? API : PAGE, '') : path.replace(...sent);
   return `${origin}${base}${base === path ? search : withoutQuery(search)}`;
 };
 
@@ -57,11 +57,38 @@ const withoutQuery = (search: string): string => {
 
 const OF_GRAFANA = /\/(?:(?:connections\/)?datasources\/edit\/[\w-]+|d\/[\w-]+(?:\/[^/]*)?|explore)\/?$/;
 
-/** null: it is none. The way that is named: https://grafana.com/docs/grafana/latest/developers/http_api/data_source/ */
-export const pageOfGrafana = ({ pathname }: URL): string | null =>
-  OF_GRAFANA.test(pathname)
-    ? 'this is a page of Grafana; write the address that its data source has, or `https://GRAFANA/api/datasources/proxy/uid/UID`, with the token of a service account in `prometheus-headers`'
-    : null;
+/** The way that is named: https://grafana.com/docs/grafana/latest/developers/http_api/data_source/ */
+const GRAFANA_ADVICE =
+  'this looks like a page of Grafana; write the address that its data source has, or `https://GRAFANA/api/datasources/proxy/uid/UID`, with the token of a service account in the headers';
+
+const schemeWarning = (written: string): string | null => {
+  const [, name, port] = NAME_IN_CLUSTER.exec(written) ?? [];
+  if (name !== undefined && port === undefined)
+    return 'no port is given, so port 80 is used; write `service://NAMESPACE/NAME:PORT`';
+  const isPlain = name === undefined && withScheme(written).startsWith('http://') && withScheme(written) !== written;
+  return isPlain ? 'no scheme is given, so `http://` is used; write `http://` or `https://`' : null;
+};
+
+/** `/api/v1/…` is the API itself, and needs no warning. Any other ending may be the path prefix of a server. */
+const pathWarning = ({ pathname, search }: URL): string | null => {
+  const path = pathname.replace(/\/+$/, '');
+  if (OF_GRAFANA.test(path)) return GRAFANA_ADVICE;
+  if (PAGE_OF_A_QUERY.test(`${path}${search}`)) return null;
+  const [sent, asked] = SENT_TO.find(([pattern]) => pattern.test(path)) ?? [];
+  if (sent !== undefined)
+    return `the address is one for pushing metrics, so \`${asked}\` is queried instead; write that`;
+  const page = API.test(path) ? undefined : PAGE.exec(path)?.[0];
+  return page === undefined
+    ? null
+    : `\`${page}\` is taken for a page of the server and removed from the address; leave it out, or append \`/api/v1\` if it is a path prefix`;
+};
+
+/** What was guessed of an address. Only our own words are quoted: it may hold a password. */
+export const addressWarnings = (text: string): readonly string[] => {
+  const url = URL.parse(withScheme(text.trim()));
+  const ofPath = url?.protocol.startsWith('http') === true ? pathWarning(url) : null;
+  return [schemeWarning(text.trim()), ofPath].filter((warning) => warning !== null);
+};
 
 /** Without a scheme: what it probably is. null: it may be anything. */
 export const meantAddress = (text: string): string | null => {

@@ -4,7 +4,7 @@ import { isCredentialName } from '../text/credentials.ts';
 import { isDnsLabel, isPort } from '../text/names.ts';
 import type { Report, ScalarTree } from '../text/tree.ts';
 import { nearest, quote } from '../text/words.ts';
-import { baseUrl, isOfPage, meantAddress, pageOfGrafana, withScheme } from './meant-address.ts';
+import { baseUrl, isOfPage, meantAddress, withScheme } from './meant-address.ts';
 import type { Header } from './prometheus-headers.ts';
 
 type Address = PrometheusSpec['address'];
@@ -105,7 +105,7 @@ export const readAddress = (tree: ScalarTree, report: Report): AddressRead | nul
         ? 'there is an `@` behind the host; in a user or password write `/`, `?` and `#` as `%2F`, `%3F` and `%23`, and an `@` that belongs behind the host as `%40`'
         : url.hash !== '' && !isOfPage(url)
           ? 'the address of Prometheus has no `#`'
-          : pageOfGrafana(url);
+          : null;
   if (problem !== null) report(tree.place, problem);
   if (url === null || problem !== null) return null;
   return { address: { kind: 'url', url: baseUrl(url) }, authorization: basic(url) };

@@ -48,7 +48,7 @@ const OF_A_FILE = /(?:token|password|credentials)[-_]?(?:file|path)$/i;
 /** An expression without its `$` or its braces, and what a log shows of a secret. */
 const NO_SECRET = /^(?:\w+ +)?(?:\$?\{*\s*secrets\.\w+\s*\}*|\{\{.*\}\}|\*\*\*)$/;
 
-/** What only stands for the value would be sent, and the store's 401 would not say why. */
+/** A placeholder is a valid value and is sent, but the 401 that follows would not say why. */
 const notTheValue = (name: string, value: string): string | null => {
   const secret = `\`\${{ secrets.NAME }}\``;
   if (VARIABLE.test(value)) return `: no shell fills in the variable here; write ${secret}`;
@@ -74,7 +74,29 @@ const readHeader = ({ text, line }: HeaderLine, report: (message: string) => voi
           ? ': the value has a character that headers cannot have'
           : own !== undefined
             ? `: \`${own}\` is set by the client`
-            : notTheValue(name, value);
+            : null;
   if (problem !== null) report(`line ${line}${problem}`);
   return problem === null ? [name, value] : null;
+};
+
+const nameIn = (line: string): string =>
+  line
+    .slice(0, Math.max(0, line.indexOf(':')))
+    .trim()
+    .toLowerCase();
+
+/** Values that look like placeholders, and lines that are valid headers but are read as something else. */
+export const headerWarnings = (text: string): readonly string[] => {
+  const written = text.split('\n');
+  return headerLines(text).flatMap((one) => {
+    const header = readHeader(one, () => undefined);
+    if (header === null) return [];
+    const name = nameIn(written[one.line - 1] ?? '');
+    const isRenamed = HEADER_NAME.test(name) && !COPIED.test(name) && name !== header[0].toLowerCase();
+    const readAs = /^authorization$/i.test(header[0])
+      ? 'credentials for `Authorization`'
+      : 'the name of another header';
+    const renamed = isRenamed ? ` is read as ${readAs}, not as a header itself; write \`Name: value\`` : null;
+    return [renamed, notTheValue(...header)].flatMap((why) => (why === null ? [] : `line ${one.line}${why}`));
+  });
 };

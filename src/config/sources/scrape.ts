@@ -81,3 +81,12 @@ const pathProblem = (path: string): string | null => {
   if (segments.some((segment) => segment === '.' || segment === '..')) return 'the path has no `.` or `..` between `/`';
   return segments.slice(0, -1).includes('') ? 'the path has no `//`' : null;
 };
+
+/** What `withColon` drops from an address, where that may change what is read. */
+export const scrapeWarnings = (text: string): readonly string[] => {
+  const [, scheme = '', host = ''] = /^(https?):\/\/([^/:]*):\d/i.exec(text.trim()) ?? [];
+  const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|)$/i.test(host);
+  return isLocal && scheme.toLowerCase() !== 'https'
+    ? []
+    : [`only the port and the path are used, and each pod is read at its own address; write ${FORM}`];
+};

@@ -129,8 +129,13 @@ const otherKind = (name: string, text: string): string | null => {
 const ADDRESS = /^(?:https?:\/\/)?([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9.-]+)?)?)?(?::\w+)?\/?$/;
 
 /** An address without what is no part of the Service's name; as it is where it may be that of another namespace. */
-const serviceIn = (text: string, namespace: string | null): string => {
+const serviceIn = (text: string, reading: Reading): string => {
+  const namespace = textOf(reading, 'namespace');
   const [, name = text, its = namespace] = ADDRESS.exec(text) ?? [];
+  if (namespace === null && its !== null)
+    reading.warn(
+      `\`service\` is read as ${quote(name)} in the namespace of the Deployment; if that is ${quote(its)}, set \`namespace\` to it`,
+    );
   return its === namespace || namespace === null ? name : text;
 };
 
@@ -143,13 +148,14 @@ export const nameOf = (reading: Reading, name: string, form: NameForm): string |
   if (tree?.kind !== 'scalar') return null;
   const isOther = name === 'deployment' && (releasedKind(reading) !== null || isRolloutNamed(reading));
   const bare = tree.text.trim().replace(isOther ? /^[^/]*\// : (KINDS[name] ?? ''), '');
-  const text = name === 'service' ? serviceIn(bare, textOf(reading, 'namespace')) : bare;
+  const text = name === 'service' ? serviceIn(bare, reading) : bare;
   if (name === 'deployment' && FILE.test(text)) {
-    reading.report(
-      tree.place,
-      `${quote(text)} is a file: give it as \`manifest\`, and here the name of its Deployment`,
-    );
-    return null;
+    const hint = `${quote(text)} looks like a file: give a file as \`manifest\`, and the name of its Deployment as \`deployment\``;
+    if (nameProblem(text, form) === null) reading.warn(hint);
+    else {
+      reading.report(tree.place, hint);
+      return null;
+    }
   }
   const other = otherKind(name, text);
   if (other !== null) {

@@ -34,11 +34,14 @@ export const pathProblem = (path: string, what = 'the config file'): string | nu
   if (/^(?:[/\\]|[A-Za-z]:|~)/.test(path))
     return `${quote(path)}: ${what} must be inside the workspace; write a relative path`;
   if (/^[a-z][a-z0-9+.-]*:/i.test(path)) return `${quote(path)}: ${what} must be a file of the workspace, not a URL`;
-  if (/\$[{(A-Z]/.test(path)) return `${quote(path)}: ${unfilled(path) ?? 'nothing fills in a variable here'}`;
   if (parts.includes('..')) return `${quote(path)}: ${what} must be inside the workspace; \`..\` is not allowed`;
   if (parts.some((part) => part.toLowerCase() === '.git')) return `${quote(path)}: ${what} cannot be inside \`.git\``;
   return null;
 };
+
+/** A `$` is valid in a path, so this only explains a missing file, or warns; null: the path has no variable. */
+export const variableIn = (path: string): string | null =>
+  /\$[{(A-Z]/.test(path) ? `${quote(path)}: ${unfilled(path) ?? 'nothing fills in a variable here'}` : null;
 
 /** That a file is not there: with the one that has the other ending of YAML, else with `advice`. */
 export const missingFile = (
@@ -46,6 +49,8 @@ export const missingFile = (
   advice: string,
   read: (path: string) => { readonly kind: string },
 ): string => {
+  const variable = variableIn(path);
+  if (variable !== null) return variable;
   const other = path.replace(/\.ya?ml$/, (ending) => (ending === '.yml' ? '.yaml' : '.yml'));
   const isThere = other !== path && read(other).kind === 'read';
   return `${quote(path)} does not exist in the workspace; ${isThere ? `did you mean ${quote(other)}?` : advice}`;

@@ -26,6 +26,8 @@ export interface ListTree {
 export interface MapTree {
   readonly kind: 'map';
   readonly entries: readonly Entry[];
+  /** Of a map that was made from a short form: what was left out of it. */
+  readonly warning?: string;
   readonly place: Place;
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { addressWarnings } from '../../../src/config/sources/meant-address.ts';
 import { readAddress } from '../../../src/config/sources/prometheus-address.ts';
 import { inputTree } from '../../../src/config/text/tree.ts';
 
@@ -46,9 +47,15 @@ describe('the address of a store', () => {
   test.each([
     ['prometheus:9090', 'did you mean `service://NAMESPACE/prometheus:9090`?'],
     ['prometheus.example.com', 'did you mean `https://prometheus.example.com`?'],
-    ['https://grafana.example/d/abc123/checkout?orgId=1', 'this is a page of Grafana'],
-    ['https://grafana.example/connections/datasources/edit/abc123', '/api/datasources/proxy/uid/UID'],
   ])('%s is refused with what to write', (text, advice) => {
     expect(read(text)).toContain(advice);
+  });
+
+  test.each([
+    'https://grafana.example/d/abc123/checkout?orgId=1',
+    'https://grafana.example/connections/datasources/edit/abc123',
+  ])('%s is used as written, with a warning that has the address of a data source', (text) => {
+    expect(read(text)).toBe(text);
+    expect(addressWarnings(text)).toEqual([expect.stringContaining('/api/datasources/proxy/uid/UID')]);
   });
 });

@@ -1,0 +1,24 @@
+import { writtenTemplate } from '../core/objects/manifest.ts';
+import { unlikelyImage } from '../core/objects/unlikely-image.ts';
+import type { Finding } from '../core/reason.ts';
+import { predictingRollback } from '../core/rollback-risk.ts';
+import type { Spec } from '../core/spec.ts';
+import { fieldsOf, listOf, textOf } from '../core/text/shape.ts';
+
+const imagesOf = ({ images, manifest }: Pick<Spec, 'images' | 'manifest'>): readonly string[] => {
+  if (manifest === null) return images.map(({ image }) => image);
+  const { containers, initContainers } = fieldsOf(writtenTemplate(manifest)['spec']);
+  return [...listOf(containers), ...listOf(initContainers)].flatMap((one) => textOf(fieldsOf(one)['image']) ?? []);
+};
+
+/** The configuration's warning about such an image is only logged. A plan needs it in its report and its first line. */
+export const unlikelyImages = (spec: Pick<Spec, 'images' | 'manifest'>): readonly Finding[] =>
+  [...new Set(imagesOf(spec))].flatMap((image) => {
+    const hint = unlikelyImage(image);
+    if (hint === null) return [];
+    const message = `\`${image}\` ${hint}`;
+    return predictingRollback(
+      { severity: 'warning', code: 'invalid-config', where: 'image', message, advice: null },
+      'image',
+    );
+  });
