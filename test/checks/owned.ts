@@ -42,7 +42,7 @@ export const managed = (manager: string, fieldsV1: Json, second = 1): ManagedEnt
   fieldsV1,
 });
 
-type Marked = Pick<Metadata, 'labels' | 'annotations' | 'managedFields'>;
+type Marked = Pick<Metadata, 'labels' | 'annotations' | 'managedFields' | 'ownerReferences'>;
 
 const object = ({ apiVersion, kind, name, namespace }: typeof ROUTE, metadata: Marked): KubeObject => ({
   apiVersion,
