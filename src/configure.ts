@@ -39,7 +39,9 @@ const keysInWorkflow = ({ environment, context }: Process): readonly string[] =>
 /** An undeclared name is an error only where the workflow file shows it under `with:`. Any other is ignored with a warning. */
 export const withInputs = (run: Process): Process => {
   const values = readInputs(INPUTS.map(({ name }) => name));
-  const written = run.inputs.unknown.length === 0 ? [] : keysInWorkflow(run);
+  // Ignored, it would release for real. No shell can set a variable with a hyphen, so it is a key of `with:`.
+  const dryRun = run.environment['INPUT_DRY-RUN']?.trim().toLowerCase() === 'false' ? [] : ['dry-run'];
+  const written = run.inputs.unknown.length === 0 ? [] : [...dryRun, ...keysInWorkflow(run)];
   const ignored = run.inputs.unknown.filter((name) => !written.includes(name));
   if (ignored.length > 0 && !run.isPost)
     run.log.warning(hiderOf({ inputs: values, unknownInputs: ignored, file: null })(ignoredWarning(ignored)));

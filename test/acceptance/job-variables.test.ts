@@ -75,7 +75,7 @@ describe('an undeclared key of `with:`', () => {
   test(
     'rejects the release when the workflow file is checked out',
     inShop({}, async (shop) => {
-      const release = await shop.release({ 'dry-run': 'true' }, { env: RUNNER, workspace: checkout('Dry-Run: true') });
+      const release = await shop.release({ dry_run: 'true' }, { env: RUNNER, workspace: checkout('Dry_Run: true') });
 
       expectRejected(shop, release, 'invalid-config');
       expect(release.summary).toContain('`command: plan`');
@@ -83,7 +83,12 @@ describe('an undeclared key of `with:`', () => {
   );
 
   test(
-    'is a warning with a suggestion when it is not',
+    'rejects `dry-run` without a checkout too',
+    inShop({}, async (shop) => expectRejected(shop, await shop.release({ 'dry-run': 'true' }), 'invalid-config')),
+  );
+
+  test(
+    'is otherwise a warning with a suggestion',
     inShop({}, async (shop) => {
       const release = await shop.release({ command: 'plan', wieghts: '5' }, { env: RUNNER });
 
