@@ -1,10 +1,17 @@
 import { type Control, entryOf, targetsOf } from './control.ts';
+import { failoverFor } from './core/machine/phases/failover.ts';
+import { isOldVersion } from './core/machine/phases/in-place.ts';
+import { reopen } from './core/machine/reopen.ts';
+import { canBeUndone, refusal } from './core/machine/steering.ts';
 import type { RolloutEntry } from './core/outcome.ts';
-import type { Rollout } from './core/rollout.ts';
+import type { Reason } from './core/reason.ts';
+import type { ArmSeen, Rollout } from './core/rollout.ts';
+import { workloadFor } from './drive/context.ts';
+import { peekArms } from './drive/peek.ts';
 import { type Declined, type Opening, reconnect, takeOver } from './drive/take-over.ts';
 import { driveToEnd, type Released, released } from './drive/to-end.ts';
 import { LOST } from './earlier.ts';
-import type { OpenRollout } from './ports/store.ts';
+import type { OpenRollout, Store } from './ports/store.ts';
 
 /** Each watches a lease for half a minute and then drives: side by side, but not all of a big cluster at once. */
 const AT_ONCE = 8;
@@ -12,7 +19,7 @@ const AT_ONCE = 8;
 /**
  * `sweep`: makes every rollout safe that nobody drives. One whose runner died is rolled back, past the point of no return
  * finished; one that is paused is judged over the time since somebody last looked, and ends when its hold is over. One
- * that a run drives, or that waits for a person, is left alone. Stored requests are never carried out: everything is
+ * that a run drives is left alone, and so is a halted one while its users are served. Stored requests are never carried out: everything is
  * planned anew from names and kinds.
  */
 export const sweep = async (input: Control): Promise<Released> => {
@@ -50,9 +57,15 @@ const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEnt
   if (target.lockOnly === true) return sweepLock(input, target);
   const before = await entryOf(input, target);
   if (before?.rollout == null) return before;
-  if (waitsForPerson(before.rollout)) return { ...before, ...CALLS };
   const means = { ...input, store: input.storeOf(target), log: naming(input, target) };
-  const taken = await takeOver(means, openingOf, reconnect);
+  const halted = waitsForPerson(before.rollout) ? before.rollout : null;
+  const rescue = halted === null ? null : await rescueOf(means, halted);
+  if (halted !== null && rescue === null) return { ...before, ...CALLS };
+  const taken = await takeOver(
+    means,
+    (saved) => (saved.finishedAt === halted?.finishedAt && rescue) || openingOf(saved),
+    reconnect,
+  );
   if (taken.kind === 'none') return null;
   if (taken.kind === 'held') return { ...before, lock: 'held', runUrl: taken.runUrl, note: 'a run drives it' };
   if (taken.kind !== 'taken') return { ...before, lock: 'free', note: taken.why, failed: true };
@@ -84,19 +97,49 @@ const waitsForPerson = ({ phase, committedAt }: Rollout): boolean => phase === '
 /** Told again and again until somebody has come. */
 const CALLS = { note: 'it halted, and waits for a person', failed: true } as const;
 
+const READ_MS = 10_000;
+
+const HOTFIX: Reason = {
+  code: 'stable-changed',
+  text: 'another version was deployed to stable after the halt',
+  metric: null,
+};
+
+/** Ready with a version that is neither the old one, nor the released one, nor one that it had at the halt. */
+const isHotfix = ({ plan, observation }: Rollout, stable: ArmSeen | null): boolean => {
+  if (stable === null || !stable.rolledOut || stable.ready === 0 || stable.isReleased === true) return false;
+  const before = observation?.stable;
+  return !isOldVersion(plan, stable) && (before?.version ?? before?.template) !== (stable.version ?? stable.template);
+};
+
+/** What a sweep does for a halted promotion: a command that waits, a hotfix, or users without pods. null: nothing. */
+const rescueOf = async (input: Control & { readonly store: Store }, halted: Rollout): Promise<Opening | null> => {
+  const pending = await input.store.pending(AbortSignal.timeout(READ_MS));
+  const command = pending.kind === 'ok' ? pending.value : null;
+  if (command !== null && refusal(reopen(halted, null, input.clock.now()), command) === null) return { why: null };
+  const workload = workloadFor(input, halted.plan);
+  const arms = workload === null || !canBeUndone(halted) ? null : await peekArms({ ...input, workload }, halted);
+  if (arms === null) return null;
+  if (isHotfix(halted, arms.stable)) return { why: HOTFIX };
+  const stage = failoverFor(halted, arms);
+  return stage === null ? null : { why: null, checks: true, failover: { stage, arms } };
+};
+
 const openingOf = (saved: Rollout): Opening | Declined => {
   if (waitsForPerson(saved)) return { declined: CALLS.note };
   const isPaused = saved.phase === 'left' || saved.paused !== null;
   return isPaused ? { why: null, checks: true } : { why: LOST };
 };
 
-const noteOf = ({ phase, reason, metrics }: Rollout): string => {
+const noteOf = ({ phase, reason, metrics, committedAt, traffic }: Rollout): string => {
   switch (phase) {
     case 'promoted':
       return 'its promotion was finished';
     case 'rolled-back':
       return `it was rolled back: ${reason?.text ?? ''}`;
     case 'left':
+      if (committedAt !== null && traffic.wanted.canary === 0)
+        return 'it waits for the deploy step; the canary had no ready pod, so stable has all traffic';
       return metrics.some(({ noDataSince }) => noDataSince !== null)
         ? 'it is paused on purpose; there was no data to judge it by'
         : 'it is paused on purpose, and nothing speaks against it';

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
 import type { RunOptions, RunResult } from '../../sandbox/runner/index.ts';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { LAST_RELEASE } from '../../src/core/objects/last-release.ts';
 import { BUNDLE } from '../harness/action.ts';
 import { type KubeObject, listAt, numberAt, textAt } from '../harness/json.ts';
 import type { Asked, Ended, Running, World } from './world.ts';
@@ -73,7 +74,7 @@ const remainsIn = ({ cluster }: Sandbox): readonly string[] =>
   Object.entries(KINDS).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, 'shop').flatMap(({ metadata }) => {
       const marks = Object.keys({ ...metadata.labels, ...metadata.annotations });
-      const own = marks.filter((key) => key.startsWith('canary-rollout.github.io/'));
+      const own = marks.filter((key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE);
       const made = metadata.name.includes('canary') ? [`${kind} ${metadata.name}`] : [];
       return [...made, ...own.map((mark) => `${mark} on ${kind} ${metadata.name}`)];
     }),

@@ -1,3 +1,4 @@
+import { LAST_RELEASE } from '../../src/core/objects/last-release.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { at, type KubeObject } from './json.ts';
@@ -50,7 +51,7 @@ const isHistory = ({ metadata: { ownerReferences = [] } }: KubeObject, after: Sn
   ownerReferences.some(({ kind, name }) => kind === 'Deployment' && after.has(`${kind}/${name}`));
 
 const marksOf = (object: KubeObject): readonly string[] =>
-  Object.keys({ ...object.metadata.labels, ...object.metadata.annotations }).filter((key) => key.startsWith(OWN));
+  Object.keys({ ...object.metadata.labels, ...object.metadata.annotations }).filter((key) => key.startsWith(OWN) && key !== LAST_RELEASE);
 
 /** New objects, missing objects and marks, in words; [] when there are none. */
 export const differences = (before: Snapshot, after: Snapshot): readonly string[] => {

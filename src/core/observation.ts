@@ -13,17 +13,27 @@ export interface ArmSeen {
   readonly endpoints: number | null;
   /** Every pod is of the current template and ready, none of an older one is left. */
   readonly rolledOut: boolean;
+  /** Hash of the pod template. */
   readonly template: string;
+  /** The same without the markers of restarts; absent: it has none. */
+  readonly version?: string;
+  /** Its template is the version that is released; absent: it is not. */
+  readonly isReleased?: true;
   readonly images: readonly ContainerImage[];
   /** `image@digest` as the nodes report them, sorted, without repeats; empty when unknown. */
   readonly imageIds: readonly string[];
   /** The platform (`arm64`) of the pods that run an image, where it is known; an image may run on several. */
   readonly platforms?: readonly { readonly id: string; readonly platform: string }[] | undefined;
+  /** Ids that a node knows as one image; absent: nodes were not read. */
+  readonly aliases?: readonly (readonly string[])[];
   /** Why pods are not ready, in words: waiting reason, last state. */
   readonly problem: string | null;
   /** What tells by pod name that its containers began anew: uid, restarts and starts. null: this look did not read pods. */
   readonly lives: Readonly<Record<string, string>> | null;
 }
+
+/** Image ids, with the platforms that they ran on. */
+export type Digests = Pick<ArmSeen, 'imageIds' | 'platforms'>;
 
 export type Progress =
   | { readonly kind: 'done' }

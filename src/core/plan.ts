@@ -40,6 +40,8 @@ export interface Target {
   readonly companions: readonly Companion[];
   /** What scales stable, and is held for the time of the rollout; null: nothing does. */
   readonly autoscaler: Autoscaler | null;
+  /** Stable's autoscaler where its minimum needs no hold at the start. It gets one when the load grows. */
+  readonly hpa?: { readonly ref: ObjectRef; readonly minimum: number | null };
   /** The canary Deployment is the user's own, and is given back; null: it is made and removed. */
   readonly pair: Pair | null;
   /** The canary is the next stable: nothing is updated, and no traffic returns. Absent: stable is a Deployment that is updated. */
@@ -83,7 +85,13 @@ export interface Companion {
 /** The fields of an autoscaler that the rollout holds, as JSON Pointers, with what they were and what they are held at; null: absent. */
 export interface Autoscaler {
   readonly ref: ObjectRef;
-  readonly fields: readonly { readonly path: string; readonly was: Json; readonly held: Json }[];
+  readonly fields: readonly {
+    readonly path: string;
+    readonly was: Json;
+    readonly held: Json;
+    /** Lower values that were held before the load grew. One of them stands until the next is written. */
+    readonly earlier?: readonly number[];
+  }[];
 }
 
 /** What is released keeps its versions side by side, and makes the pods of each itself. */
@@ -158,7 +166,7 @@ export interface Plan {
   readonly fromImages: readonly ContainerImage[];
   /** Stable's replicas at the start: it never runs fewer while it is the way back. */
   readonly stableReplicas: number;
-  /** Hash of stable's pod template at the start: a difference means that somebody changed it. */
+  /** Hash of stable's pod template at the start, without the markers of restarts: a difference means that somebody changed it. */
   readonly stableTemplate: string;
   /** uid by `refKey` of every existing object that is written. */
   readonly uids: Readonly<Record<string, string>>;

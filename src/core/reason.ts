@@ -16,7 +16,7 @@ export const REASONS = {
   'image-moved': 'The image tag names another image now than the one that was judged.',
   'engine-failed':
     'The controller that is followed gave the release up for a reason of its own, or does not take it up.',
-  superseded: 'Another release of the Deployment took its place.',
+  superseded: 'Another release of the Deployment took its place, or a newer push overtook this one.',
   cancelled: 'The workflow run was cancelled.',
   'aborted-by-user': 'A person asked for it.',
   timeout: 'The rollout took longer than `timeout`.',

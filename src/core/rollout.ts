@@ -2,9 +2,9 @@ import type { Asked, Command } from './command.ts';
 import type { Followed } from './follow/followed.ts';
 import type { PodsState } from './judgement/pods-state.ts';
 import type { Doubt, MetricState, MetricVerdict, Stream } from './metric.ts';
-import type { ArmSeen, Observation, Progress } from './observation.ts';
+import type { ArmSeen, Digests, Observation, Progress } from './observation.ts';
 import type { AskedWorkflow, SmokeOutcome, WorkflowOutcome } from './own-checks.ts';
-import type { Plan } from './plan.ts';
+import type { ContainerImage, Plan } from './plan.ts';
 import type { Reason, ReasonCode } from './reason.ts';
 import type { Question, Sample } from './sample.ts';
 import type { StageName } from './stage-name.ts';
@@ -51,6 +51,8 @@ export type WorkloadStage =
   /** What was deployed before is deployed again, in place of the canary. */
   | { readonly kind: 'withdraw' }
   | { readonly kind: 'update-stable' }
+  /** Stable gets its old images, or the pod template with this hash, where it has the new version. */
+  | { readonly kind: 'revert-stable'; readonly images: readonly ContainerImage[]; readonly template: string }
   | { readonly kind: 'remove-canary' }
   /** The user's own canary Deployment gets its replicas back, and its images as they were `found`, or it keeps those released. */
   | { readonly kind: 'give-back'; readonly images: 'found' | 'released' }
@@ -58,7 +60,7 @@ export type WorkloadStage =
   /** `services`: only the copies of Services, or only the others; absent: all. */
   | { readonly kind: 'companions'; readonly services?: boolean }
   | { readonly kind: 'remove-companions' }
-  | { readonly kind: 'hold-autoscaler' | 'release-autoscaler' };
+  | { readonly kind: 'hold-autoscaler' | 'raise-autoscaler' | 'release-autoscaler' };
 
 /** What a write is for. `drive` turns it into requests with the adapters, from a fresh read. */
 export type Intent =
@@ -182,7 +184,13 @@ export interface Rollout {
   readonly untilReached: boolean;
   /** Halted or left: the phase that a command or a new run goes on with. */
   readonly reopensAs: OpenPhase | null;
-  /** Past the point of no return, back to a stable that was never updated: nothing there to judge, and it ends as rolled back. */
+  /** Why it halted past the point of no return, while the job that reopened it is at work; absent: it did not. */
+  readonly haltedBy?: Reason;
+  /** The images that the canary analysis began with; absent: no canary pod was seen ready yet. */
+  readonly analysed?: Digests;
+  /** When the raised minimum of stable's autoscaler is to be written; absent: it stands. */
+  readonly resizeAt?: Ms;
+  /** Past the point of no return, back to a stable without the new version: nothing is analysed, and it ends as rolled back. */
   readonly undoes: boolean;
   /** Opened for one look at the metrics only: it is left again when all is well. */
   readonly checks: boolean;
@@ -222,7 +230,7 @@ export type Event = { readonly now: Ms } & (
   | { readonly kind: 'observe-failed'; readonly effect: number; readonly code: ReasonCode; readonly reason: string }
   | { readonly kind: 'written'; readonly effect: number; readonly outcome: WriteOutcome }
   | { readonly kind: 'saved'; readonly effect: number; readonly revision: number }
-  | { readonly kind: 'save-failed'; readonly effect: number; readonly reason: string }
+  | { readonly kind: 'save-failed'; readonly effect: number; readonly reason: string; readonly code?: ReasonCode }
   | { readonly kind: 'sampled'; readonly effect: number; readonly samples: readonly Sample[] }
   | { readonly kind: 'smoked'; readonly effect: number; readonly outcome: SmokeOutcome }
   | { readonly kind: 'workflow-seen'; readonly effect: number; readonly outcome: WorkflowOutcome }
@@ -252,6 +260,8 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
     }
   | ({ readonly kind: 'query' } & Question)
   | { readonly kind: 'save'; readonly revision: number }
+  /** Raises the minimum of stable's autoscaler, beside whatever the stage writes. */
+  | { readonly kind: 'resize'; readonly replicas: number }
   /** Asks the canary what the user's own checks ask. */
   | { readonly kind: 'smoke' }
   /** Starts, finds or looks at the run of an asked workflow, or cancels it. */

@@ -5,7 +5,7 @@ import { describe } from '../core/machine/describe.ts';
 import { isTerminal } from '../core/machine/stage.ts';
 import type { Seen } from '../core/objects/objects.ts';
 import { isJob } from '../core/own-checks.ts';
-import type { Effect, Event, Rollout } from '../core/rollout.ts';
+import type { Effect, Event, Rollout, WriteOutcome } from '../core/rollout.ts';
 import type { Ms } from '../core/units.ts';
 import type { DriveContext } from './context.ts';
 import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
@@ -158,8 +158,10 @@ const answerTo = async (
     case 'save': {
       const saved = await store.save(rollout, AbortSignal.timeout(READ_DEADLINE_MS));
       if (saved.kind === 'lost') return { kind: 'lock-lost', now: clock.now(), how: saved.how };
-      if (saved.kind === 'failed')
-        return { ...answered, kind: 'save-failed', now: clock.now(), reason: saved.problem.message };
+      if (saved.kind === 'failed') {
+        const cause = saved.problem.kind === 'unauthorised' && ({ code: 'cluster-unreachable' } as const);
+        return { ...answered, kind: 'save-failed', now: clock.now(), reason: saved.problem.message, ...cause };
+      }
       return { ...answered, kind: 'saved', now: clock.now(), revision: effect.revision };
     }
     case 'acknowledge': {
@@ -185,7 +187,7 @@ const answerTo = async (
       }
       memory.seen = mergeSeen(memory.seen, read.seen);
       const first = observe(context, rollout, effect, memory.seen, at);
-      const told = await seenWithNodes(cluster, first, effect, memory.seen, signal);
+      const told = await seenWithNodes(cluster, rollout, first, effect, memory.seen, signal);
       const observation = told === null ? first : observe(context, rollout, effect, told, at);
       const progress =
         rollout.stage.name === 'watchdog'
@@ -215,23 +217,40 @@ const answerTo = async (
       const outcome = await (isJob(effect) ? askJob : askWorkflow)(context, rollout, effect, dropped);
       return { ...answered, kind: 'workflow-seen', now: clock.now(), outcome };
     }
-    case 'write': {
-      const remember = (seen: Seen): void => {
-        memory.seen = seen;
+    case 'write':
+    case 'resize':
+      return {
+        ...answered,
+        kind: 'written',
+        outcome: await written(context, rollout, effect, memory),
+        now: clock.now(),
       };
-      const signal = AbortSignal.timeout(WRITE_DEADLINE_MS);
-      // While the lock may be another's by now, nothing goes forward.
-      const isHeld = (): boolean => clock.now() < (store.heldUntil() ?? 0);
-      const isWanted = (): boolean =>
-        isHeld() && memory.open.some((open) => open.id === effect.id && open.kind === 'write' && !open.superseded);
-      const { intent } = effect;
-      const { left, seen } = memory;
-      memory.left = leftOnceSent(left, intent);
-      const outcome = await write(context, rollout, intent, seen, { signal, remember, isWanted, left });
-      if (outcome.kind === 'done') memory.left = leftOnceDone(left, intent);
-      return { ...answered, kind: 'written', now: clock.now(), outcome };
-    }
   }
+};
+
+const written = async (
+  context: DriveContext,
+  rollout: Rollout,
+  effect: Extract<Effect, { kind: 'write' | 'resize' }>,
+  memory: Memory,
+): Promise<WriteOutcome> => {
+  const remember = (seen: Seen): void => {
+    memory.seen = seen;
+  };
+  const signal = AbortSignal.timeout(WRITE_DEADLINE_MS);
+  // While the lock may be another's by now, nothing goes forward.
+  const isHeld = (): boolean => context.clock.now() < (context.store.heldUntil() ?? 0);
+  const isWanted = (): boolean =>
+    isHeld() && memory.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
+  const { left, seen } = memory;
+  if (effect.kind === 'resize') {
+    const intent = { kind: 'workload', stage: { kind: 'raise-autoscaler' } } as const;
+    return write(context, rollout, intent, seen, { signal, remember: () => undefined, isWanted });
+  }
+  memory.left = leftOnceSent(left, effect.intent);
+  const outcome = await write(context, rollout, effect.intent, seen, { signal, remember, isWanted, left });
+  if (outcome.kind === 'done') memory.left = leftOnceDone(left, effect.intent);
+  return outcome;
 };
 
 const sample = async (
@@ -257,6 +276,7 @@ const failed = (effect: Effect, now: Ms, reason: string): Event => {
   const answered = { effect: effect.id, now } as const;
   switch (effect.kind) {
     case 'write':
+    case 'resize':
       return { ...answered, kind: 'written', outcome: { kind: 'failed', code: 'cluster-unreachable', reason } };
     case 'observe':
       return { ...answered, kind: 'observe-failed', code: 'cluster-unreachable', reason };

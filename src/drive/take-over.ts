@@ -1,11 +1,15 @@
 import type { Command } from '../core/command.ts';
+import type { Failover } from '../core/machine/phases/failover.ts';
 import { reopen } from '../core/machine/reopen.ts';
 import { isTerminal } from '../core/machine/stage.ts';
+import { failOver, isStableGone } from '../core/machine/turns.ts';
 import type { Reason } from '../core/reason.ts';
 import type { Event, Rollout } from '../core/rollout.ts';
 import type { Until } from '../core/spec.ts';
+import type { Ms } from '../core/units.ts';
 import type { Store } from '../ports/store.ts';
 import { contextOf, type DriveContext, type Means, workloadFor } from './context.ts';
+import { type Arms, peekArms } from './peek.ts';
 import { NOTHING_SEEN } from './read.ts';
 import { write } from './write.ts';
 
@@ -26,6 +30,10 @@ export interface Opening {
   readonly command?: Command | null;
   /** Where this job is to end; null: where the rollout itself says. */
   readonly until?: Until | null;
+  /** With `checks`: what it stays paused by, where it is not paused yet. */
+  readonly pausedBy?: string;
+  /** With `checks`: a halted rollout whose traffic goes to the side that has pods. */
+  readonly failover?: { readonly stage: Failover; readonly arms: Arms };
 }
 
 export interface Held {
@@ -94,12 +102,30 @@ export const takeOver = async <Input extends TakeOver>(
     await release(true);
     return { kind: 'failed', why: endedText(rollout), canRetry: false };
   }
+  if (await hasNoStable(context, rollout, how)) {
+    await release(true);
+    return { kind: 'declined', why: noStableText(rollout) };
+  }
   const taken = await openAgain(context, rollout, how);
   if (typeof taken !== 'string') return taken;
   // The next one must not have to wait for this run's lease.
   await release(true);
   return { kind: 'failed', why: `an earlier rollout could not be taken over: ${taken}`, canRetry: true };
 };
+
+/**
+ * A rollback is sent without a read, so that nothing delays it. Where a rollout has stood for a while, stable may be gone, and
+ * a rollback would take users from the last pods that answer.
+ */
+const hasNoStable = async (context: DriveContext, saved: Rollout, { why, command }: Opening): Promise<boolean> => {
+  const isForward = saved.committedAt === null && saved.reopensAs !== null && saved.reopensAs !== 'rolling-back';
+  if (!isForward || (why === null && command?.name !== 'abort') || saved.plan.target.succeeds !== undefined)
+    return false;
+  return isStableGone(saved, await peekArms(context, saved));
+};
+
+const noStableText = ({ plan: { target } }: Rollout): string =>
+  `the Deployment ${target.deployment} has no pods to take the traffic, so the canary keeps serving. Restore stable, then run \`command: abort\``;
 
 /** With the adapters that the saved plan names; null when this version does not have them. */
 export const reconnect = (
@@ -118,12 +144,19 @@ const openAgain = async (context: DriveContext, saved: Rollout, opening: Opening
   const pending = await store.pending(AbortSignal.timeout(READ_MS)).catch(() => null);
   const waiting = pending?.kind === 'ok' && pending.value !== null ? [pending.value] : [];
   const commands = opening.command == null ? waiting : [...waiting, opening.command];
-  const reopened = { ...reopen(saved, opening.why, clock.now()), checks: opening.checks === true };
-  const rollout = opening.until == null ? reopened : endingAt(reopened, opening.until);
+  const rollout = opened(saved, opening, clock.now());
   const refused = await claim(context, rollout);
   if (refused !== null) return refused;
   const now = clock.now();
   return { kind: 'taken', context, rollout, first: commands.map((command) => ({ kind: 'commanded', now, command })) };
+};
+
+const opened = (saved: Rollout, { why, checks = false, until, pausedBy, failover }: Opening, now: Ms): Rollout => {
+  const reopened = reopen(saved, why, now);
+  const paused = reopened.paused ?? (pausedBy === undefined ? null : { by: pausedBy, since: now });
+  const rollout = { ...reopened, checks, paused };
+  if (failover !== undefined) return failOver(rollout, failover.stage, failover.arms, now);
+  return until == null ? rollout : endingAt(rollout, until);
 };
 
 const endingAt = (rollout: Rollout, until: Until): Rollout => ({

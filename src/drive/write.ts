@@ -20,11 +20,13 @@ import { ok, problem, type Result } from '../core/units.ts';
 import type { CallProblem } from '../ports/cluster.ts';
 import type { DriveContext } from './context.ts';
 import { foreignChange, type Left } from './foreign-change.ts';
+import { withLastRelease } from './last-release.ts';
 import { adoptions, adoptLate } from './late.ts';
 import { refsOf } from './look.ts';
 import { madeRefs, ownMade, strangeMade, withoutWayBack } from './made-objects.ts';
 import { claimRequest, commitRequest, lastResortRequest, unmarkRequest, wayBackClosed } from './marking.ts';
 import { lostRoute, mergeSeen, readAll } from './read.ts';
+import { updateBlocked } from './update-check.ts';
 import { watchdogReads, watchdogRequests } from './watchdog.ts';
 
 /** A conflict means: read again, plan again. This often, then it is an answer. */
@@ -74,9 +76,10 @@ export const requestsFor = (
     case 'commit':
       return onMarked((ref) => commitRequest(seen, ref, guard));
     case 'unclaim':
-      return onMarked((ref) =>
-        isMadeRef(target, ref) ? unmakeRequest(seen, ref, guard) : unmarkRequest(seen, ref, guard),
-      );
+      return onMarked((ref) => {
+        const request = isMadeRef(target, ref) ? unmakeRequest(seen, ref, guard) : unmarkRequest(seen, ref, guard);
+        return request && withLastRelease(context, rollout, seen, request);
+      });
     case 'traffic':
       return trafficRequests(context, rollout, intent.want, seen);
     case 'way-back':
@@ -179,6 +182,8 @@ export const write = async (
     const isWanted = (): boolean => isWayBack(intent) || (options.isWanted?.() ?? true);
     const late = adoptions(context, rollout, intent, known);
     if (late.length > 0 && (await adoptLate(context, late, { signal: options.signal, isWanted }))) continue;
+    const blocked = intent.kind === 'commit' ? await updateBlocked(context, rollout, known, options.signal) : null;
+    if (blocked !== null) return refusedWith('stable-changed', `stable cannot be updated: ${blocked}`, true);
     const planned = plannedFor(context, rollout, intent, { seen: known, left: options.left ?? null, isWanted });
     if (!planned.ok) return planned.problem;
     // Nothing to return by what was seen last: a write that landed since would be missed.

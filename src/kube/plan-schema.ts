@@ -49,7 +49,7 @@ const autoscaler = z
   .object({
     ref: refOf(['HorizontalPodAutoscaler', 'ScaledObject']),
     fields: z
-      .array(z.object({ path: text, was: bound, held: bound }))
+      .array(z.object({ path: text, was: bound, held: bound, earlier: z.array(count).max(10_000).exactOptional() }))
       .min(1)
       .max(2),
   })
@@ -83,6 +83,10 @@ const target = z.object({
   manifest: z.string().max(100).exactOptional(),
   companions: z.array(companion).max(100),
   autoscaler: nullable(autoscaler),
+  hpa: z
+    .object({ ref: refOf(['HorizontalPodAutoscaler']), minimum: nullable(count) })
+    .refine(({ ref }) => isHeldOn(ref, '/spec/minReplicas'), 'is not an autoscaler')
+    .exactOptional(),
   pair: nullable(z.object({ replicas: count, images: z.array(image).max(100), arms: text })),
   subsets: z.object({ own: z.array(text), foreign: z.array(text), labels: strings }).exactOptional(),
   succeeds: z
@@ -216,6 +220,9 @@ const run = z.object({
   clusters: z.array(z.array(text)).exactOptional(),
   environment: text.exactOptional(),
   isRecorded: z.literal(true).exactOptional(),
+  order: z.object({ workflow: text, number: count, trigger: text }).exactOptional(),
+  attempt: count.exactOptional(),
+  step: text.exactOptional(),
 });
 
 const conduct = z.object({

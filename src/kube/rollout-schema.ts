@@ -73,6 +73,14 @@ const wait = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('approval'), since: instant }),
 ]);
 
+const digests = {
+  imageIds: z.array(text).max(1000),
+  platforms: z
+    .array(z.object({ id: text, platform: text }))
+    .max(1000)
+    .optional(),
+};
+
 const armSeen = z.object({
   uid: text,
   replicas: count,
@@ -80,12 +88,11 @@ const armSeen = z.object({
   endpoints: nullable(count),
   rolledOut: z.boolean(),
   template: text,
+  version: text.exactOptional(),
+  isReleased: z.literal(true).exactOptional(),
   images: z.array(image).max(100),
-  imageIds: z.array(text).max(1000),
-  platforms: z
-    .array(z.object({ id: text, platform: text }))
-    .max(1000)
-    .optional(),
+  ...digests,
+  aliases: z.array(z.array(text)).max(1000).exactOptional(),
   problem: nullable(text),
   lives: nullable(z.record(z.string().max(253), text)),
 });
@@ -135,6 +142,7 @@ const askedWorkflow = z.object({
   run: nullable(z.object({ id: z.number().int().positive(), url: text })),
   why: nullable(text),
   nextAt: instant,
+  rateLimitedMs: z.number().min(0).exactOptional(),
 });
 
 const watched = z.object({
@@ -186,6 +194,9 @@ export const rolloutSchema = z.object({
     .max(1000),
   untilReached: z.boolean(),
   reopensAs: nullable(z.enum(['preparing', 'progressing', 'promoting', 'rolling-back'])),
+  haltedBy: reason.exactOptional(),
+  analysed: z.object(digests).exactOptional(),
+  resizeAt: instant.exactOptional(),
   undoes: z.boolean(),
   checks: z.boolean(),
   unwatched: z.array(z.object({ from: instant, to: instant })).max(1000),

@@ -134,8 +134,8 @@ const foreignIn = ({ plan, step, metrics }: Rollout, bounds: StateBounds): strin
   if (route !== undefined) return `the state names ${route.kind} ${route.namespace}/${route.name} as a route`;
   const strange = (target.made ?? []).find((ref) => !bounds.routeKinds.some((kind) => groupOf(kind) === groupOf(ref)));
   if (strange !== undefined) return `the state names ${refText(strange)} as made by a router`;
-  const { autoscaler, companions, made = [] } = target;
-  const beside = [...(autoscaler === null ? [] : [autoscaler.ref]), ...companions.map(({ ref }) => ref), ...made];
+  const { autoscaler, hpa, companions, made = [] } = target;
+  const beside = [...[autoscaler, hpa, ...companions].flatMap((one) => one?.ref ?? []), ...made];
   const outside = beside.find((ref) => ref.namespace !== bounds.namespace);
   if (outside !== undefined) return `the state names ${refText(outside)}, which is in another namespace`;
   if (step >= plan.steps.length) return 'the state names a step that its plan does not have';

@@ -88,6 +88,12 @@ export interface Workload {
   isAsleep?(seen: Seen, target: Target, arm: Arm): boolean;
   /** Where an arm's pods are listed, and no others. */
   podsOf(seen: Seen, target: Target, arm: Arm): ListRef;
+  /** Why stable cannot get the new version now; null when it can. Absent: stable is never updated. */
+  cannotUpdate?(seen: Seen, target: Target, guard: Guard): string | null;
+  /** Names of stable's revisions that have the released version. */
+  revisionsOfRelease?(seen: Seen, target: Target): readonly string[];
+  /** The object that the user releases. */
+  stable(namespace: string, name: string): ObjectRef;
   /** The object that runs the canary's pods. */
   canary(target: Target): ObjectRef;
   /** The objects that get marks, existing ones only; created ones carry them from birth. */

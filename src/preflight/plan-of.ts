@@ -40,7 +40,7 @@ export const planOf = (
     revertMs: standingTime(routeOwners(seen, target.routes, router.fields(seen, target)).map(({ owner }) => owner)),
     // What it grew by since the autoscaler's minimum was read may go again.
     stableReplicas: Math.min(Math.max(stable.replicas, stable.ready), heldMinimum(target) ?? Number.POSITIVE_INFINITY),
-    stableTemplate: stable.template,
+    stableTemplate: stable.version ?? stable.template,
     fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
     uids: uidsOf(seen, [...target.routes, ...workload.marked(target)]),
     original: router.original(seen, target),

@@ -33,6 +33,7 @@ export const haltedVersions = (rollout: Rollout, succession: Succession): readon
   const steer = (['promote', 'abort'] as const)
     .filter((command) => (command === 'abort' || rollout.committedAt !== null) && accepts(rollout, command))
     .map((command) => annotateLine(target, command));
+  // At most one of the two commands is accepted here.
   const commands = [...look.map((line) => (line === null ? null : `${line} -o yaml`)), ...steer];
   const isSafe = commands.every((line): line is string => line !== null);
   return [

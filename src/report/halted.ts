@@ -1,4 +1,5 @@
-import { isInPlace } from '../core/machine/phases/in-place.ts';
+import { isDeployedByUser, isInPlace } from '../core/machine/phases/in-place.ts';
+import { isStableGone } from '../core/machine/turns.ts';
 import type { ObjectRef } from '../core/objects/objects.ts';
 import { storeName } from '../core/objects/store-name.ts';
 import type { ContainerImage, Pair, Target } from '../core/plan.ts';
@@ -29,11 +30,15 @@ export const haltedLines = (rollout: Rollout): readonly string[] => {
 };
 
 const first = (rollout: Rollout): Inline =>
-  rollout.committedAt === null
-    ? say`Stable still runs the old version, and is the copy to rely on.`
-    : isShared(rollout)
-      ? say`Both serve: the canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic, stable the rest, with the pods that its rolling update kept or brought up. Do not delete the canary's Deployment or Service, nor its entry in the route. Nothing takes the traffic away from either by itself.`
-      : say`The canary serves: do not delete its Deployment or Service, nor its entry in the route, before stable is ready and has the traffic. Nothing takes the traffic away from it by itself.`;
+  rollout.committedAt === null && isStableGone(rollout, rollout.observation)
+    ? say`Stable has no pods, so the canary keeps its traffic. Restore stable first.`
+    : rollout.committedAt === null
+      ? say`Stable still runs the old version, and is the copy to rely on.`
+      : knownWeight(rollout) === 0
+        ? say`Stable has all traffic.`
+        : isShared(rollout)
+          ? say`Both serve: the canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic, stable the rest, with the pods that its rolling update kept or brought up. Do not delete the canary's Deployment or Service, nor its entry in the route.`
+          : say`The canary serves: do not delete its Deployment or Service, nor its entry in the route, before stable is ready and has the traffic.`;
 
 /** Stable was to be updated in place, and still has users. */
 const isShared = (rollout: Rollout): boolean => {
@@ -53,6 +58,10 @@ const afterCommit = (rollout: Rollout): readonly Inline[] => {
   const { from, to } = versions(rollout.plan);
   const promote = say`a job with ${code('command: promote')} and ${code(`deployment: ${rollout.plan.target.deployment}`)} (cluster and metrics as for the release)`;
   const finish = say`compares stable with what was judged, returns the traffic to it in judged steps and ${canaryEnds(rollout.plan.target, 'one')}`;
+  if (rollout.undoes)
+    return [
+      say`Undo: make stable ready with the old version or a fix, then run a job with ${code('command: abort')} again.`,
+    ];
   switch (rollout.reason?.code) {
     case 'stable-not-updated':
       return [
@@ -70,7 +79,7 @@ const afterCommit = (rollout: Rollout): readonly Inline[] => {
       ];
     default:
       return [
-        say`Finish: mend what the first line names, then ${promote}, or the next run of the workflow. It updates stable to ${to} where that is still to be done, ${finish}.`,
+        say`Finish: fix the cause in the first line, then run ${promote}. It updates stable to ${to} where that is still to be done, ${finish}.`,
         undo(rollout, from),
       ];
   }
@@ -83,28 +92,40 @@ const judgedIds = ({ observation }: Rollout): Inline => {
 
 const undo = (rollout: Rollout, from: Inline): Inline => {
   const abort = say`a job with ${code('command: abort')}`;
-  if (!accepts(rollout, 'abort'))
-    return say`Undo, by hand: the commands below, in their order. Each next one only when the one before has done its work.`;
-  return isOldStable(rollout)
-    ? say`Undo: stable was not changed; ${abort} returns all traffic to it (${from}), once it is seen to be ready.`
-    : say`Undo: bring stable back to ${from}, wait until it is ready, then ${abort}: it reads stable first, and returns all traffic to it.`;
+  if (!accepts(rollout, 'abort')) return say`Undo: finish first, then run a job with ${code('command: rollback')}.`;
+  const fix = say`A release of a fixed version does the same first.`;
+  if (isOldStable(rollout))
+    return say`Undo: stable was not changed; ${abort} returns all traffic to it (${from}), once it is ready. ${fix}`;
+  return isDeployedByUser(rollout)
+    ? say`Undo: deploy ${from} or a fix to stable, then run ${abort}. It returns all traffic to stable, once that is ready.`
+    : say`Undo: ${abort} reverts stable to ${from} and returns all traffic to it. A hotfix that stable has by then stays. ${fix}`;
 };
 
 // --- commands -------------------------------------------------------------------
 
+const block = (title: string, groups: readonly (string | null)[]): readonly string[] => {
+  const present = groups.filter((group) => group !== null);
+  return present.length === 0 ? [] : [`${title}\n\n${markdownFence(present.join('\n\n'), 'sh')}`];
+};
+
+/** Finish and Undo exclude each other, so each has a block that can be pasted whole. */
 const commandBlocks = (rollout: Rollout): readonly string[] => {
   const { target } = rollout.plan;
-  const groups = [
-    commandGroup('look, nothing is written', lookCommands(target)),
-    commandGroup(
-      'without GitHub: the next run of this Deployment acts on it',
-      (['promote', 'abort'] as const)
-        .filter((command) => (command === 'abort' || rollout.committedAt !== null) && accepts(rollout, command))
-        .map((command) => annotateLine(target, command)),
-    ),
-    ...(rollout.committedAt === null ? [] : undoGroups(rollout)),
-  ].filter((group) => group !== null);
-  return groups.length === 0 ? [] : [markdownFence(groups.join('\n\n'), 'sh')];
+  const steer = (command: 'promote' | 'abort'): string | null =>
+    accepts(rollout, command)
+      ? commandGroup('the next sweep or run acts on it', [annotateLine(target, command)])
+      : null;
+  const isCommitted = rollout.committedAt !== null;
+  const stableBack = isCommitted && isDeployedByUser(rollout) ? stableBackGroup(rollout) : null;
+  const byHand = isCommitted
+    ? block('Run each group only after the one before it has taken effect.', byHandGroups(rollout))
+    : [];
+  return [
+    ...block('**Inspect**', [commandGroup('look, nothing is written', lookCommands(target))]),
+    ...block('**Finish**', [isCommitted ? steer('promote') : null]),
+    ...block('**Undo**', steer('abort') === null ? [] : [stableBack, steer('abort')]),
+    ...byHand.map((text) => `<details><summary>Undo by hand, if no job can run</summary>\n\n${text}\n\n</details>`),
+  ];
 };
 
 /** null: a name in it could not be pasted safely, and half of a recipe is worse than none. */
@@ -138,11 +159,11 @@ const giveBackCommands = (target: Target, { images, replicas }: Pair): readonly 
   ];
 };
 
-const undoGroups = (rollout: Rollout): readonly (string | null)[] => {
-  const stableBack = isOldStable(rollout)
-    ? null
-    : commandGroup('undo: stable back to the old version, while the canary serves', stableBackCommands(rollout));
-  if (accepts(rollout, 'abort')) return [stableBack];
+const stableBackGroup = (rollout: Rollout): string | null =>
+  isOldStable(rollout) ? null : commandGroup('revert stable to the old version', stableBackCommands(rollout));
+
+const byHandGroups = (rollout: Rollout): readonly (string | null)[] => {
+  const stableBack = stableBackGroup(rollout);
   // Without its first step the rest would take the only copy away that serves.
   if (stableBack === null && !isOldStable(rollout)) return [];
   const { canaryDeployment, canaryService, deployment, routes } = rollout.plan.target;

@@ -28,6 +28,7 @@ import {
   knownWeight,
   mostPressing,
   pausedBy,
+  returnedTo,
   type Situation,
   skippedSteps,
   versions,
@@ -80,7 +81,7 @@ const stepCount = (rollout: Rollout): string =>
 
 const runningLine = (rollout: Rollout, now: Ms): Inline => {
   const deployment = deploymentOf(rollout.plan);
-  const { from, to } = versions(rollout.plan);
+  const [from, { to }] = [returnedTo(rollout), versions(rollout.plan)];
   switch (rollout.phase) {
     case 'preparing':
       return startingLine(rollout);
@@ -185,7 +186,7 @@ const returning = (rollout: Rollout, from: Inline): Inline => {
 
 const finishedLine = (rollout: Rollout, now: Ms): Inline => {
   const deployment = deploymentOf(rollout.plan);
-  const { from, to } = versions(rollout.plan);
+  const [from, { to }] = [returnedTo(rollout), versions(rollout.plan)];
   const took = duration(elapsed(rollout, now));
   const weight = rollout.committedAt === null ? (currentStep(rollout)?.weight ?? null) : ALL_TRAFFIC;
   const at =

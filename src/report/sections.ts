@@ -7,7 +7,7 @@ import type { Ms } from '../core/units.ts';
 import { harmLine } from './harm.ts';
 import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from './inline.ts';
 import { clockMinute, exactDuration, instant } from './numbers.ts';
-import { currentStep, elapsed, isReturned, metricOf, RUNGS, versions, wasAborted } from './subject.ts';
+import { currentStep, elapsed, isReturned, metricOf, RUNGS, returnedTo, versions, wasAborted } from './subject.ts';
 import { unwatchedLines, waitingLines } from './waiting.ts';
 
 /** `shop/checkout` · `1.4.1` → `1.4.2` · since 10:02 UTC · run 812 */
@@ -85,12 +85,12 @@ const whatStopped = ({ reason }: Rollout): Inline | null => {
 
 const trafficReturn = (rollout: Rollout): Inline | null => {
   const { traffic } = rollout;
-  const { from } = versions(rollout.plan);
+  const from = returnedTo(rollout);
   if (traffic.firstAt === null) return say`The canary never had traffic.`;
   if (rollout.undoes) {
     return isReturned(rollout)
-      ? say`All traffic is on ${from} again, returned in verified steps. Stable was never updated.`
-      : say`The traffic returns to ${from} in verified steps. Stable was never updated.`;
+      ? say`All traffic is on ${from}, returned in verified steps.`
+      : say`The traffic returns to ${from} in verified steps.`;
   }
   if (traffic.wayBackDoneAt === null) {
     if (traffic.wayBackSentAt === null) return null;

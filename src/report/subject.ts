@@ -1,3 +1,4 @@
+import { isOldVersion } from '../core/machine/phases/in-place.ts';
 import { isSameImage } from '../core/objects/image-name.ts';
 import { groupOf, type ObjectRef } from '../core/objects/objects.ts';
 import type { Outcome } from '../core/outcome.ts';
@@ -57,6 +58,13 @@ export const versions = (plan: Plan): { readonly from: Inline; readonly to: Inli
     return { from: label(`${before.name}:${before.version}`), to: label(`${after.name}:${after.version}`) };
   }
   return { from: label(before.version), to: label(after.version) };
+};
+
+/** The version that the traffic returns to: the old one, or a hotfix that stable got after a halt. */
+export const returnedTo = (rollout: Rollout): Inline => {
+  const stable = rollout.undoes && !isOldStable(rollout) ? rollout.observation?.stable : null;
+  const isHotfix = stable != null && stable.isReleased !== true;
+  return versions(isHotfix ? { ...rollout.plan, fromImages: stable.images } : rollout.plan).from;
 };
 
 /** Kinds whose name alone is another's, or nobody's. */
@@ -151,8 +159,7 @@ export const isNewStable = (rollout: Rollout): boolean => {
 };
 
 /** Stable's template was last seen as it was at the start. */
-export const isOldStable = ({ observation, plan }: Rollout): boolean =>
-  observation?.stable != null && observation.stable.template === plan.stableTemplate;
+export const isOldStable = ({ observation, plan }: Rollout): boolean => isOldVersion(plan, observation?.stable);
 
 /** Whether a metric is about slow requests, which are no failed ones. */
 export const isLatency = (specs: readonly MetricSpec[], name: string | null): boolean =>

@@ -1,17 +1,18 @@
 import { DEPLOYMENT, objectRef, type Permission } from '../core/objects/objects.ts';
 import type { Workload } from '../ports/workload.ts';
-import { deploymentIn, deploymentRef, podsIn, reads } from './canary/arms.ts';
+import { deploymentIn, deploymentRef, podsIn, reads, replicaSetsIn } from './canary/arms.ts';
 import { createSamplePod } from './canary/copy.ts';
 import { scrapedCopies } from './canary/scraped-copies.ts';
 import { peakOf } from './capacity.ts';
 import { namesakes } from './checks.ts';
 import { services } from './find-service.ts';
 import { observe } from './observe.ts';
-import { plan } from './plan.ts';
+import { cannotUpdate, plan } from './plan.ts';
 import { podsExpression, podsOf } from './pods.ts';
 import { progress } from './progress.ts';
 import { deploymentOf } from './read/shape.ts';
 import { surveys } from './read/survey.ts';
+import { isNewVersion, templateOf, withTemplate } from './read/template.ts';
 import { isUnchanged, resolve } from './resolve.ts';
 import { releaseNotes } from './scaling/autoscaler.ts';
 import { offer } from './version/manifest.ts';
@@ -86,6 +87,12 @@ export const deploymentWorkload: Workload = {
   observe,
   podsExpression,
   podsOf,
+  cannotUpdate,
+  revisionsOfRelease: (seen, target) =>
+    replicaSetsIn(seen, target, 'stable')
+      .filter((one) => isNewVersion(withTemplate(deploymentOf(one), templateOf(one)), target))
+      .map(({ metadata }) => metadata.name),
+  stable: (namespace, name) => objectRef(DEPLOYMENT, namespace, name),
   canary: (target) => deploymentRef(target, 'canary'),
   marked: (target) => [
     deploymentRef(target, 'stable'),

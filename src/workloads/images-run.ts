@@ -40,11 +40,14 @@ const idOf = (pod: KubeObject, status: Fields): string => {
  * one image to a runtime, which then answers with the digest of either (`names` of `status.images`: kubelet v1.37.3,
  * pkg/kubelet/nodestatus/setters.go).
  */
-const otherDigests = (seen: Seen, { id, platform }: SeenImage): readonly SeenImage[] =>
+const digestsOnNodes = (seen: Seen, id: string): readonly (readonly string[])[] =>
   nodesIn(seen)
     .flatMap((node) => items(fieldsOf(node['status'])['images']))
     .map(({ names }) => listOf(names).flatMap((name) => (typeof name === 'string' && name.includes('@') ? [name] : [])))
-    .filter((names) => names.some((name) => isSameId(name, id)))
+    .filter((names) => names.some((name) => isSameId(name, id)));
+
+const otherDigests = (seen: Seen, { id, platform }: SeenImage): readonly SeenImage[] =>
+  digestsOnNodes(seen, id)
     .flatMap((names) => names.filter((name) => !isSameId(name, id)))
     .map((name) => ({ id: name, platform }));
 
@@ -64,14 +67,21 @@ const seenOf = (seen: Seen, target: Target, arm: Arm): readonly SeenImage[] => {
 };
 
 /** The ids of an arm's images, and where they run. The canary's are what stable's are compared with: by all their digests. */
-export const imagesRun = (seen: Seen, target: Target, arm: Arm): Pick<ArmSeen, 'imageIds' | 'platforms'> => {
+export const imagesRun = (
+  seen: Seen,
+  target: Target,
+  arm: Arm,
+): Pick<ArmSeen, 'imageIds' | 'platforms' | 'aliases'> => {
   const own = seenOf(seen, target, arm);
   const run = arm === 'stable' ? own : [...own, ...own.flatMap((one) => otherDigests(seen, one))];
   const known = run.flatMap(({ id, platform }) => (platform === null ? [] : [{ id, platform }]));
   const platforms = [...new Map(known.map((one) => [canonical(one), one])).entries()].sort(([a], [b]) =>
     a < b ? -1 : 1,
   );
+  const groups = [...new Set(own.map(({ id }) => id))].flatMap((id) => digestsOnNodes(seen, id));
+  const aliases = [...new Map(groups.filter((ids) => ids.length > 1).map((ids) => [ids.join(), ids])).values()];
   return {
+    ...(aliases.length > 0 && { aliases }),
     imageIds: [...new Set(run.map(({ id }) => id))].sort(),
     ...(platforms.length === 0 ? {} : { platforms: platforms.map(([, one]) => one) }),
   };

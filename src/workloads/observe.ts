@@ -1,3 +1,4 @@
+import { conditionOf } from '../core/objects/conditions.ts';
 import { type KubeObject, refKey, type Seen } from '../core/objects/objects.ts';
 import type { ContainerImage, Target } from '../core/plan.ts';
 import type { ArmSeen } from '../core/rollout.ts';
@@ -9,7 +10,7 @@ import { hasBase, podNameBases } from './pods.ts';
 import { livesOf } from './read/lives.ts';
 import { worstPod } from './read/pod-problem.ts';
 import { conditionMessage, type Deployment, isRolledOut, items, plain } from './read/shape.ts';
-import { isNewVersion, templateHash } from './read/template.ts';
+import { isNewVersion, restartlessHash, templateHash } from './read/template.ts';
 
 /** Ready unless said otherwise, as the EndpointSlice API defines it, and not on its way out. */
 const takesTraffic = (endpoint: Fields): boolean => {
@@ -60,6 +61,21 @@ const countEndpoints = (seen: Seen, target: Target, arm: Arm): number | null => 
   return new Set(own.map(({ id }) => id)).size;
 };
 
+/**
+ * A pod that was taken from a Deployment that has no ready one left: a drain or a preemption is not the version's fault. The
+ * condition is described at https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
+ */
+const removedPod = ({ status, replicas }: Deployment, pods: readonly KubeObject[]): string | null => {
+  if (status.ready > 0 || replicas === 0) return null;
+  const disruptions = pods.map((pod) => ({ pod, condition: conditionOf(fieldsOf(pod['status']), 'DisruptionTarget') }));
+  const evicted = disruptions.find(({ condition }) => condition?.['status'] === 'True');
+  return evicted === undefined
+    ? null
+    : plain(
+        `pod ${evicted.pod.metadata.name} was evicted (${textOf(evicted.condition?.['reason']) ?? 'no reason given'})`,
+      );
+};
+
 /** Why not all pods are there and ready, in words; null when all are, or nothing but their number is known. */
 const problemOf = (deployment: Deployment, pods: readonly KubeObject[]): string | null => {
   const { status } = deployment;
@@ -68,8 +84,8 @@ const problemOf = (deployment: Deployment, pods: readonly KubeObject[]): string 
   if (failure !== null) return plain(`pods cannot be created: ${failure}`);
   if (isRolledOut(deployment)) return null;
   const deadline = conditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
-  const worst = worstPod(pods);
-  if (worst !== null) return worst;
+  const worst = [removedPod(deployment, pods), worstPod(pods)].filter((text) => text !== null).join('; ');
+  if (worst !== '') return worst;
   if (deadline !== null) return plain(deadline);
   const { deletionTimestamp } = deployment.object.metadata;
   return deletionTimestamp === undefined ? null : `Deployment ${deployment.name} is being deleted`;
@@ -86,6 +102,7 @@ const isOther = (deployment: Deployment, target: Target, arm: Arm): boolean =>
 export const observeArm = (seen: Seen, target: Target, arm: Arm): ArmSeen | null => {
   const deployment = deploymentIn(seen, target, arm);
   if (deployment === null) return null;
+  const [template, version] = [templateHash(deployment.template), restartlessHash(deployment.template)];
   return {
     uid: deployment.uid,
     replicas: deployment.replicas,
@@ -93,7 +110,9 @@ export const observeArm = (seen: Seen, target: Target, arm: Arm): ArmSeen | null
     ready: isOther(deployment, target, arm) ? 0 : deployment.status.ready,
     endpoints: countEndpoints(seen, target, arm),
     rolledOut: isRolledOut(deployment),
-    template: templateHash(deployment.template),
+    template,
+    ...(version !== template && { version }),
+    ...(arm === 'stable' && isNewVersion(deployment, target) && { isReleased: true }),
     images: imagesOf(deployment),
     ...imagesRun(seen, target, arm),
     problem: problemOf(deployment, podsIn(seen, target, arm)),

@@ -1,7 +1,7 @@
 import { isSameImage } from '../core/objects/image-name.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../core/objects/json-patch.ts';
 import { companionsOf, isHeld } from '../core/objects/made.ts';
-import { type Guard, markPath } from '../core/objects/marks.ts';
+import { type Guard, markOn, markPath } from '../core/objects/marks.ts';
 import {
   type KubeObject,
   type ObjectRef,
@@ -24,7 +24,8 @@ import { planPreview, removePreview } from './preview/pod.ts';
 import { serviceSelector } from './read/selectors.ts';
 import { type Deployment, toJson } from './read/shape.ts';
 import { isNewVersion } from './read/template.ts';
-import { holdAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling/autoscaler.ts';
+import { oldVersion } from './revert.ts';
+import { holdAutoscaler, raiseAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling/autoscaler.ts';
 
 const missing = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not exist.`);
 
@@ -110,6 +111,33 @@ const planUpdate = (seen: Seen, target: Target, guard: Guard): Requests => {
   return ok([guarded(stable.object, ref, guard, operations)]);
 };
 
+/** Only a stable that has the new version is written: a hotfix stays. */
+const planRevert = (
+  seen: Seen,
+  target: Target,
+  stage: Extract<WorkloadStage, { kind: 'revert-stable' }>,
+  guard: Guard,
+): Requests => {
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null) return missing(deploymentRef(target, 'stable'));
+  if (!isNewVersion(stable, target)) return ok([]);
+  const old = oldVersion(seen, target, stage);
+  return old === null
+    ? problem(
+        'The ReplicaSet of the old version is gone. Deploy the old version or a fix to stable, then run `command: abort` again.',
+      )
+    : planUpdate(seen, { ...target, ...old }, guard);
+};
+
+/** What keeps the Deployment controller, or our guarded patch, from rolling out the new version. */
+export const cannotUpdate = (seen: Seen, target: Target, { holder }: Guard): string | null => {
+  const name = refText(deploymentRef(target, 'stable'));
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null || stable.object.metadata.deletionTimestamp !== undefined) return `${name} was deleted`;
+  if (stable.paused) return `${name} is paused`;
+  return markOn(stable.object, holder) === null ? `${name} was replaced, or lost the labels of this rollout` : null;
+};
+
 const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: Guard): Requests => {
   const changes = target.images.map((wanted) => ({
     wanted,
@@ -138,6 +166,8 @@ export const plan = (seen: Seen, target: Target, stage: WorkloadStage, guard: Gu
       return planCanary(seen, target, stage.replicas, guard);
     case 'update-stable':
       return planUpdate(seen, target, guard);
+    case 'revert-stable':
+      return planRevert(seen, target, stage, guard);
     case 'remove-canary':
       // Its pods have no users any more, and what is left of their grace period is the cluster's to wait for. Only what was
       // made for them, such as a NetworkPolicy, has to outlive them; a Service does not.
@@ -163,6 +193,8 @@ export const plan = (seen: Seen, target: Target, stage: WorkloadStage, guard: Gu
       return removePreview(seen, target, guard);
     case 'hold-autoscaler':
       return holdAutoscaler(seen, target, guard);
+    case 'raise-autoscaler':
+      return raiseAutoscaler(seen, target, guard);
     case 'release-autoscaler':
       return releaseAutoscaler(seen, target, guard);
     case 'remove-service':

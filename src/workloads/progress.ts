@@ -84,15 +84,18 @@ const canaryProgress = (seen: Seen, target: Target, replicas: number): Progress 
 const oldPods = ({ status }: Deployment): string | null =>
   status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to go` : null;
 
-const updateProgress = (seen: Seen, target: Target): Progress => {
+/** `wanted`: the released version, or any other one. */
+const updateProgress = (seen: Seen, target: Target, wanted: 'released' | 'other'): Progress => {
   const ref = deploymentRef(target, 'stable');
   const deployment = deploymentIn(seen, target, 'stable');
   const arm = observeArm(seen, target, 'stable');
   if (deployment === null || arm === null) {
     return { kind: 'failed', code: 'promote-failed', reason: `${refText(ref)} does not exist any more.` };
   }
-  if (!isNewVersion(deployment, target)) {
-    return pending(`the new ${target.template === null ? 'image' : 'pod template'} in ${refText(ref)}`);
+  if (isNewVersion(deployment, target) !== (wanted === 'released')) {
+    return pending(
+      `the ${wanted === 'released' ? 'new' : 'old'} ${target.template === null ? 'image' : 'pod template'} in ${refText(ref)}`,
+    );
   }
   const { status, replicas } = deployment;
   if (!status.observed) return pending(`the Deployment controller to see ${deployment.name}`);
@@ -119,7 +122,9 @@ export const progress = (seen: Seen, target: Target, stage: WorkloadStage): Prog
     case 'canary':
       return canaryProgress(seen, target, stage.replicas);
     case 'update-stable':
-      return updateProgress(seen, target);
+      return updateProgress(seen, target, 'released');
+    case 'revert-stable':
+      return updateProgress(seen, target, 'other');
     case 'remove-canary': {
       const left = deploymentIn(seen, target, 'canary')?.status.replicas ?? 0;
       return gone(seen, deploymentRef(target, 'canary'), left === 0 ? '' : ` (${left} pods left)`);
@@ -136,6 +141,7 @@ export const progress = (seen: Seen, target: Target, stage: WorkloadStage): Prog
       return autoscalerProgress(seen, target, stage.kind);
     case 'remove-service':
       return target.canaryService === null ? DONE : gone(seen, serviceRef(target, target.canaryService), '');
+    case 'raise-autoscaler':
     case 'remove-preview':
     case 'pin':
     case 'withdraw':

@@ -135,6 +135,7 @@ const resolveFor = (seen: Seen, survey: Survey, stable: Deployment): Resolved =>
     ...(version.manifest === undefined ? {} : { manifest: version.manifest }),
     companions: scaling.companions,
     autoscaler: scaling.autoscaler,
+    ...(scaling.hpa !== undefined && { hpa: scaling.hpa }),
     pair: adopted?.pair ?? null,
     ...(preview === null ? {} : { preview }),
     annotations: request.annotations,

@@ -118,7 +118,7 @@ describe.concurrent('beside an autoscaler', () => {
       expect(Math.max(...seen)).toBe(5);
       expect(seen.indexOf(5)).toBeGreaterThan(0);
       expect(seen.slice(seen.indexOf(5)).every((size) => size === 5)).toBe(true);
-      expect(written(shop, 'checkout-canary', '/spec/minReplicas')).toEqual([2, 3]);
+      expect(written(shop, 'checkout-canary', '/spec/minReplicas')).toEqual([2, 5]);
       expectNobodyLost(shop);
       await expectClean(shop);
     }),
@@ -133,8 +133,8 @@ describe.concurrent('beside an autoscaler', () => {
       const release = await shop.release({ interval: '8s' }, { onLine });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      // Half of three at first, half of six then, and all six for the promotion.
-      expect(written(shop, 'checkout-canary', '/spec/minReplicas')).toEqual([2, 3, 6]);
+      // Half of three at first, then half of six. Six for half of the load and three for the rest make nine for the promotion.
+      expect(written(shop, 'checkout-canary', '/spec/minReplicas')).toEqual([2, 3, 5, 9]);
       expectReleased(shop, before);
       expect(replicasOf(shop)).toBe(6);
       expectNobodyLost(shop);

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import { LAST_RELEASE } from '../../src/core/objects/last-release.ts';
 import type { Inputs, Shop, ShopOptions } from './shop.ts';
 import { expectClean, openShop, STABLE } from './shop.ts';
 
@@ -93,7 +94,9 @@ export const inKsvc =
 /** No mark is left on it, and no user's request was lost. */
 export const expectUnharmed = async (shop: Shop): Promise<void> => {
   const { annotations = {} } = serviceIn(shop).metadata;
-  expect(Object.keys(annotations).filter((key) => key.startsWith('canary-rollout'))).toEqual([]);
+  expect(Object.keys(annotations).filter((key) => key.startsWith('canary-rollout') && key !== LAST_RELEASE)).toEqual(
+    [],
+  );
   expect(shop.traffic.report().lostBy).toEqual({});
   await expectClean(shop);
 };

@@ -8,6 +8,7 @@ import { startSandbox } from '../../sandbox/index.ts';
 import type { RunOptions, RunResult } from '../../sandbox/runner/index.ts';
 import type { ShopOptions as AppOptions } from '../../sandbox/shop.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
+import { LAST_RELEASE } from '../../src/core/objects/last-release.ts';
 
 /** What users run. The variable names another build of it, for quick turns while something is being written. */
 const BUNDLE = resolve(import.meta.dirname, '../..', process.env['ACCEPTANCE_BUNDLE'] ?? 'dist/index.js');
@@ -103,8 +104,8 @@ export const INPUTS: Inputs = {
 const remains = ({ cluster }: Sandbox): string[] =>
   Object.entries(KINDS).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, 'shop').flatMap(({ metadata }) => {
-      const marks = Object.keys({ ...metadata.labels, ...metadata.annotations }).filter((key) =>
-        key.startsWith('canary-rollout.github.io/'),
+      const marks = Object.keys({ ...metadata.labels, ...metadata.annotations }).filter(
+        (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE,
       );
       const own = metadata.name.includes('canary') ? [`${kind} ${metadata.name}`] : [];
       return [...own, ...marks.map((mark) => `${mark} on ${kind} ${metadata.name}`)];

@@ -94,6 +94,7 @@ export const workload: Workload = {
   observe: () => ({ stable: null, canary: null }),
   podsExpression: () => ({ stable: 'checkout-1-.*', canary: null }),
   podsOf: () => ({ ...POD, namespace: 'shop', labelSelector: 'app=checkout' }),
+  stable: (namespace, name) => objectRef(DEPLOYMENT, namespace, name),
   canary: (target) => objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
   marked: () => [],
   pods: () => [],

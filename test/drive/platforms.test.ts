@@ -37,7 +37,7 @@ const names = async (
 ) => {
   const cluster = fakeCluster({ objects: NODES });
   if (forbidden) cluster.interfere((verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined));
-  const seen = await seenWithNodes(cluster, look, asked(stage), NOTHING_SEEN, signal());
+  const seen = await seenWithNodes(cluster, { committedAt: 1 }, look, asked(stage), NOTHING_SEEN, signal());
   return seen?.lists.get(refKey(listRef(NODE, '')))?.map(({ metadata }) => metadata.name) ?? null;
 };
 

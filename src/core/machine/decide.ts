@@ -6,17 +6,18 @@ import { bakeWaits, clockStands, isSuspected, isUnmet, lookedSince, suspicions }
 import { withUncompared } from './moved-image.ts';
 import { allTrafficOf, outsideText } from './outside.ts';
 import { withUnseenCohort } from './phases/cohort.ts';
-import { losesCanary, needsCapacity } from './phases/in-place.ts';
+import { failoverNow, isFailover } from './phases/failover.ts';
+import { isDeployedByUser, leavesAtPromotion, needsCapacity } from './phases/in-place.ts';
 import { currentStep, stepReplicas } from './phases/progressing.ts';
 import { isKeeping, isReturning, silentMetric } from './phases/promoting.ts';
 import { freshLook, splitsRequests } from './phases/rule.ts';
 import { record } from './record.ts';
 import { isReadingStable, readStable } from './stable-read.ts';
 import { enterNamed, enterPhase, enterStage, isTerminal, nextRule, ruleOf } from './stage.ts';
-import { askApproval, leavesAfterStep, leavesAtPromotion, obey, skipRest } from './steering.ts';
+import { askApproval, leavesAfterStep, obey, skipRest } from './steering.ts';
 import { refreshRecord } from './steps.ts';
 import { heldText, pairText } from './to-put-back.ts';
-import { cancel, end, fail, leave } from './turns.ts';
+import { cancel, end, fail, failOver, leave } from './turns.ts';
 import { waitsForApproval } from './waiting.ts';
 
 /**
@@ -110,16 +111,29 @@ const tickSuspicion = (rollout: Rollout, now: Ms): Rollout => {
 const advance = (rollout: Rollout, now: Ms): Rollout => {
   const rule = ruleOf(rollout);
   if (rule === null || isTerminal(rollout.phase)) return rollout;
+  const failover = failoverNow(rollout);
+  if (failover !== null) return failOver(rollout, failover, rollout.observation, now);
   const failure = failureOf(rollout, now);
   if (failure !== null) return failed(rollout, rule.onFailure, failure, now);
   if (isReadingStable(rollout)) return readStable(rollout, now);
   if (cameBack(rollout)) return putBackAgain(rollout, now);
-  if (losesCanary(rollout)) return enterNamed(rollout, 'without-canary', now);
   if (isOutgrown(rollout)) return enterNamed(rollout, 'scale', now);
   if (isChecked(rollout, now)) return stand(rollout, now);
   if (rule.waitingFor(rollout, now) !== null || isHeldUp(rollout)) return rollout;
   if (rollout.paused === null || !raisesNext(rollout)) return nextStage(rollout, now);
   return rollout.stage.name === 'all-traffic' && !lookedSince(rollout, now) ? rollout : stand(rollout, now);
+};
+
+/** Back to what was waited for. A halted rollout that a sweep opened only for this halts again. */
+const afterFailover = (rollout: Rollout, now: Ms): Rollout => {
+  if (rollout.checks && rollout.haltedBy !== undefined && rollout.paused === null)
+    return end(rollout, 'halted', rollout.haltedBy, now);
+  if (rollout.undoes) return enterNamed(rollout, 'revert-stable', now);
+  return enterNamed(
+    rollout,
+    isDeployedByUser(rollout) || rollout.reason !== null ? 'read-stable' : 'stable-ready',
+    now,
+  );
 };
 
 const failed = (rollout: Rollout, onFailure: 'roll-back' | 'halt' | 'go-on', reason: Reason, now: Ms): Rollout =>
@@ -179,6 +193,7 @@ const pausedReason = (by: string): Reason => ({ code: 'paused', text: `it is sti
 
 const nextStage = (rollout: Rollout, now: Ms): Rollout => {
   if (isKeeping(rollout.stage.name)) return kept(rollout, now);
+  if (isFailover(rollout.stage.name)) return afterFailover(rollout, now);
   if (leavesAtPromotion(rollout)) return leaveUntil(rollout, 'until: promotion', now);
   const rule = nextRule(rollout);
   if (rule !== null) return enterStage(withDoubts(withUncompared(withUnseenCohort(rollout))), rule, now);

@@ -13,6 +13,7 @@ import { answered } from './phases/smoke.ts';
 import { askings, withAsked, workflowInstants } from './phases/workflows.ts';
 import { NEVER, SAVE_RETRY_MS } from './record.ts';
 import { isAlone, pointsDue, pointsFrom, valueDue } from './scrapes.ts';
+import { loadReplicas, resizeDue } from './sizing.ts';
 import { isTerminal, ruleOf } from './stage.ts';
 
 /** Tallies are saved at the latest after this. */
@@ -23,7 +24,17 @@ type Opening<Kind extends Effect['kind']> = Omit<Extract<Effect, { kind: Kind }>
 /** Opens what should be under way and is not. At most one forward write, one way back, one look, one query, one save, one timer. */
 export const withEffects = (rollout: Rollout, now: Ms): Rollout => {
   if (isTerminal(rollout.phase)) return { ...rollout, open: [] };
-  const all = [openSave, openWrite, openAcknowledgement, openObserve, openSmoke, openWorkflows, openQuery, openWake];
+  const all = [
+    openSave,
+    openWrite,
+    openResize,
+    openAcknowledgement,
+    openObserve,
+    openSmoke,
+    openWorkflows,
+    openQuery,
+    openWake,
+  ];
   return all.reduce((current, open) => open(current, now), rollout);
 };
 
@@ -58,10 +69,17 @@ const openWrite = (rollout: Rollout, now: Ms): Rollout => {
   if (intent === null || stage.write.kind === 'done' || now < stage.retryAt) return rollout;
   const lane = isWayBack(intent) ? 'way-back' : 'forward';
   if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
+  // The old minimum is restored only when no raise of it can land afterwards.
+  if (stage.name === 'release-autoscaler' && isOpen(rollout, 'resize')) return rollout;
   // The way back is never kept waiting by a save.
   if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
   return openNew(marked(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
 };
+
+const openResize = (rollout: Rollout, now: Ms): Rollout =>
+  now < resizeDue(rollout) || isOpen(rollout, 'resize')
+    ? rollout
+    : openNew(rollout, { kind: 'resize', replicas: loadReplicas(rollout.plan) }, now);
 
 /** What is true from the moment a write is sent, whatever its answer. */
 const marked = (rollout: Rollout, intent: Intent, now: Ms): Rollout => {
@@ -209,6 +227,7 @@ const instants = (rollout: Rollout, now: Ms): readonly Ms[] => {
     stage.since + (ruleOf(rollout)?.deadlineMs(plan) ?? 0),
     (stage.write.kind === 'done' ? stage.write.at : stage.since) + (ruleOf(rollout)?.deadlineMs(plan) ?? 0),
     stage.retryAt,
+    resizeDue(rollout),
     ...workflowInstants(rollout),
     isOpen(rollout, 'save') ? Number.POSITIVE_INFINITY : saveDue(rollout),
     needsLook(rollout) && !isOpen(rollout, 'observe') ? lookDue(rollout, now) : Number.POSITIVE_INFINITY,

@@ -6,8 +6,8 @@ import type { ArmSeen, Observation, Rollout, StageName } from '../rollout.ts';
 import { formatDuration } from '../text/format.ts';
 import type { Ms } from '../units.ts';
 import { badVerdict } from './may-rise.ts';
-import { movedImage } from './moved-image.ts';
-import { canaryGone, isInPlace, stableGone } from './phases/in-place.ts';
+import { movedCanary, movedImage } from './moved-image.ts';
+import { canaryGone, isInPlace, isOldVersion, stableGone } from './phases/in-place.ts';
 import { isReturning } from './phases/promoting.ts';
 import { freshLook, type StageRule } from './phases/rule.ts';
 import { answered } from './phases/smoke.ts';
@@ -63,7 +63,7 @@ const worldChanged = (rollout: Rollout): Reason | null => {
   if (look === null) return null;
   const { target } = rollout.plan;
   if (look.stable === null) return reason('stable-changed', `the ${stableText(target)} was deleted`);
-  if (look.stable.template !== rollout.plan.stableTemplate) {
+  if (!isOldVersion(rollout.plan, look.stable)) {
     return reason('stable-changed', `somebody changed the pod template of the ${stableText(target)}`);
   }
   const { stableReplicas } = rollout.plan;
@@ -75,6 +75,9 @@ const worldChanged = (rollout: Rollout): Reason | null => {
   if (hasCanary && look.canary === null) return reason('canary-not-ready', `the ${canaryText(target)} was deleted`);
   if (hasCanary && look.canary !== null && isForeign(rollout, look.canary))
     return reason('canary-not-ready', `somebody changed the image of the ${canaryText(target)}`);
+  const moved = movedCanary(rollout, look);
+  if (moved !== null)
+    return reason('image-moved', `a canary pod runs ${moved}, which is not the image that was analysed`);
   const standing: readonly StageName[] = ['settle', 'bake'];
   if (standing.includes(rollout.stage.name) && freshLook(rollout)?.asWanted === false) {
     return reason('route-changed', routeChanged(look.changedBy, look.trafficProblem));
@@ -115,7 +118,7 @@ const badArm = (rollout: Rollout): Reason | null => {
   if (rollout.stage.name === 'stable-ready') {
     if (isInPlace(rollout.plan) && stableGone(rollout))
       return reason('promote-failed', 'no pod of stable is ready any more while it is updated');
-    const moved = movedImage(look);
+    const moved = movedImage(look, rollout.analysed);
     if (moved !== null && look.progress?.kind === 'done') {
       return reason('image-moved', `stable runs ${moved}, which is not the image that was judged`);
     }

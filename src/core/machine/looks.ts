@@ -18,6 +18,7 @@ const WITH_PODS: readonly StageName[] = [
   'read-stable',
   'await-stable',
   'stable-ready',
+  'revert-stable',
   'keep-capacity',
 ];
 

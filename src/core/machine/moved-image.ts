@@ -1,9 +1,11 @@
+// A tag may be pushed again during a rollout. The digests that the analysis began with are pinned, and every later pod of
+// either side is compared with them.
 import { isSameId, isSameKindOfId } from '../objects/image-id.ts';
-import type { ArmSeen, Observation } from '../observation.ts';
+import type { ArmSeen, Digests, Observation } from '../observation.ts';
 import type { Rollout } from '../rollout.ts';
 
 /** Where an image ran; empty when that is not known. */
-const platformsOf = ({ platforms = [] }: ArmSeen, id: string): readonly string[] =>
+const platformsOf = ({ platforms = [] }: Digests, id: string): readonly string[] =>
   platforms.filter((one) => one.id === id).map(({ platform }) => platform);
 
 type Doubt = 'platform' | 'kind';
@@ -13,7 +15,7 @@ type Doubt = 'platform' | 'kind';
  * platform's own image instead of the whole name's: then only ids from the same platform are alike. An unknown platform may
  * be any.
  */
-const doubtOf = (stable: ArmSeen, canary: ArmSeen, id: string): Doubt | null => {
+const doubtOf = (stable: Digests, canary: Digests, id: string): Doubt | null => {
   const alike = canary.imageIds.filter((one) => isSameKindOfId(one, id));
   if (alike.length === 0) return 'kind';
   const platforms = platformsOf(stable, id);
@@ -29,17 +31,61 @@ interface Stranger {
   readonly doubt: Doubt | null;
 }
 
-/** Images of stable that the canary did not run: digests decide, whatever names the nodes have for them. */
-const strangers = ({ stable, canary }: Observation): readonly Stranger[] =>
-  stable === null || canary === null || canary.imageIds.length === 0
-    ? []
-    : stable.imageIds
-        .filter((id) => !canary.imageIds.some((one) => isSameId(one, id)))
-        .map((id) => ({ id, doubt: doubtOf(stable, canary, id) }));
+/** The pinned digests, with what the nodes tell of them by now: their other digests, and their platforms. */
+const known = (pinned: Digests, { stable, canary }: Observation): Digests => {
+  const isPinned = (id: string): boolean => pinned.imageIds.some((one) => isSameId(one, id));
+  const aliases = [...(stable?.aliases ?? []), ...(canary?.aliases ?? [])].filter((ids) => ids.some(isPinned)).flat();
+  return {
+    imageIds: [...new Set([...pinned.imageIds, ...aliases])],
+    platforms: [...(pinned.platforms ?? []), ...(canary?.platforms ?? [])],
+  };
+};
 
-/** An image that stable runs now and the canary did not, as a node names it; null when they agree or the nodes do not tell. */
-export const movedImage = (look: Observation): string | null =>
-  strangers(look).find(({ doubt }) => doubt === null)?.id ?? null;
+/** Images of a side that were not analysed: digests decide, whatever names the nodes have for them. */
+const strangers = (arm: ArmSeen | null, look: Observation, pinned: Digests | undefined): readonly Stranger[] => {
+  const analysed = pinned === undefined ? look.canary : known(pinned, look);
+  if (arm === null || analysed === null || analysed.imageIds.length === 0) return [];
+  return arm.imageIds
+    .filter((id) => !analysed.imageIds.some((one) => isSameId(one, id)))
+    .map((id) => ({ id, doubt: doubtOf(arm, analysed, id) }));
+};
+
+const firstMoved = (all: readonly Stranger[]): string | null => all.find(({ doubt }) => doubt === null)?.id ?? null;
+
+/** An image that stable runs and that was not analysed, as a node names it; null when they agree or the nodes do not tell. */
+export const movedImage = (look: Observation, pinned?: Digests): string | null =>
+  firstMoved(strangers(look.stable, look, pinned));
+
+/** The same for a canary pod that started after the first ones. */
+export const movedCanary = ({ analysed }: Pick<Rollout, 'analysed'>, look: Observation): string | null =>
+  analysed === undefined ? null : firstMoved(strangers(look.canary, look, analysed));
+
+const digestsOf = ({ imageIds, platforms }: Digests): Digests => ({ imageIds, ...(platforms && { platforms }) });
+
+/** A state that 8f64e29 saved has no pin, but its last poll has the canary's digests. */
+export const savedDigests = ({ analysed, observation, phase }: Rollout): Pick<Rollout, 'analysed'> => {
+  const canary = phase === 'preparing' || (observation?.canary?.ready ?? 0) === 0 ? null : observation?.canary;
+  const pinned = analysed ?? (canary == null || canary.imageIds.length === 0 ? undefined : digestsOf(canary));
+  return pinned === undefined ? {} : { analysed: pinned };
+};
+
+/**
+ * Pins the digests of the first ready canary pods. Later it adds those that are the same build, or cannot be compared, so
+ * that the nodes need not be read again.
+ */
+export const withAnalysed = (rollout: Rollout, look: Observation): Rollout => {
+  const { analysed, phase, stage, committedAt } = rollout;
+  const { canary, health, progress } = look;
+  // The user's own canary Deployment has pods of its old version until this stage is done.
+  const isNew = phase !== 'preparing' || (stage.name === 'canary' && progress?.kind === 'done');
+  const isReady = health?.canary.some((pod) => pod.isReady) === true;
+  if (canary === null || canary.imageIds.length === 0 || !isNew || !isReady || committedAt !== null) return rollout;
+  if (analysed === undefined) return { ...rollout, analysed: digestsOf(canary) };
+  const isKnown = canary.imageIds.every((id) => analysed.imageIds.includes(id));
+  if (isKnown || movedCanary(rollout, look) !== null) return rollout;
+  const imageIds = [...new Set([...analysed.imageIds, ...canary.imageIds])];
+  return { ...rollout, analysed: digestsOf({ imageIds, platforms: canary.platforms ?? analysed.platforms }) };
+};
 
 const words = ({ stable }: Observation, id: string): string => {
   const platforms = stable === null ? [] : platformsOf(stable, id);
@@ -59,7 +105,7 @@ const WHY: Readonly<Record<Doubt, string>> = {
 export const withUncompared = (rollout: Rollout): Rollout => {
   const { stage, observation, warnings } = rollout;
   if (stage.name !== 'stable-ready' || observation === null) return rollout;
-  const all = strangers(observation);
+  const all = strangers(observation.stable, observation, rollout.analysed);
   const told = (['platform', 'kind'] as const).flatMap((why) => {
     const others = all.filter(({ doubt }) => doubt === why);
     return others.length === 0

@@ -4,6 +4,7 @@ import type { Effect, Event, Rollout, Stage, StageName, WriteOutcome } from '../
 import type { Ms } from '../units.ts';
 import { foldArrivals, readsArrivals } from './arrivals.ts';
 import { foldLives, foldSamples } from './metrics.ts';
+import { withAnalysed } from './moved-image.ts';
 import { foldOutside, outsideMetrics } from './outside.ts';
 import { fullReplicas } from './phases/in-place.ts';
 import { stepReplicas } from './phases/progressing.ts';
@@ -12,6 +13,7 @@ import { freshLook, splitsRequests, unverified } from './phases/rule.ts';
 import { recordWorkflow } from './phases/workflows.ts';
 import { withLook, withPodsDue } from './pods.ts';
 import { foldPoints } from './scrapes.ts';
+import { recordResize, withLoad } from './sizing.ts';
 import { ruleOf, supersede } from './stage.ts';
 
 /** Waits before a refused or failed write is sent again. */
@@ -42,7 +44,9 @@ export const record = (rollout: Rollout, event: Event): Rollout => {
 const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout => {
   switch (event.kind) {
     case 'observed':
-      return withOutlastingPods(repaired(answered(looked(rollout, event.observation, event.now)), event.now));
+      return withOutlastingPods(
+        repaired(answered(withLoad(looked(rollout, event.observation, event.now), event.now)), event.now),
+      );
     case 'observe-failed':
       return {
         ...rollout,
@@ -50,6 +54,7 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
         stage: { ...rollout.stage, trouble: event.reason, troubleCode: event.code },
       };
     case 'written':
+      if (effect.kind === 'resize') return recordResize(rollout, effect.replicas, event.outcome, event.now);
       return effect.kind === 'write' ? recordWrite(rollout, effect, event.outcome, event.now) : rollout;
     case 'acknowledged':
       return effect.kind === 'acknowledge' && event.done ? acknowledged(rollout, effect.command.raw) : rollout;
@@ -62,7 +67,7 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
         stage: {
           ...rollout.stage,
           trouble: `the state was not saved: ${event.reason}`,
-          troubleCode: null,
+          troubleCode: event.code ?? null,
           // The way back waits for no save.
           retryAt: rollout.stage.name === 'way-back' ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,
         },
@@ -98,7 +103,7 @@ const lookAgain = (rollout: Rollout): Rollout =>
     : { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
 
 const looked = (rollout: Rollout, observation: NonNullable<Rollout['observation']>, now: Ms): Rollout => ({
-  ...withLook(rollout, observation),
+  ...withLook(withAnalysed(rollout, observation), observation),
   stage: { ...rollout.stage, isSeen: true },
   lookedAt: now,
   metrics: foldLives(rollout.metrics, observation),
@@ -131,8 +136,11 @@ const recordWrite = (rollout: Rollout, effect: Write, outcome: WriteOutcome, now
     return effect.lane === 'way-back' ? { ...written, traffic: { ...written.traffic, wayBackDoneAt: now } } : written;
   }
   const refusals = effect.intent.kind === 'way-back' && outcome.kind === 'refused' ? 1 : 0;
+  // Stable cannot be updated, so nothing of the commit was sent: the rollout can still go back.
+  const isWithheld = effect.intent.kind === 'commit' && outcome.code === 'stable-changed';
   return {
     ...rollout,
+    committedAt: isWithheld ? null : rollout.committedAt,
     stage: {
       ...stage,
       trouble: outcome.reason,

@@ -3,21 +3,26 @@ import { withoutReadings } from '../judgement/comparing.ts';
 import type { Reason } from '../reason.ts';
 import type { OpenPhase, Rollout, StageName, Unwatched } from '../rollout.ts';
 import type { Ms } from '../units.ts';
+import { savedDigests } from './moved-image.ts';
+import { isFailover } from './phases/failover.ts';
+import { isDeployedByUser } from './phases/in-place.ts';
 import { isKeeping, isReturning } from './phases/promoting.ts';
 import { splitsRequests } from './phases/rule.ts';
 import { takenUp } from './phases/workflows.ts';
 import { enterNamed, enterPhase, isTerminal, newStage } from './stage.ts';
+import { canBeUndone } from './steering.ts';
 
 /**
  * A rollout that was loaded, ready to be driven again: nothing is under way, the stage begins anew and asks the cluster
  * how things are; evidence and the step's clock are kept. `why` is given when it must not go on: before the point of no
- * return it then goes back; after it only forward is left, and it is finished. One that ended stays as it is.
+ * return it then goes back; after it, it is finished, or undone where it had halted. One that ended stays as it is.
  */
 export const reopen = (saved: Rollout, why: Reason | null, now: Ms): Rollout => {
   const phase = openPhaseOf(saved);
   if (phase === null) return saved;
   const idle: Rollout = {
-    ...saved,
+    ...withHalt(saved),
+    ...savedDigests(saved),
     phase,
     reason: isStillSo(saved, phase) ? saved.reason : null,
     reopensAs: null,
@@ -41,10 +46,13 @@ export const reopen = (saved: Rollout, why: Reason | null, now: Ms): Rollout => 
   };
   const isForward = phase !== 'rolling-back' && saved.committedAt === null && saved.stage.name !== 'commit';
   if (isForward && why !== null) return enterPhase({ ...idle, reason: why, paused: null }, 'rolling-back', now);
-  return isForward
-    ? goOn(idle, now)
-    : finishOn(why === null ? idle : { ...idle, reason: idle.reason ?? deployAbort(idle, why) }, now);
+  return isForward ? goOn(idle, now) : finishOn(idle, why, now);
 };
+
+const withHalt = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
+  saved.phase === 'halted' && saved.committedAt !== null && saved.reason !== null
+    ? { ...saved, haltedBy: saved.reason }
+    : saved;
 
 /** Why it turned back or stopped stays said while that is what it does; what goes forward again begins without. */
 const isStillSo = ({ undoes, stage }: Rollout, phase: OpenPhase): boolean =>
@@ -78,16 +86,20 @@ const FIRST_AGAIN: Readonly<Partial<Record<StageName, StageName>>> = {
 };
 
 /** Stable was left to the user's own deploy step: only what it runs tells what an end can mean. */
-const isLeftToDeploy = ({ plan, untilReached, stage, skipsSteps }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' &&
-  untilReached &&
-  !skipsSteps &&
-  ['commit', 'read-stable', 'await-stable'].includes(stage.name);
+const isLeftToDeploy = (idle: Rollout): boolean =>
+  isDeployedByUser(idle) && ['commit', 'read-stable', 'await-stable'].includes(idle.stage.name);
 
-const deployAbort = (idle: Rollout, why: Reason): Reason | null => (isLeftToDeploy(idle) ? why : null);
-
-const finishOn = (idle: Rollout, now: Ms): Rollout => {
-  if (idle.committedAt !== null && isLeftToDeploy(idle)) return enterNamed(idle, 'read-stable', now);
+const finishOn = (idle: Rollout, why: Reason | null, now: Ms): Rollout => {
+  if (idle.phase === 'rolling-back') return idle;
+  // The weight that was saved may not have been written yet.
+  if (isFailover(idle.stage.name)) {
+    const reads = isDeployedByUser(idle) || idle.haltedBy !== undefined;
+    return { ...idle, reason: idle.reason ?? (reads ? why : null) };
+  }
+  if (idle.undoes && canBeUndone(idle)) return enterNamed(idle, 'revert-stable', now);
+  const mayUndo = idle.haltedBy !== undefined && why !== null && canBeUndone(idle);
+  if (mayUndo || (idle.committedAt !== null && isLeftToDeploy(idle)))
+    return enterNamed({ ...idle, reason: why }, 'read-stable', now);
   // Whether stable is still up has to be seen before it gets traffic again.
   if (idle.committedAt !== null && isReturning(idle.stage.name)) return enterNamed(idle, 'stable-ready', now);
   // A cancel or a refused write stopped the return where it was safe: no metric speaks against the updated stable.

@@ -8,7 +8,7 @@ import { cohortText } from '../text/cohort.ts';
 import { formatDuration, formatWeight } from '../text/format.ts';
 import { ALL_TRAFFIC } from '../units.ts';
 import { allTrafficOf } from './outside.ts';
-import { isInPlace } from './phases/in-place.ts';
+import { isInPlace, isOldVersion } from './phases/in-place.ts';
 
 const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => string>>> = {
   claim: ({ plan }) =>
@@ -58,10 +58,15 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
     `updating the Deployment ${plan.target.deployment}${isInPlace(plan) ? ` in place, with ${formatWeight(traffic.wanted.canary)} on the canary` : ''}`,
   'stable-ready': () => 'waiting for the updated stable',
   'without-canary': () => 'the canary has no ready pod any more; returning all traffic to stable',
-  'return-some': ({ undoes, plan, traffic }) =>
-    isInPlace(plan)
+  'without-stable': () => 'stable has no ready pod; sending all traffic to the canary',
+  'revert-stable': ({ observation, plan }) =>
+    observation?.stable?.isReleased === true
+      ? `reverting the Deployment ${plan.target.deployment} to the old version`
+      : `waiting for the Deployment ${plan.target.deployment} to be ready`,
+  'return-some': ({ undoes, plan, traffic, observation }) =>
+    isInPlace(plan) && !undoes
       ? `stable is updated; judging it with the ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} it has`
-      : `stable is ready${undoes ? ' and runs the old version' : ''}; returning 20 % of the traffic to it`,
+      : `stable is ready${undoes && isOldVersion(plan, observation?.stable) ? ' and runs the old version' : ''}; returning ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of the traffic to it`,
   'return-all': () => 'returning all traffic to stable',
   'keep-canary': ({ traffic }) =>
     traffic.wanted.canary === ALL_TRAFFIC

@@ -127,7 +127,15 @@ export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => 
 };
 
 /** Entered by name only: what a failure, and a promotion that somebody else finishes, need. */
-const BY_NAME: readonly StageName[] = ['keep-canary', 'keep-capacity', 'read-stable', 'await-stable', 'without-canary'];
+const BY_NAME: readonly StageName[] = [
+  'keep-canary',
+  'keep-capacity',
+  'read-stable',
+  'await-stable',
+  'without-canary',
+  'without-stable',
+  'revert-stable',
+];
 
 /** The next stage of the same phase that applies; null when this was the last. */
 export const nextRule = (rollout: Rollout): StageRule | null => {

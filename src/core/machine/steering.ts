@@ -2,15 +2,16 @@ import type { Command } from '../command.ts';
 import { withoutEvidence } from '../judgement/metric-state.ts';
 import type { Reason } from '../reason.ts';
 import type { Rollout } from '../rollout.ts';
-import { formatWeight } from '../text/format.ts';
 import type { Ms } from '../units.ts';
+import { untilText } from './gates.ts';
 import { wasJudged } from './may-rise.ts';
+import { isCleaning } from './phases/cleaning.ts';
 import { currentStep } from './phases/progressing.ts';
 import { isKeeping } from './phases/promoting.ts';
 import { enterNamed, enterPhase } from './stage.ts';
 import { refreshRecord } from './steps.ts';
 import { fail, onlySent } from './turns.ts';
-import { waitsForApproval } from './waiting.ts';
+import { approvalOver, holdOver, waitsForApproval } from './waiting.ts';
 
 /**
  * Carries a command out, once, whichever run finds it: what was found is kept, with why it was refused. The state is
@@ -51,15 +52,24 @@ export const refusal = (rollout: Rollout, command: Command): string | null => {
       if (rollout.committedAt !== null && !isStopped(rollout)) return 'it is being promoted already';
       return notPermitted(rollout, command.by);
     case 'abort':
-      return rollout.committedAt !== null && !isAtDeploy(rollout)
+      if (rollout.committedAt === null || isAtDeploy(rollout) || isUndoable(rollout)) return null;
+      return rollout.haltedBy === undefined || canBeUndone(rollout)
         ? 'the promotion is past its point of no return; when it is over, `command: rollback` brings the version before back'
-        : null;
+        : 'the new version serves all traffic, and only the cleanup is left. Finish it with `command: promote`. After that, `command: rollback` releases the previous version';
   }
 };
 
 /** The user's own deploy step is to update stable, or has just done it. */
 export const isAtDeploy = ({ stage }: Rollout): boolean =>
   stage.name === 'read-stable' || stage.name === 'await-stable';
+
+/** It halted before the traffic was back on stable for good, and was reopened a moment ago. */
+const isUndoable = (rollout: Rollout): boolean =>
+  rollout.haltedBy !== undefined && rollout.observation === null && canBeUndone(rollout);
+
+/** Where the canary is the next stable, and once the route is being restored, there is nothing to return to. */
+export const canBeUndone = ({ plan, stage }: Rollout): boolean =>
+  plan.target.succeeds === undefined && !isCleaning(stage.name);
 
 /** Past the point of no return, and not on its way: it was opened a moment ago, or waits for a deploy step or a person. */
 const isStopped = (rollout: Rollout): boolean =>
@@ -77,6 +87,9 @@ const notPermitted = ({ plan }: Rollout, by: string | null): string | null => {
 
 const carryOut = (rollout: Rollout, command: Command, now: Ms): Rollout => {
   const by = command.by ?? 'somebody with access to the cluster';
+  // A limit that ran out while no job was there ends the rollout, whoever comes next.
+  const expired = rollout.committedAt === null ? (holdOver(rollout, now) ?? approvalOver(rollout, now)) : null;
+  if (expired !== null && command.name !== 'abort') return fail(rollout, expired, now);
   switch (command.name) {
     case 'pause':
       return { ...rollout, paused: { by, since: now } };
@@ -92,6 +105,8 @@ const carryOut = (rollout: Rollout, command: Command, now: Ms): Rollout => {
 const resume = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const approval =
     waitsForApproval(rollout) && rollout.approval !== null ? { ...rollout.approval, by } : rollout.approval;
+  // After `until: promotion`, what stable runs decides what an expired `hold` means.
+  if (holdOver(rollout, now) !== null) return rollout;
   const resumed = { ...rollout, paused: null, approval };
   return rollout.stage.name === 'read-stable' ? enterNamed({ ...resumed, reason: null }, 'await-stable', now) : resumed;
 };
@@ -116,8 +131,8 @@ export const skipRest = (rollout: Rollout, now: Ms): Rollout =>
 const abort = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const reason: Reason = { code: 'aborted-by-user', text: `${by} asked for it`, metric: null };
   // What stable runs decides what can be done about it.
-  return isAtDeploy(rollout)
-    ? enterNamed({ ...rollout, reason, paused: null }, 'read-stable', now)
+  return rollout.committedAt !== null
+    ? enterNamed({ ...onlySent(rollout), reason, paused: null }, 'read-stable', now)
     : fail(rollout, reason, now);
 };
 
@@ -133,9 +148,5 @@ export const leavesAfterStep = (rollout: Rollout): string | null => {
   if (until?.kind !== 'weight' || rollout.untilReached || rollout.skipsSteps) return null;
   // Copies are no step that the user wrote.
   if (currentStep(rollout).mirror !== undefined) return null;
-  return currentStep(rollout).asked >= until.weight ? `until: ${formatWeight(until.weight)}` : null;
+  return currentStep(rollout).asked >= until.weight ? untilText(until) : null;
 };
-
-/** `until: promotion`: everything is on the canary, and stable is the user's to update. */
-export const leavesAtPromotion = ({ plan, untilReached, stage }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' && !untilReached && stage.name === 'commit';

@@ -1,7 +1,8 @@
 import type { Reason } from '../reason.ts';
-import type { Effect, Rollout, TerminalPhase } from '../rollout.ts';
+import type { Effect, Observation, Rollout, TerminalPhase } from '../rollout.ts';
 import type { Ms } from '../units.ts';
 import { isCleaning } from './phases/cleaning.ts';
+import { type Failover, failoverWarning, isFailover } from './phases/failover.ts';
 import { canaryGone, isInPlace, speaksAgainstStable } from './phases/in-place.ts';
 import { isKeeping, isReturning } from './phases/promoting.ts';
 import { enterNamed, enterPhase, isTerminal } from './stage.ts';
@@ -11,7 +12,7 @@ import { refreshRecord } from './steps.ts';
  * Reads and timers can be dropped. A save that was sent has to be answered before the next, or the older state may win; only
  * the answer tells which run of a workflow is to be cancelled.
  */
-const isSent = ({ kind }: Effect): boolean => ['write', 'save', 'acknowledge', 'workflow'].includes(kind);
+const isSent = ({ kind }: Effect): boolean => ['write', 'resize', 'save', 'acknowledge', 'workflow'].includes(kind);
 
 /** Without the reads and timers of the stage that is given up. */
 export const onlySent = (rollout: Rollout): Rollout => ({ ...rollout, open: rollout.open.filter(isSent) });
@@ -25,13 +26,16 @@ export const fail = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
 /** A forward write under way cannot be called back: it stays open as superseded, and the way back goes again after it. */
 export const rollBack = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   const isAbort = ['cancelled', 'aborted-by-user', 'superseded'].includes(reason.code);
-  if (isStableGone(rollout)) return end(rollout, 'halted', withNobody(rollout, reason), now);
+  if (isStableGone(rollout, rollout.observation)) return end(rollout, 'halted', withNobody(rollout, reason), now);
   const closed = refreshRecord(rollout, now, isAbort ? 'aborted' : 'failed');
   return enterPhase(onlySent({ ...closed, reason, paused: null, approval: null }), 'rolling-back', now);
 };
 
 /** Stable was deleted, scaled to nothing or lost its Service: going back would take users from the last pods that answer. */
-const isStableGone = ({ observation, traffic }: Rollout): boolean =>
+export const isStableGone = (
+  { traffic }: Rollout,
+  observation: Pick<Observation, 'stable' | 'canary'> | null,
+): boolean =>
   observation !== null &&
   ((observation.stable?.replicas ?? 0) === 0 || observation.stable?.endpoints === 0) &&
   traffic.wanted.canary > 0 &&
@@ -41,6 +45,15 @@ const withNobody = ({ plan }: Rollout, reason: Reason): Reason => ({
   ...reason,
   text: `${reason.text}; there is nothing to go back to, so the canary ${plan.target.canaryDeployment} keeps its traffic`,
 });
+
+/** All traffic goes to the side that has pods. `arms`: what shows that the other has none. */
+export const failOver = (
+  rollout: Rollout,
+  failover: Failover,
+  arms: Pick<Observation, 'stable' | 'canary'> | null,
+  now: Ms,
+): Rollout =>
+  enterNamed({ ...rollout, warnings: [...rollout.warnings, failoverWarning(failover, arms)] }, failover, now);
 
 /** Past the point of no return, or when the way back cannot go on: traffic stays where it is healthy, and a person is called. */
 export const halt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
@@ -66,7 +79,7 @@ const isBeyondCancel = (rollout: Rollout): boolean => {
   const { phase, stage } = rollout;
   if (phase === 'rolling-back' || isKeeping(stage.name) || rollout.undoes) return true;
   if (phase !== 'promoting' || rollout.committedAt === null) return false;
-  if (stage.name === 'without-canary') return true;
+  if (isFailover(stage.name)) return true;
   return isReturning(stage.name) ? canaryGone(rollout) : isCleaning(stage.name);
 };
 

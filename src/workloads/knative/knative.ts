@@ -81,6 +81,7 @@ export const knativeWorkload: Workload = {
   podsExpression,
   podsOf,
   isAsleep,
+  stable: (namespace, deployment) => knativeRef({ namespace, deployment }),
   canary: (target) => revisionRef(target, 'canary'),
   marked: (target) => [knativeRef(target)],
   pods: podsIn,

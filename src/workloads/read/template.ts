@@ -17,6 +17,9 @@ export const templateHash = (template: Fields): string => {
     .digest('hex');
 };
 
+/** The same for every restart of one template. Without the markers of restarts it is `templateHash`. */
+export const restartlessHash = (template: Fields): string => templateHash(withoutRestartMarkers(template));
+
 export const isSameTemplate = (one: Fields, other: Fields): boolean => templateHash(one) === templateHash(other);
 
 const withWholeNames = (containers: unknown): readonly Fields[] =>
@@ -70,4 +73,4 @@ export const isNewVersion = (deployment: Deployment, target: Pick<Target, 'templ
     ? target.images.every(({ container, image }) =>
         deployment.containers.some((one) => one.name === container && isSameImage(one.image, image)),
       )
-    : isSameTemplate(deployment.template, fieldsOf(target.template));
+    : restartlessHash(deployment.template) === restartlessHash(fieldsOf(target.template));

@@ -1,3 +1,4 @@
+import { MIN_REPLICAS } from '../../core/machine/sizing.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../../core/objects/json-patch.ts';
 import { type Guard, markOn, markPath } from '../../core/objects/marks.ts';
 import {
@@ -20,7 +21,6 @@ type Requests = Result<readonly Request[], string>;
 type Field = Autoscaler['fields'][number];
 type Now = Field & { readonly now: Json };
 
-export const MIN_REPLICAS = '/spec/minReplicas';
 export const MAX_REPLICAS = '/spec/maxReplicas';
 
 export const autoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
@@ -41,6 +41,9 @@ const same = (one: Json, other: Json): boolean => canonical(one) === canonical(o
 /** A minimum that somebody raised further keeps stable at its start too. */
 const isHeld = ({ path, now, held }: Now): boolean =>
   same(now, held) || (path === MIN_REPLICAS && typeof now === 'number' && typeof held === 'number' && now >= held);
+
+/** The rollout wrote this value, now or before the load grew. */
+const isOurs = ({ now, held, earlier = [] }: Now): boolean => [held, ...earlier].some((value) => same(now, value));
 
 const fieldsNow = (object: KubeObject, { fields }: Autoscaler): readonly Now[] =>
   fields.map((field) => ({ ...field, now: valueAt(object, field.path) }));
@@ -84,18 +87,32 @@ export const holdAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Guard)
   return ok([guarded(object, autoscaler.ref, guard, [...mapFor(object, open), ...operations])]);
 };
 
+/** Raises the held minimum. An autoscaler that needed no hold at the start gets the fencing token with the same patch. */
+export const raiseAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Guard): Requests => {
+  const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
+  if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
+  const [field] = fieldsNow(object, autoscaler).filter((one) => !isHeld(one));
+  if (field === undefined) return ok([]);
+  if (!isOurs(field) && !same(field.now, field.was)) return problem(`somebody set it to ${text(field.now)}`);
+  const raise = [testNow(object, field), addAt(field.path, field.held)];
+  if (markOn(object, guard.holder) !== null) return ok([guarded(object, autoscaler.ref, guard, raise)]);
+  const annotations = { ...object.metadata.annotations, [guard.holder.key]: guard.holder.value };
+  const unchanged = testOf('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
+  return ok([jsonPatch(autoscaler.ref, [unchanged, ...raise, addAt('/metadata/annotations', annotations)])]);
+};
+
 /** Puts the fields back that are still as they were held; what somebody changed since is left to them. */
 export const releaseAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Guard): Requests => {
   if (autoscaler === null) return ok([]);
   const { ref } = autoscaler;
   const object = objectIn(seen, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const ours = fieldsNow(object, autoscaler).filter(({ now, held }) => same(now, held));
+  const ours = fieldsNow(object, autoscaler).filter(isOurs);
   if (ours.length === 0) return ok([]);
   if (markOn(object, guard.holder) !== guard.holder.value)
     return problem(`${refText(ref)} does not carry this run's mark, so it is left alone`);
   const operations = ours.flatMap((field) => [
-    testOf(field.path, field.held),
+    testOf(field.path, field.now),
     field.was === null ? removeAt(field.path) : addAt(field.path, field.was),
   ]);
   return ok([guarded(object, ref, guard, operations)]);
@@ -106,7 +123,7 @@ export const releaseNotes = (seen: Seen, { autoscaler }: Target): readonly strin
   const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
   return fieldsNow(object, autoscaler)
-    .filter(({ now, was, held }) => !same(now, held) && !same(now, was))
+    .filter((field) => !isOurs(field) && !same(field.now, field.was))
     .map(
       ({ path, now, was, held }) =>
         `somebody changed ${nameOf(path)} of ${refText(autoscaler.ref)} to ${text(now)} while the rollout held it at ${text(held)}: it is left so, and was ${text(was)} at the start`,
@@ -121,7 +138,7 @@ export const autoscalerProgress = (
   const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
   if (autoscaler === null || object === null) return { kind: 'done' };
   const fields = fieldsNow(object, autoscaler);
-  const isDone = stage === 'hold-autoscaler' ? fields.every(isHeld) : fields.every(({ now, held }) => !same(now, held));
+  const isDone = stage === 'hold-autoscaler' ? fields.every(isHeld) : !fields.some(isOurs);
   const wanted = stage === 'hold-autoscaler' ? 'held' : 'released';
   return isDone ? { kind: 'done' } : { kind: 'pending', waitingFor: `${refText(autoscaler.ref)} to be ${wanted}` };
 };

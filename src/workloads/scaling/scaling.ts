@@ -1,13 +1,14 @@
+import { MIN_REPLICAS } from '../../core/machine/sizing.ts';
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, objectRef, SCALED_OBJECT } from '../../core/objects/objects.ts';
 import { copiedAnnotations, copiedLabels } from '../../core/objects/tracking.ts';
-import type { Autoscaler, Companion } from '../../core/plan.ts';
+import type { Autoscaler, Companion, Target } from '../../core/plan.ts';
 import type { Finding } from '../../core/reason.ts';
 import { countOf, fieldsOf, textOf } from '../../core/text/shape.ts';
 import { type Deployment, plain, toJson, without } from '../read/shape.ts';
 import { isOfRollout, type Survey } from '../read/survey.ts';
-import { MAX_REPLICAS, MIN_REPLICAS } from './autoscaler.ts';
+import { MAX_REPLICAS } from './autoscaler.ts';
 
-export interface Scaling {
+export interface Scaling extends Pick<Target, 'hpa'> {
   readonly autoscaler: Autoscaler | null;
   /** The canary's own copy of stable's HorizontalPodAutoscaler. */
   readonly companions: readonly Companion[];
@@ -157,6 +158,7 @@ const besideHpa = (survey: Survey, stable: Deployment, scaler: Scaler): Scaling 
   const isCopied = request.unit === 'requests' && request.canaryDeployment === null;
   return {
     autoscaler: fields.length === 0 ? null : { ref, fields },
+    ...(isCopied && fields.length === 0 && { hpa: { ref, minimum } }),
     companions: isCopied ? [copyOf(survey, scaler.object, maximum)] : [],
     findings: boundFindings(survey, scaler, { minimum, maximum, start }),
   };

@@ -1,4 +1,5 @@
 import { changedPaths } from '../../core/objects/changed-paths.ts';
+import { lastReleaseOf } from '../../core/objects/last-release.ts';
 import { manifestHash } from '../../core/objects/manifest.ts';
 import type { KubeObject } from '../../core/objects/objects.ts';
 import { withoutRestartMarkers } from '../../core/objects/restarts.ts';
@@ -48,9 +49,11 @@ const nothing = (survey: Survey, stable: Deployment): Finding => {
   };
 };
 
-/** The newest ReplicaSet of stable's that is not of its current version. */
+/** The newest ReplicaSet of stable's that is neither of its current version nor of a promotion that was undone. */
 const previousOf = (survey: Survey, stable: Deployment): KubeObject | null => {
+  const { abandoned = [] } = lastReleaseOf(stable.object);
   const [newest] = ownedBy(stable, survey.replicaSets)
+    .filter(({ metadata }) => !abandoned.includes(metadata.name))
     .filter((replicaSet) => !isSameVersion(templateOf(replicaSet), stable.template))
     .sort((one, other) => revisionOf(other) - revisionOf(one));
   return newest ?? null;

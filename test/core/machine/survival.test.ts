@@ -312,7 +312,7 @@ test('going back after `until: promotion` leaves a route alone that was put back
   const saved = whenever(({ stage }) => stage.name === 'commit');
   const plan = { ...saved.plan, conduct: { ...saved.plan.conduct, until: { kind: 'promotion' } as const } };
   const left: Rollout = { ...saved, plan, phase: 'left', reopensAs: 'promoting', untilReached: true };
-  const why = { code: 'superseded', text: 'another release', metric: null } as const;
+  const why = { code: 'cancelled', text: 'the run ended', metric: null } as const;
   const opened = reopen({ ...left, committedAt: saved.startedAt + 1 }, why, saved.startedAt + 600_000);
   const reading = transition(opened, { kind: 'started', now: saved.startedAt + 600_000 });
   const effect = reading.open.find((one): one is Extract<Effect, { kind: 'observe' }> => one.kind === 'observe');
@@ -324,9 +324,15 @@ test('going back after `until: promotion` leaves a route alone that was put back
     progress: { kind: 'pending', waitingFor: 'the new image' },
     restored: true,
   };
-  const after = transition(reading, { kind: 'observed', effect: effect.id, now: effect.since + 10, observation });
+  const reverting = transition(reading, { kind: 'observed', effect: effect.id, now: effect.since + 10, observation });
+  const after = transition(reverting, {
+    kind: 'observed',
+    effect: reverting.open.find(({ kind }) => kind === 'observe')?.id ?? -1,
+    now: effect.since + 20,
+    observation: { ...observation, progress: { kind: 'done' } },
+  });
 
-  expect([after.stage.name, after.undoes, after.reason?.code]).toEqual(['drain', true, 'superseded']);
+  expect([after.stage.name, after.undoes, after.reason?.code]).toEqual(['drain', true, 'cancelled']);
 });
 
 test('a pair that cannot be given back is told with what it had, because the state goes', () => {

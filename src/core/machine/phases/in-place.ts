@@ -1,16 +1,33 @@
 import type { Plan } from '../../plan.ts';
 import type { Reason } from '../../reason.ts';
-import type { Rollout } from '../../rollout.ts';
+import type { ArmSeen, Rollout } from '../../rollout.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../units.ts';
+import { loadReplicas } from '../sizing.ts';
 
 /** `promote-at: last-step` with a router: stable is updated while both arms have users. */
 export const isInPlace = ({ abilities, promoteAt }: Plan): boolean => abilities.allTraffic && promoteAt === 'last-step';
 
-/** Enough canary pods for everything stable serves now. */
-export const fullReplicas = ({ plan, observation }: Rollout): number =>
-  Math.max(plan.stableReplicas, observation?.stable?.ready ?? 0);
+/** `until: promotion`: everything is on the canary, and stable is the user's to update. */
+export const leavesAtPromotion = ({ plan, untilReached, stage }: Rollout): boolean =>
+  plan.conduct.until?.kind === 'promotion' && !untilReached && stage.name === 'commit';
 
-const canaryReady = ({ observation }: Rollout): number => observation?.canary?.ready ?? 0;
+/** The job ended at `until: promotion`, and nobody has asked the action to update stable itself since. */
+export const isDeployedByUser = ({ plan, untilReached, skipsSteps }: Rollout): boolean =>
+  plan.conduct.until?.kind === 'promotion' && untilReached && !skipsSteps;
+
+/** Stable has the pod template that it had at the start. A restart is not another version. */
+export const isOldVersion = ({ stableTemplate }: Plan, stable: ArmSeen | null | undefined): boolean =>
+  stable != null && [stable.template, stable.version].includes(stableTemplate);
+
+/** Enough canary pods for the whole load. */
+export const fullReplicas = ({ plan, observation }: Rollout): number =>
+  Math.max(loadReplicas(plan), observation?.stable?.ready ?? 0);
+
+/** Ready pods that a request can reach: without endpoints there are none. */
+export const servingPods = (arm: ArmSeen | null | undefined): number =>
+  arm == null || arm.endpoints === 0 ? 0 : arm.ready;
+
+const canaryReady = ({ observation }: Rollout): number => servingPods(observation?.canary);
 const stableReady = ({ observation }: Rollout): number => observation?.stable?.ready ?? 0;
 
 /** The canary died and stable answers: there is no better place than stable. */
@@ -50,10 +67,3 @@ export const needsCapacity = (rollout: Rollout): boolean =>
   (rollout.traffic.wanted.canary < ALL_TRAFFIC
     ? speaksAgainstStable(rollout, rollout.reason)
     : (rollout.observation?.canary?.replicas ?? 0) < fullReplicas(rollout));
-
-/** In the middle of the update the canary's users have nobody left, and stable's have. */
-export const losesCanary = (rollout: Rollout): boolean =>
-  isInPlace(rollout.plan) &&
-  rollout.stage.name === 'stable-ready' &&
-  rollout.traffic.wanted.canary > 0 &&
-  canaryGone(rollout);

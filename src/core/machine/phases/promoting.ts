@@ -1,13 +1,15 @@
 import { heldAtLeast } from '../../judgement/asking.ts';
 import type { Plan } from '../../plan.ts';
-import type { Rollout, StageName } from '../../rollout.ts';
+import type { Rollout, StageName, WorkloadStage } from '../../rollout.ts';
 import { bucketSlack } from '../../stores/planned.ts';
 import type { Traffic } from '../../traffic.ts';
 import { ALL_TRAFFIC, type Ms } from '../../units.ts';
 import { isDrained } from '../drain.ts';
 import { bakeWaits, uncountedStable, untoldByStore } from '../may-rise.ts';
+import { stableTooSmall } from '../sizing.ts';
 import { cleaning } from './cleaning.ts';
-import { canaryGone, fullReplicas, isInPlace, keptWeight } from './in-place.ts';
+import { failovers } from './failover.ts';
+import { canaryGone, fullReplicas, isDeployedByUser, isInPlace, keptWeight } from './in-place.ts';
 import {
   canaryScalesItself,
   freshLook,
@@ -31,11 +33,19 @@ const returnsInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic
 /** The first part of the traffic that returns to the updated stable. */
 const SOME_ON_STABLE = ALL_TRAFFIC - 2_000;
 
-/** Updated in place stable has part of the traffic already: it is judged by that, and gets more only when all returns. */
-const someOnStable = (rollout: Rollout): Traffic => {
-  const { canary } = rollout.traffic.wanted;
-  return trafficWith(rollout, isInPlace(rollout.plan) ? Math.min(canary, SOME_ON_STABLE) : SOME_ON_STABLE);
-};
+/** After an update in place or a failover stable has traffic already: it is analysed with that, and none is taken from it. */
+const someOnStable = (rollout: Rollout): Traffic =>
+  trafficWith(rollout, Math.min(rollout.traffic.wanted.canary, SOME_ON_STABLE));
+
+const revert = ({ plan }: Rollout): WorkloadStage => ({
+  kind: 'revert-stable',
+  images: plan.fromImages,
+  template: plan.stableTemplate,
+});
+
+// A rolling update may bring pods up one after the other, and the canary serves all users meanwhile. One that is stuck is
+// found by the Deployment's own progress deadline.
+const rollingUpdateMs = ({ timings, stableReplicas }: Plan): Ms => timings.readyMs * Math.max(1, stableReplicas);
 
 const stableMissing = (rollout: Rollout): string | null => {
   const look = freshLook(rollout);
@@ -123,21 +133,20 @@ export const promoting: readonly StageRule[] = [
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),
-  // Entered by name, when the canary is lost in the middle of an update in place: stable's pods answer for all.
-  stage('without-canary', 'promote-failed', {
-    wants: (rollout) => trafficWith(rollout, 0),
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    waitingFor: unverified,
-    deadlineMs: ({ timings }) => timings.verifyMs,
-    onFailure: 'halt',
-  }),
+  ...failovers,
   stage('stable-ready', 'promote-failed', {
     applies: isUpdated,
     watches: () => ({ kind: 'update-stable' }),
-    waitingFor: stableMissing,
-    // A rolling update may bring pods up one after the other, and the canary serves all users meanwhile. One that is stuck
-    // is found by the Deployment's own progress deadline.
-    deadlineMs: ({ timings, stableReplicas }) => timings.readyMs * Math.max(1, stableReplicas),
+    waitingFor: (rollout, now) => stableMissing(rollout) ?? stableTooSmall(rollout, now),
+    deadlineMs: rollingUpdateMs,
+    onFailure: 'halt',
+  }),
+  // Entered by name, to undo a promotion. A hotfix that stable has already stays, and is waited for.
+  stage('revert-stable', 'promote-failed', {
+    intent: (rollout) => (isDeployedByUser(rollout) ? null : { kind: 'workload', stage: revert(rollout) }),
+    watches: revert,
+    waitingFor: (rollout, now) => stableMissing(rollout) ?? stableTooSmall(rollout, now),
+    deadlineMs: rollingUpdateMs,
     onFailure: 'halt',
   }),
   stage('return-some', 'promote-failed', {
