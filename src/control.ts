@@ -1,17 +1,18 @@
-import type { Command, CommandName } from './core/command.ts';
-import { isInPlace } from './core/machine/phases/in-place.ts';
+import { type Command, type CommandName, stepCommandId, wasGiven } from './core/command.ts';
+import { cannotEndThere } from './core/machine/gates.ts';
 import { reopen } from './core/machine/reopen.ts';
 import { refusal } from './core/machine/steering.ts';
 import type { RolloutEntry, Subject } from './core/outcome.ts';
 import { refused as refusedBy, rejection } from './core/rejection.ts';
 import type { Rollout } from './core/rollout.ts';
+import { arrivalOf, isOfAnotherRun, isRerun, isSameRun, type RunAttempt, runText } from './core/run-order.ts';
 import type { ControlSpec } from './core/spec.ts';
 import { lackingStore } from './core/stores/planned.ts';
-import { formatWeight } from './core/text/format.ts';
 import type { Ms } from './core/units.ts';
 import type { Means } from './drive/context.ts';
 import { problemFinding } from './drive/findings.ts';
 import { lacksJobs } from './drive/jobs.ts';
+import { readLastRelease } from './drive/last-release.ts';
 import { lackingInputs } from './drive/sampling.ts';
 import { type Declined, type Opening, reconnect, takeOver } from './drive/take-over.ts';
 import { driveToEnd, type Released, released } from './drive/to-end.ts';
@@ -78,6 +79,7 @@ const subjectOf = ({ spec, cluster }: Control): Subject => ({
 interface Steer {
   readonly input: Control;
   readonly name: CommandName;
+  readonly run: RunAttempt;
   readonly target: OpenRollout;
   readonly store: Store;
 }
@@ -86,18 +88,50 @@ interface Steer {
  * One command on one rollout: handed to the run that holds the lock, which acts within 2 s; with no live holder this job
  * takes the lock and drives the rollout itself.
  */
-export const steer = async (input: Control, name: CommandName): Promise<Released> => {
+export const steer = async (asked: Control, name: CommandName, run: RunAttempt): Promise<Released> => {
+  const input = { ...asked, commandId: stepCommandId(asked.commandId, run) };
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const target = { namespace, deployment: input.spec.deployment ?? '' };
-  const steering: Steer = { input, name, target, store: input.storeOf(target) };
+  const steering: Steer = { input, name, run, target, store: input.storeOf(target) };
   const found = await steering.store.load(AbortSignal.timeout(LOAD_MS));
   if (found.kind === 'failed')
     return released(refusedBy([problemFinding(found.problem, 'the rollout', input.cluster.server)], subjectOf(input)));
+  const rollout = found.kind === 'open' && found.saved.kind === 'rollout' ? found.saved.rollout : null;
+  const isForeign = rollout !== null && isForeignTo(steering, rollout);
+  if ((isForeign || (found.kind === 'none' && isRerun(run))) && (await wasPromoted(steering)))
+    return promotedBefore(steering);
   if (found.kind === 'none') return rejectedWith(input, 'no-rollout', noRollout(target));
+  if (rollout !== null && found.lock !== null && wasGiven(rollout, name, run)) return drive(steering);
   const wrong = whyNot(steering, found.saved, found.lock !== null);
   if (wrong !== null) return rejectedWith(input, 'command-refused', wrong);
   return found.lock === null ? drive(steering) : hand(steering);
 };
+
+/** What `resume` and `promote` ask for was done: by an earlier attempt, a sweep or the next release. */
+const wasPromoted = async ({ input, name, run, target }: Steer): Promise<boolean> => {
+  if (name !== 'resume' && name !== 'promote') return false;
+  const refs = input.workloads.map((workload) => workload.stable(target.namespace, target.deployment));
+  const records = await Promise.all(refs.map((ref) => readLastRelease(input.cluster, ref)));
+  return records.some((last) => isSameRun(run, last) && last.isRollback !== true);
+};
+
+const promotedBefore = ({ input }: Steer): Released => {
+  const reason = {
+    code: 'already-running',
+    text: 'the release of this run was promoted already',
+    metric: null,
+  } as const;
+  return released({ kind: 'unchanged', reason, subject: subjectOf(input), doubts: [] });
+};
+
+/** A newer run may abort a halted rollout, as its release would. */
+const isForeignTo = ({ run, name }: Steer, { plan, phase }: Rollout): boolean =>
+  isOfAnotherRun(run, plan.run) && !(name === 'abort' && phase === 'halted' && arrivalOf(run, plan.run) === 'in-order');
+
+const foreignText = (steering: Steer, rollout: Rollout): string | null =>
+  isForeignTo(steering, rollout)
+    ? `this job belongs to ${runText(steering.run)}, and the open rollout to ${runText(rollout.plan.run)}. To ${steering.name} that rollout, use its own run, a manual dispatch or a comment`
+    : null;
 
 const rejectedWith = (input: Control, code: 'no-rollout' | 'command-refused' | 'lock-held', text: string): Released =>
   released(rejection(code, text, subjectOf(input)));
@@ -111,12 +145,19 @@ const whyNot = (steering: Steer, saved: SavedRollout, isDriven: boolean): string
   if (!isDriven) return whyNotDrive(steering, saved.rollout);
   const { mayNotSteer, spec } = steering.input;
   const isForDriver = 'another run drives the rollout, and `until` is only for a job that drives it itself';
-  return mayNotSteer(saved.rollout) ?? (spec.until === null ? null : isForDriver);
+  return (
+    foreignText(steering, saved.rollout) ?? mayNotSteer(saved.rollout) ?? (spec.until === null ? null : isForDriver)
+  );
 };
 
 /** Why this job cannot drive the rollout to where its command says; null when it can. */
-const whyNotDrive = ({ input, name }: Steer, rollout: Rollout): string | null => {
-  const mayNot = input.mayNotSteer(rollout) ?? cannotEndThere(input.spec.until, rollout);
+const whyNotDrive = (steering: Steer, rollout: Rollout): string | null => {
+  const { input, name } = steering;
+  const isRepeat = isRepeated(steering, rollout);
+  const mayNot =
+    foreignText(steering, rollout) ??
+    input.mayNotSteer(rollout) ??
+    (isRepeat ? null : cannotEndThere(input.spec.until, rollout));
   if (mayNot !== null) return mayNot;
   const goesOn = name === 'resume' || name === 'promote';
   const store = goesOn ? lackingStore(rollout.plan, input.spec.sources.store) : null;
@@ -124,35 +165,19 @@ const whyNotDrive = ({ input, name }: Steer, rollout: Rollout): string | null =>
   const lacking = goesOn ? lackingInputs(input.source, rollout.plan.metrics) : null;
   if (lacking !== null) return `nobody drives this rollout, so this job has to, and its metrics need ${lacking}`;
   // What halted on its way back is brought back by asking for it once more.
-  if (endsHalt(rollout, name)) return null;
+  if (isRepeat || endsHalt(rollout, name)) return null;
   return (
     refusal(reopen(rollout, null, input.clock.now()), commandOf(input, name)) ??
     (name === 'resume' ? lacksJobs(input, rollout) : null)
   );
 };
 
-const endsHalt = ({ phase, reopensAs }: Rollout, name: CommandName): boolean =>
-  name === 'abort' && phase === 'halted' && reopensAs === 'rolling-back';
+const endsHalt = ({ phase, reopensAs, undoes }: Rollout, name: CommandName): boolean =>
+  name === 'abort' && phase === 'halted' && (reopensAs === 'rolling-back' || undoes);
 
-/** Why a resumed rollout cannot end where this job's `until` says: null when it can, or when nothing was said. */
-const cannotEndThere = (until: ControlSpec['until'], { plan, step, committedAt }: Rollout): string | null => {
-  if (until === null) return null;
-  if (committedAt !== null)
-    return `\`until\` comes too late: ${isInPlace(plan) ? 'stable is being updated' : 'all traffic is on the canary'} already`;
-  if (until.kind === 'promotion') return noPromotionWait(plan);
-  const ahead = plan.steps.slice(step + 1).map(({ asked }) => asked);
-  if (ahead.includes(until.weight)) return null;
-  const known = [...ahead.map(formatWeight), ...(noPromotionWait(plan) === null ? ['`promotion`'] : [])];
-  return `\`until: ${formatWeight(until.weight)}\` is not ahead of the rollout; what is: ${anded(known)}`;
-};
-
-const anded = (names: readonly string[]): string =>
-  names.length < 2 ? (names[0] ?? 'nothing') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
-
-const noPromotionWait = (plan: Rollout['plan']): string | null => {
-  if (!plan.abilities.allTraffic) return 'where the share is that of pods, there is no `until: promotion`';
-  return isInPlace(plan) ? 'with `promote-at: last-step` there is no `until: promotion`' : null;
-};
+/** An earlier attempt of this step gave the command. It is given anew only where the rollout halted or was cancelled since. */
+const isRepeated = ({ name, run }: Steer, rollout: Rollout): boolean =>
+  wasGiven(rollout, name, run) && rollout.phase !== 'halted' && rollout.reason?.code !== 'cancelled';
 
 const commandOf = ({ by, commandId, rolloutId }: Control, name: CommandName): Command => ({
   name,
@@ -234,6 +259,7 @@ const openingOf = (steering: Steer, saved: Rollout, isPending: boolean): Opening
   const { input, name } = steering;
   const declined = whyNotDrive(steering, saved);
   if (declined !== null) return { declined };
+  if (isRepeated(steering, saved)) return { why: null, checks: saved.phase === 'left' };
   const command = isPending || endsHalt(saved, name) ? null : commandOf(input, name);
   return { why: null, command, checks: name === 'pause', until: input.spec.until };
 };

@@ -1,30 +1,39 @@
 import type { Command } from './core/command.ts';
-import { isAtDeploy } from './core/machine/steering.ts';
+import { cannotEndThere, isAtGate, untilText } from './core/machine/gates.ts';
+import { canBeUndone, isAtDeploy } from './core/machine/steering.ts';
 import { isSameImage } from './core/objects/image-name.ts';
 import { imagesAsked, manifestHash } from './core/objects/manifest.ts';
 import type { Outcome, Subject } from './core/outcome.ts';
+import type { Run } from './core/plan.ts';
 import type { Reason } from './core/reason.ts';
 import { refused, rejection } from './core/rejection.ts';
 import type { Rollout } from './core/rollout.ts';
+import { isRerun, isSameRun, repeats } from './core/run-order.ts';
 import type { Spec } from './core/spec.ts';
 import type { Ms } from './core/units.ts';
 import type { Means } from './drive/context.ts';
 import { problemFinding } from './drive/findings.ts';
 import { type Held, type Opening, reconnect, takeOver } from './drive/take-over.ts';
 import { driveToEnd, type Released, released } from './drive/to-end.ts';
+import { olderRunWarning, overtaken } from './overtaken.ts';
 import type { SavedRollout, Store } from './ports/store.ts';
 
 export interface Earlier extends Means {
-  readonly spec: Pick<Spec, 'command' | 'images' | 'manifest' | 'deployment' | 'workload' | 'lockWaitMs' | 'onExpired'>;
+  readonly spec: Pick<
+    Spec,
+    'command' | 'images' | 'manifest' | 'deployment' | 'workload' | 'lockWaitMs' | 'onExpired' | 'conduct'
+  >;
   readonly store: Store;
-  readonly actor: string | null;
+  readonly run: Run;
   /** Tells this run's request to go on from every other. */
   readonly commandId: string;
 }
 
 type Settled =
   /** What an open rollout means for this run: it is this one, it could not be ended, or another run drives it. */
-  { readonly kind: 'ended'; readonly released: Released } | { readonly kind: 'free' };
+  | { readonly kind: 'ended'; readonly released: Released }
+  /** `warning`: the rollout of a newer run was ended for this one. */
+  | { readonly kind: 'free'; readonly warning?: string };
 
 const FREE: Settled = { kind: 'free' };
 const LOAD_MS = 30_000;
@@ -45,8 +54,11 @@ export const settleEarlier = async (input: Earlier, subject: Subject): Promise<S
   }
 };
 
-/** Ending it and then going back too would go back by two versions. */
-const OPEN_TEXT = 'a rollout is open, and stable still runs the version before it; `command: abort` returns to that';
+/** Ending it and then going back too would go back by two versions. The advice is a command that the rollout accepts. */
+const openText = (rollout: Rollout): string =>
+  rollout.committedAt === null || (rollout.phase === 'halted' && canBeUndone(rollout)) || isAtGate(rollout)
+    ? 'a rollout is open; `command: abort` returns to the version before it'
+    : 'a promotion is not finished. Wait for its job, or finish it with `command: promote`. Then roll back';
 
 const ended = (outcome: Outcome): Settled => ({ kind: 'ended', released: released(outcome) });
 
@@ -67,21 +79,28 @@ const settleOnce = async (
     const text = 'an earlier rollout was not finished; `command: run` resumes or ends it first';
     return ended(found.lock === null ? rejection('lock-held', text, subject) : lockHeld(found.lock, subject));
   }
-  if (found.kind === 'open' && goesTooFar(input, found.saved))
-    return ended(rejection('command-refused', OPEN_TEXT, subject));
+  const refusal = found.kind === 'open' ? refusalBy(input, found.saved, subject) : null;
+  if (refusal !== null) return ended(refusal);
   if (found.lock !== null && input.spec.lockWaitMs === 0) sayWatching(input, found.lock);
   const taken = await takeOver(input, (saved) => openingFor(input, saved), reconnect);
   if (taken.kind === 'none') return FREE;
   if (taken.kind === 'held') return { kind: 'held', held: taken };
+  if (taken.kind === 'declined') return ended(rejection('stable-not-healthy', taken.why, subject));
   if (taken.kind !== 'taken') return ended(rejection('lock-held', taken.why, subject));
   const { namespace, deployment } = taken.rollout.plan.target;
   input.locked({ namespace, deployment });
   const driven = await driveToEnd(input, taken.context, taken.rollout, taken.first);
-  return isOver(input, taken.rollout, driven) ? { kind: 'ended', released: driven } : FREE;
+  if (isOver(input, taken.rollout, driven)) return { kind: 'ended', released: driven };
+  const warning = olderRunWarning(input, taken.rollout.plan.run);
+  return warning === null ? FREE : { kind: 'free', warning };
 };
 
-const goesTooFar = ({ spec }: Earlier, saved: SavedRollout): boolean =>
-  spec.command === 'rollback' && saved.kind === 'rollout' && !isSame(spec, saved.rollout);
+const refusalBy = (input: Earlier, saved: SavedRollout, subject: Subject): Outcome | null => {
+  if (saved.kind !== 'rollout' || isSame(input.spec, saved.rollout)) return null;
+  return input.spec.command === 'rollback'
+    ? rejection('command-refused', openText(saved.rollout), subject)
+    : overtaken(input, saved.rollout.plan.run, subject);
+};
 
 /** The same release goes on, unless `on-expired` says otherwise; any other is ended for the one that is to come. */
 const openingFor = (input: Earlier, saved: Rollout): Opening => {
@@ -89,9 +108,18 @@ const openingFor = (input: Earlier, saved: Rollout): Opening => {
     const text = `a release of ${imagesAsked(input.spec).join(', ') || 'an earlier version'} takes its place`;
     return { why: { code: 'superseded', text, metric: null } };
   }
+  const { until } = input.spec.conduct;
+  const isAhead = until !== null && saved.untilReached && cannotEndThere(until, saved) === null;
+  if (until !== null && !isAhead && isAtGate(saved) && !isLaterJob(input.run, saved.plan.run))
+    return { why: null, checks: true, pausedBy: untilText(until) };
   if (input.spec.onExpired === 'rollback') return { why: LOST };
-  return { why: null, command: saved.phase === 'left' || isAtDeploy(saved) ? resumeBy(input) : null };
+  const command = saved.phase === 'left' || isAtDeploy(saved) ? resumeBy(input) : null;
+  return { why: null, command, until: isAhead ? until : null };
 };
+
+/** Only a later job of the same run has been through whatever the workflow puts behind the gate. */
+const isLaterJob = (run: Run, first: Run): boolean =>
+  first.order === undefined ? !isRerun(run) : isSameRun(run, first) && !repeats(run, first);
 
 export const LOST: Reason = {
   code: 'cancelled',
@@ -100,10 +128,10 @@ export const LOST: Reason = {
 };
 
 /** A run that releases the same again asks for what was left to go on. */
-const resumeBy = ({ actor, commandId }: Earlier): Command => ({
+const resumeBy = ({ run, commandId }: Earlier): Command => ({
   name: 'resume',
   rolloutId: null,
-  by: actor,
+  by: run.actor,
   id: commandId,
   raw: 'resume',
 });

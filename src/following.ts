@@ -89,7 +89,7 @@ export const control = async (run: Process, settings: Settings, input: Control):
     const own = await (command === 'status' ? status(input) : sweep(input));
     return engine === 'none' ? own : withFollowed(following, own);
   }
-  const own = await steer(input, command);
+  const own = await steer(input, command, runOf(run.context));
   return engine === 'none' ? own : orSteered(following, own, command);
 };
 

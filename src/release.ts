@@ -1,6 +1,7 @@
 import { isTerminal } from './core/machine/stage.ts';
 import { startRollout } from './core/machine/start.ts';
 import { isMoving } from './core/objects/image-name.ts';
+import type { LastRelease } from './core/objects/last-release.ts';
 import { imagesAsked } from './core/objects/manifest.ts';
 import type { Permission } from './core/objects/objects.ts';
 import { storeName } from './core/objects/store-name.ts';
@@ -15,9 +16,11 @@ import { contextOf, type Means } from './drive/context.ts';
 import { problemFinding, warningText } from './drive/findings.ts';
 import { settleFirst } from './drive/first-again.ts';
 import { type FirstReady, firstRelease } from './drive/first-release.ts';
+import { readLastRelease } from './drive/last-release.ts';
 import { type Declined, type Opening, reconnect, takeOver } from './drive/take-over.ts';
 import { driveToEnd, type Released, released } from './drive/to-end.ts';
 import { lockHeld, settleEarlier } from './earlier.ts';
+import { olderRunWarning, overtaken, repeatedRollback } from './overtaken.ts';
 import type { Store } from './ports/store.ts';
 import { plannedFirst } from './preflight/check-first.ts';
 import { withJobs } from './preflight/jobs.ts';
@@ -68,11 +71,12 @@ export const release = async (input: Release): Promise<Released> => {
 
 const attempt = async (input: Release): Promise<Released> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
-  const settled = await settleEarlier(
-    { ...input, actor: input.run.actor, commandId: input.rolloutId },
-    subjectOf(input, namespace),
-  );
+  const settled = await settleEarlier({ ...input, commandId: input.rolloutId }, subjectOf(input, namespace));
   if (settled.kind === 'ended') return settled.released;
+  const last = await lastRelease(input, namespace);
+  const needless =
+    overtaken(input, last, subjectOf(input, namespace)) ?? repeatedRollback(input, last, subjectOf(input, namespace));
+  if (needless !== null) return released(needless);
   const first =
     input.spec.command === 'run'
       ? await settleFirst(input, requestOf({ ...input, namespace }), subjectOf(input, namespace))
@@ -96,8 +100,13 @@ const attempt = async (input: Release): Promise<Released> => {
     const details = await planDetails(checked, { ...input, now: input.clock.now(), signal });
     return released({ kind: 'planned', reason, details });
   }
-  return roll(input, checked, namespace);
+  return roll(input, checked, namespace, settled.warning ?? olderRunWarning(input, last));
 };
+
+const lastRelease = async ({ cluster, workload, spec, run }: Release, namespace: string): Promise<LastRelease> =>
+  spec.command === 'plan' || run.order === undefined
+    ? {}
+    : readLastRelease(cluster, workload.stable(namespace, spec.deployment));
 
 /** Whether a rollout is open that was not when this run began. Reading it takes as long as the checks at most. */
 const hasBegun = async ({ store }: Release): Promise<boolean> => {
@@ -134,12 +143,13 @@ const lock = async (
   return { token: acquired.token };
 };
 
-const roll = async (input: Release, ready: Ready, namespace: string): Promise<Released> => {
+const roll = async (input: Release, ready: Ready, namespace: string, warning: string | null): Promise<Released> => {
   const locked = await lock(input, namespace);
   if ('ended' in locked) return locked.ended;
   const now = input.clock.now();
   const start = startRollout(ready.plan, now);
-  const warnings = ready.findings.filter(({ severity }) => severity === 'warning').map(warningText);
+  const found = ready.findings.filter(({ severity }) => severity === 'warning').map(warningText);
+  const warnings = warning === null ? found : [warning, ...found];
   for (const text of warnings) input.log({ at: now, group: 'prepare', level: 'warning', text });
   const context = contextOf(input, input.store, ready.plan, ready.router, locked.token);
   return driveToEnd(input, context, { ...start, warnings });

@@ -1,3 +1,4 @@
+import type { RunAttempt } from './run-order.ts';
 import type { Ms } from './units.ts';
 
 /** What can be asked of a rollout that is open. `resume` on a step that waits for approval is the approval. */
@@ -25,3 +26,22 @@ export interface Asked extends Command {
   /** The annotation was taken away. */
   readonly acknowledged: boolean;
 }
+
+const stepOf = ({ order, step }: RunAttempt): string | null =>
+  // A comment has an id of its own, which is the same in every attempt.
+  order === undefined || order.trigger === 'issue_comment' ? null : `${order.number}-${step}`;
+
+/** The id of a job's command also names the step and the attempt, so that a re-run can find what it asked for before. */
+export const stepCommandId = (id: string, run: RunAttempt): string =>
+  stepOf(run) === null ? id : `${id}.${stepOf(run)}.${run.attempt ?? 1}`;
+
+/** Whether an earlier attempt of this step gave the command, and it was carried out. */
+export const wasGiven = (
+  { asked }: { readonly asked: readonly Asked[] },
+  name: CommandName,
+  run: RunAttempt,
+): boolean =>
+  asked.some((one) => {
+    const [, step, attempt] = one.id?.split('.') ?? [];
+    return one.name === name && one.refused === null && step === stepOf(run) && Number(attempt) < (run.attempt ?? 1);
+  });
