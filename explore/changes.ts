@@ -3,8 +3,8 @@ import type { KubeObject, PodTemplate, RouteSpec, WorkloadSpec } from '../sandbo
 import { viewSpec } from '../sandbox/cluster/objects.ts';
 import type { Sandbox } from '../sandbox/index.ts';
 import { later } from './later.ts';
-import type { Change, Shape } from './schedule.ts';
-import { NAMESPACE } from './shop.ts';
+import type { Change, Schedule, Shape } from './schedule.ts';
+import { imageOf, NAMESPACE } from './shop.ts';
 
 const KINDS = { httproute: 'HTTPRoute', grpcroute: 'GRPCRoute' } as const;
 const CANARY = 'checkout-canary';
@@ -51,10 +51,39 @@ const standStill = ({ cluster: { pace } }: Sandbox): Promise<void> => {
   });
 };
 
-/** Somebody else's hand in the shop. Resolves when it is withdrawn, where it is. */
-export const changeWorld = async (sandbox: Sandbox, shape: Shape, what: Change): Promise<void> => {
+const STABLE = ['apps/v1', 'Deployment', 'checkout'] as const;
+const SLOW_START_MS = 12_000;
+const PAUSE_MS = 30_000;
+
+/** A node is drained: every canary pod goes, and the pods that start in the next second have to wait for a new node. */
+const evictCanary = (sandbox: Sandbox): Promise<void> => {
   const { cluster } = sandbox;
-  const stable = ['apps/v1', 'Deployment', 'checkout'] as const;
+  const { startDelayMs } = cluster.pace;
+  cluster.pace.startDelayMs = SLOW_START_MS;
+  for (const { metadata } of podsOf(sandbox, (pod) => pod.metadata.name.startsWith(`${CANARY}-`)))
+    cluster.delete('v1', 'Pod', NAMESPACE, metadata.name);
+  return later(1_000, () => {
+    cluster.pace.startDelayMs = startDelayMs;
+  });
+};
+
+const pauseStable = (sandbox: Sandbox): Promise<void> => {
+  const pause = (paused: boolean): void =>
+    edit<WorkloadSpec>(sandbox, STABLE, (spec) => {
+      spec.paused = paused;
+    });
+  pause(true);
+  return later(PAUSE_MS, () => pause(false));
+};
+
+const annotateTemplate = (sandbox: Sandbox, key: string, value: string): void =>
+  edit<WorkloadSpec>(sandbox, STABLE, ({ template }: { template: PodTemplate }) => {
+    template.metadata = { ...template.metadata, annotations: { ...template.metadata?.annotations, [key]: value } };
+  });
+
+/** Somebody else's hand in the shop. Resolves when it is withdrawn, where it is. */
+export const changeWorld = async (sandbox: Sandbox, { shape, app }: Schedule, what: Change): Promise<void> => {
+  const { cluster } = sandbox;
   switch (what) {
     case 'weights edited':
       return editRoute(sandbox, shape, ({ rules = [] }) => {
@@ -66,15 +95,21 @@ export const changeWorld = async (sandbox: Sandbox, shape: Shape, what: Change):
         if (rule !== undefined) rule.backendRefs = (rule.backendRefs ?? []).filter(({ name }) => name !== CANARY);
       });
     case 'template edited':
-      return edit<WorkloadSpec>(sandbox, stable, ({ template }: { template: PodTemplate }) => {
-        template.metadata = { ...template.metadata, annotations: { 'shop.example/edited': 'by hand' } };
-      });
+      return annotateTemplate(sandbox, 'shop.example/edited', 'by hand');
+    case 'stable restarted':
+      return annotateTemplate(sandbox, 'kubectl.kubernetes.io/restartedAt', new Date().toISOString());
+    case 'stable paused':
+      return pauseStable(sandbox);
+    case 'canary evicted':
+      return evictCanary(sandbox);
+    case 'tag moved':
+      return void cluster.movedImages.set(imageOf(app), 'another build');
     case 'stable scaled':
-      return edit<WorkloadSpec>(sandbox, stable, (spec) => {
+      return edit<WorkloadSpec>(sandbox, STABLE, (spec) => {
         spec.replicas = 5;
       });
     case 'stable shrunk':
-      return edit<WorkloadSpec>(sandbox, stable, (spec) => {
+      return edit<WorkloadSpec>(sandbox, STABLE, (spec) => {
         spec.replicas = 2;
       });
     case 'canary deleted':

@@ -46,6 +46,24 @@ export const DEFECTS: readonly Defect[] = [
     put: "return look === null ? 'a look at stable' : null;",
   },
   {
+    name: 'users stay on a canary without pods',
+    file: 'src/core/machine/phases/failover.ts',
+    find: "if (weight > 0 && canary === 0 && stable > 0) return 'without-canary';",
+    put: '',
+  },
+  {
+    name: 'an older push replaces a newer one',
+    file: 'src/core/run-order.ts',
+    find: "? 'deliberate' : 'late';",
+    put: "? 'deliberate' : 'in-order';",
+  },
+  {
+    name: 'a job steers the rollout of another run',
+    file: 'src/core/run-order.ts',
+    find: 'owner.order === undefined || after === 0) return false;',
+    put: 'owner.order === undefined || after <= 0) return false;',
+  },
+  {
     name: 'the way back leaves the preview open',
     file: 'src/routers/preview/beside.ts',
     find: '      ...closing(seen, target, guard, false),\n',

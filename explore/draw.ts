@@ -170,6 +170,28 @@ const happeningOf = (random: Random): Happening => {
   }
 };
 
+const LIFECYCLE: Choice<Omit<Happening, 'afterMs'>> = [
+  [{ moment: 'committed', act: { kind: 'change', what: 'canary evicted' } }, 4],
+  [{ moment: 'progressing', act: { kind: 'change', what: 'canary evicted' } }, 1],
+  [{ moment: 'progressing', act: { kind: 'change', what: 'tag moved' } }, 3],
+  [{ moment: 'progressing', act: { kind: 'change', what: 'stable paused' } }, 1],
+  [{ moment: 'progressing', act: { kind: 'change', what: 'stable restarted' } }, 1],
+  [{ moment: 'committed', act: { kind: 'change', what: 'stable restarted' } }, 1],
+  [{ moment: 'progressing', act: { kind: 'run', image: 'other', as: 'older push' } }, 1],
+  [{ moment: 'over', act: { kind: 'run', image: 'other', as: 'older push' } }, 3],
+  [{ moment: 'progressing', act: { kind: 'command', word: 'abort', by: 'job of an older run' } }, 1],
+  [{ moment: 'progressing', act: { kind: 'command', word: 'promote', by: 'job of an older run' } }, 1],
+  [{ moment: 'over', act: { kind: 'run', image: 'same', as: 're-run' } }, 1],
+];
+
+const RE_RUN: Happening = { moment: 'over', afterMs: 500, act: { kind: 'run', image: 'same', as: 're-run' } };
+
+/** What happens over the life of a release. A job that ends at a gate and gets no answer is re-run. */
+const lifecycleOf = (random: Random, isWaiting: boolean): readonly Happening[] => {
+  if (isWaiting) return [RE_RUN];
+  return random() < 0.2 ? [{ ...choose(random, LIFECYCLE), afterMs: between(random, 1, 150) }] : [];
+};
+
 /** The slowest router has confirmed the first weight, and it was held and judged. */
 const ASKED_MS = 14_000;
 
@@ -187,7 +209,7 @@ const LOOKED_AT_MS = 10_000;
 /** Seen before the next weight is set, however short the step. */
 const SEEN_ANYWAY: readonly Change[] = ['weights edited', 'entry removed'];
 
-/** The same seed draws the same schedule on every machine. A quarter of the releases has no trouble at all. */
+/** The same seed draws the same schedule on every machine. A fifth of the releases has no trouble at all. */
 export const draw = (seed: number): Schedule => {
   const random = randomStream(seed * 7_919 + 17);
   const app = choose(random, APPS);
@@ -207,6 +229,7 @@ export const draw = (seed: number): Schedule => {
   const ahead = shape.route === 'httproute' ? choose(random, AHEAD) : null;
   // A cohort and copies are a step before the one that asks.
   const laterMs = ahead === 'match' || ahead === 'mirror' ? confirmsMs + shape.intervalMs : 0;
-  const happenings = [...answers.map((one) => ({ ...one, afterMs: one.afterMs + laterMs })), ...drawn];
+  const lifecycle = lifecycleOf(random, shape.until !== null && answers.length === 0);
+  const happenings = [...answers.map((one) => ({ ...one, afterMs: one.afterMs + laterMs })), ...drawn, ...lifecycle];
   return { seed, app, shape: { ...held, ahead }, latency, confirmsMs, happenings };
 };

@@ -61,17 +61,18 @@ const carryOut = async (stage: Stage, act: Act): Promise<unknown> => {
     case 'kill':
       return runs[0]?.kill(act.hasPost);
     case 'change':
-      return stage.journal.byHand(() => changeWorld(sandbox, schedule.shape, act.what));
+      return stage.journal.byHand(() => changeWorld(sandbox, schedule, act.what));
     case 'sweep':
       return begin(stage, { inputs: commandInputs(stage, 'sweep') }).ended;
     case 'run': {
       const image = act.image === 'same' ? imageOf(schedule.app) : OTHER;
-      return begin(stage, { inputs: { ...inputsOf(schedule.shape, sandbox.prometheus.url), image } }).ended;
+      return begin(stage, { inputs: { ...inputsOf(schedule.shape, sandbox.prometheus.url), image }, as: act.as }).ended;
     }
     case 'command': {
       if (act.by === 'annotation') return annotate(stage, act.word);
       const event = act.by === 'comment' ? { event: saidBy(sandbox, act.word) } : {};
-      return begin(stage, { inputs: commandInputs(stage, act.word), ...event }).ended;
+      const as = act.by === 'job of an older run' ? 'older push' : undefined;
+      return begin(stage, { inputs: commandInputs(stage, act.word), as, ...event }).ended;
     }
   }
 };
@@ -93,10 +94,7 @@ const enter = (stage: Stage, moment: Moment): void => {
 /** More than it ever takes: each finishes what the one before had to leave. */
 const MOST_RESCUES = 4;
 
-/**
- * What brings everything to a healthy end as the next release of a day would. What has halted waits for a person, who does
- * what its report says.
- */
+/** The next release of the day, which has to get through whatever was left, halted or not. */
 const rescue = async (stage: Stage): Promise<readonly Ran[]> => {
   const { sandbox, schedule } = stage;
   const rescues: Ran[] = [];
@@ -107,10 +105,7 @@ const rescue = async (stage: Stage): Promise<readonly Ran[]> => {
   };
   const release = { ...plain, weights: '50', interval: '1s', image: RESCUE };
   while (remainsIn(sandbox).length > 0 && rescues.length < MOST_RESCUES) {
-    const last = rescues.at(-1);
-    const isHalted = last?.outputs['status'] === 'halted' && last.command === 'run';
-    const inputs = isHalted ? commandInputs(stage, 'promote') : release;
-    rescues.push(await startRun(sandbox, { name: `rescue ${rescues.length + 1}`, inputs }).ended);
+    rescues.push(await startRun(sandbox, { name: `rescue ${rescues.length + 1}`, inputs: release }).ended);
   }
   return rescues;
 };

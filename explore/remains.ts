@@ -1,4 +1,5 @@
 import type { Sandbox } from '../sandbox/index.ts';
+import { LAST_RELEASE } from '../src/core/objects/last-release.ts';
 import { NAMESPACE } from './shop.ts';
 
 const KINDS: Readonly<Record<string, string>> = {
@@ -17,7 +18,7 @@ export const remainsIn = ({ cluster }: Sandbox, of: 'objects' | 'pods' = 'object
   Object.entries(of === 'objects' ? KINDS : PODS).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, NAMESPACE).flatMap(({ metadata }) => {
       const marks = Object.keys({ ...metadata.labels, ...metadata.annotations });
-      const own = marks.filter((key) => key.startsWith('canary-rollout.github.io/'));
+      const own = marks.filter((key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE);
       const made = /canary|preview/.test(metadata.name) ? [`${kind} ${metadata.name}`] : [];
       return [...made, ...own.map((mark) => `${mark} on ${kind} ${metadata.name}`)];
     }),

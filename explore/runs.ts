@@ -21,6 +21,7 @@ export interface Asked {
   /** Only the first run meets the troubles of the servers; without them it talks to the real ones. */
   readonly through?: Pick<Servers, 'api'>;
   readonly event?: RunEvent;
+  readonly as?: 'older push' | 're-run' | undefined;
   readonly onStarted?: () => void;
 }
 
@@ -57,7 +58,7 @@ const toldBy = (run: RunResult): Pick<Ran, 'log' | 'lastLine' | 'everything' | '
   return { log, outputs, everything: tidy(everything, run), lastLine: said.findLast((line) => line !== '') ?? '' };
 };
 
-const started = ({ cluster, github }: Sandbox, { name, inputs, through, event = ON_PULL }: Asked): RunOptions => {
+const started = ({ cluster, github }: Sandbox, { name, inputs, through, event = ON_PULL, as }: Asked): RunOptions => {
   const config = cluster.kubeconfig(cluster.token(name, EVERYTHING));
   const kubeconfig = through === undefined ? config : config.replaceAll(cluster.url, through.api.url);
   const author = (event.payload as { comment?: { user?: { login?: string } } }).comment?.user?.login ?? 'mona';
@@ -74,6 +75,8 @@ const started = ({ cluster, github }: Sandbox, { name, inputs, through, event = 
       GITHUB_TRIGGERING_ACTOR: author,
       GITHUB_WORKFLOW_REF: 'acme/checkout/.github/workflows/release.yml@refs/heads/main',
       GITHUB_RUN_ID: name.replace(/\D/g, '').padStart(4, '4'),
+      GITHUB_RUN_NUMBER: as === 'older push' ? '41' : '42',
+      GITHUB_RUN_ATTEMPT: as === 're-run' ? '2' : '1',
     },
     timeoutMs: LONGEST_MS,
   };
@@ -97,6 +100,7 @@ export const startRun = (sandbox: Sandbox, asked: Asked): Running => {
       name: asked.name,
       command: asked.inputs['command'] ?? 'run',
       image: asked.inputs['image'] ?? '',
+      isOlder: asked.as === 'older push',
       startedAt,
       endedAt: Date.now(),
       code: run.code,

@@ -11,6 +11,10 @@ export type Change =
   | 'stable shrunk'
   | 'canary deleted'
   | 'canary pod dies'
+  | 'canary evicted'
+  | 'tag moved'
+  | 'stable paused'
+  | 'stable restarted'
   | 'incident'
   | 'router stands still';
 
@@ -19,9 +23,14 @@ export type Act =
   | { readonly kind: 'cancel' }
   /** With its machine alive the post step runs. */
   | { readonly kind: 'kill'; readonly hasPost: boolean }
-  | { readonly kind: 'command'; readonly word: Word; readonly by: 'annotation' | 'job' | 'comment' }
+  | {
+      readonly kind: 'command';
+      readonly word: Word;
+      readonly by: 'annotation' | 'job' | 'comment' | 'job of an older run';
+    }
   | { readonly kind: 'change'; readonly what: Change }
-  | { readonly kind: 'run'; readonly image: 'same' | 'other' }
+  /** `as`: absent for a later job of the first run. */
+  | { readonly kind: 'run'; readonly image: 'same' | 'other'; readonly as?: 'older push' | 're-run' }
   | { readonly kind: 'sweep' };
 
 export type Word = 'pause' | 'resume' | 'promote' | 'abort';

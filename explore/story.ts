@@ -12,6 +12,8 @@ export interface Ran {
   readonly command: string;
   /** '' where the command needs none. */
   readonly image: string;
+  /** Its workflow run was started before that of the first release. */
+  readonly isOlder: boolean;
   readonly startedAt: number;
   readonly endedAt: number;
   readonly code: number | null;

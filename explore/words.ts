@@ -15,7 +15,7 @@ const actText = (act: Act): string => {
     case 'change':
       return act.what;
     case 'run':
-      return `another run, of ${act.image === 'same' ? 'the same image' : 'another image'}`;
+      return `${act.as ?? 'another run'}, of ${act.image === 'same' ? 'the same image' : 'another image'}`;
     case 'sweep':
       return 'a sweep';
   }

@@ -52,7 +52,7 @@ const onlyChosen: Promised = {
 const answered: Promised = {
   says: 'chosen users are led only where a pod is ready',
   brokenBy: (story) => {
-    if (has(story.schedule, 'canary deleted', 'canary pod dies')) return null;
+    if (has(story.schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
     const instants = story.versions.filter(({ name }) => name === BESIDE || name === CANARY);
     return first(instants, ({ at }) =>
       first(openedAt(story, at), (name) => {

@@ -40,7 +40,14 @@ const heard: Promised = {
 const onlyCommand = (story: Story, word: string): number | null => {
   const [one] = happenedOf(story, 'command');
   const isAlone = disturbances(story.schedule).length === 1 && happenedOf(story, 'command').length === 1;
-  if (one === undefined || !isAlone || one.act.word !== word || !reachesCluster(story.schedule)) return null;
+  if (
+    one === undefined ||
+    !isAlone ||
+    one.act.word !== word ||
+    one.act.by === 'job of an older run' ||
+    !reachesCluster(story.schedule)
+  )
+    return null;
   const isDriven = asOf(story, 'ConfigMap', 'canary-rollout-checkout', one.at) !== null;
   return isDriven && one.at + HEARD_MS < updatedAt(story) ? one.at : null;
 };

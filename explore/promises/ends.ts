@@ -48,7 +48,7 @@ const lostNobody: Promised = {
   says: 'no request of a user is lost on its way',
   brokenBy: ({ schedule, users }) => {
     // A request that is in flight when a pod dies is lost, rollout or not.
-    if (has(schedule, 'canary deleted', 'canary pod dies')) return null;
+    if (has(schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
     const lost = users.filter((request) => request.lost !== null);
     const [one] = lost;
     return one === undefined ? null : `${lost.length} of ${users.length}, the first for ${one.service}: ${one.lost}`;
@@ -73,7 +73,7 @@ const nextFinishes: Promised = {
     if (remains.length > 0) return `left behind: ${remains.join(', ')}`;
     const last = rescues.at(-1);
     const image = imageIn(asOf(story, 'Deployment', 'checkout', versions.at(-1)?.at ?? 0));
-    if (last === undefined || image === RESCUE || last.command === 'promote') return null;
+    if (last === undefined || image === RESCUE) return null;
     // What waited for a moment that the first release never reached meets this one, which rightly goes back for it.
     const isMeddled = happened.some(({ at, act }) => act.kind === 'change' && at >= last.startedAt);
     if (isMeddled && statusOf(last) === 'rolled-back') return null;

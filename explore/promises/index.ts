@@ -3,6 +3,7 @@ import { ahead } from './ahead.ts';
 import { commands } from './commands.ts';
 import { ends } from './ends.ts';
 import { judgement } from './judgement.ts';
+import { lifecycle } from './lifecycle.ts';
 import type { Promised } from './promise.ts';
 import { reports } from './reports.ts';
 import { weights } from './weights.ts';
@@ -15,6 +16,7 @@ export const PROMISES: readonly Promised[] = [
   ...ahead,
   ...writers,
   ...commands,
+  ...lifecycle,
   ...reports,
   ...ends,
 ];

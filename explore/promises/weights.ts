@@ -67,7 +67,8 @@ const savedFirst: Promised = {
 const podsFirst: Promised = {
   says: 'the canary has the pods for a weight before it gets it',
   brokenBy: (story) => {
-    if (has(story.schedule, 'canary deleted', 'canary pod dies', 'stable scaled', 'stable shrunk')) return null;
+    if (has(story.schedule, 'canary deleted', 'canary pod dies', 'canary evicted', 'stable scaled', 'stable shrunk'))
+      return null;
     return first(rises(story), (rise) => {
       const { readyReplicas = 0 } = countsOf(asOf(story, 'Deployment', CANARY, rise.at));
       const needed = Math.ceil(rise.to * 3 - 0.001);
@@ -100,7 +101,18 @@ const readyFirst: Promised = {
   says: 'after the point of no return stable gets traffic only when it is ready with the new version',
   brokenBy: (story) => {
     const { schedule, rescues } = story;
-    if (has(schedule, 'canary deleted', 'canary pod dies', 'template edited', 'stable scaled', 'stable shrunk'))
+    if (
+      has(
+        schedule,
+        'canary deleted',
+        'canary pod dies',
+        'canary evicted',
+        'stable restarted',
+        'template edited',
+        'stable scaled',
+        'stable shrunk',
+      )
+    )
       return null;
     const since = updatedAt(story);
     const until = rescues[0]?.startedAt ?? Number.POSITIVE_INFINITY;
@@ -129,7 +141,7 @@ const foreignIn = (route: KubeObject): string => {
 
 /** Of stable's Deployment, everything but what a release changes. */
 const foreignInWorkload = (deployment: KubeObject): string => {
-  const { template, replicas: _scaled, ...rest } = viewSpec<WorkloadSpec>(deployment);
+  const { template, replicas: _scaled, paused: _paused, ...rest } = viewSpec<WorkloadSpec>(deployment);
   const { metadata: _edited, spec } = template;
   return JSON.stringify([rest, { ...spec, containers: spec.containers.map(({ image: _image, ...own }) => own) }]);
 };
