@@ -2,7 +2,7 @@ import type { ImageChange, Spec } from '../core/spec.ts';
 import { belowWeb } from './endpoints/sources.ts';
 import { warnOfRare } from './metrics/metrics.ts';
 import { tellsArmsApart } from './metrics/promql.ts';
-import { beforeThePods, ofBothAsOne, ofStableAlone } from './metrics/promql-meaning.ts';
+import { withNameChecks } from './metrics/query-checks.ts';
 import { warnOfTolerance } from './metrics/tolerance.ts';
 import type { Parts } from './parts.ts';
 import { warnOfLateApproval } from './release/conduct.ts';
@@ -37,11 +37,10 @@ export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['comma
   const wanted = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePlace };
   const manifest = isFile ? readManifest(reading, wanted) : null;
   const sources = { ...readSources(reading), ...(store && { store }) };
-  const metrics = written && belowWeb(reading, written, sources.web);
+  const metrics = written && withNameChecks(belowWeb(reading, written, sources.web), deployment, reading.warn);
   warnOfNoMetrics(reading);
   if (parts.judgement.pods === undefined || metrics?.length !== 0) reportWithoutSource(reading, metrics);
   reportUnjudged(reading, parts);
-  if (deployment !== null) doubtNames(reading, metrics ?? [], deployment);
   // Pods that are read themselves are told apart anyway.
   if (sources.scrape === null && parts.judgement.mode !== 'dry-run') doubtSameCounts(reading, metrics ?? []);
   if (reading.follows !== true) reportBetween(reading, parts);
@@ -102,28 +101,6 @@ const reportUnjudged = (reading: Reading, { metrics, judgement }: Parts): void =
   }
   if (judgement.mode === 'dry-run' && metrics.length > 0)
     reading.warn('`mode: dry-run`: metrics are judged and reported, but none of them rolls the canary back');
-};
-
-/** A query for the errors of `app="web"` finds none on a canary, whose pods have another value there. */
-const doubtNames = (reading: Reading, metrics: NonNullable<Parts['metrics']>, deployment: string): void => {
-  const place = reading.given('metrics')?.tree.place ?? missing('metrics');
-  for (const metric of metrics) {
-    if (metric.kind !== 'measured' || metric.dryRun || metric.store !== undefined) continue;
-    const [alone, both] = [ofStableAlone(metric.query, deployment), ofBothAsOne(metric.query, deployment)];
-    const why =
-      alone !== null
-        ? `would never see the canary: ${quote(alone)} is stable`
-        : both !== null
-          ? `cannot tell the versions apart: ${quote(both)} is both of them`
-          : null;
-    if (why !== null) reading.doubt(place, `metric ${quote(metric.name)} ${why}; select by \`{{pods}}\``);
-    const offset = metric.onNoData === 'ignore' ? null : beforeThePods(metric.query);
-    if (offset !== null)
-      reading.doubt(
-        place,
-        `metric ${quote(metric.name)} would have no data: ${quote(offset)} is before the canary's pods exist; compare with stable instead, by \`max-increase\`, or by \`requests\` and \`failures\``,
-      );
-  }
 };
 
 /**

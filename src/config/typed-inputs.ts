@@ -99,7 +99,7 @@ const typed = ({ key, value: tree }: Entry, item: MapTree): Tree => {
   if (tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
   const text = tree.value.trim();
   const number = NUMBERS.includes(key) ? numberMeant(key, text, item) : null;
-  if (number !== null) return { ...tree, value: number, text: key === 'bound' ? text : String(number) };
+  if (number !== null) return { ...tree, value: number, text };
   const flag = FLAGS.includes(key) ? meantOf(text.toLowerCase(), ['true', 'false']) : null;
   return flag === null ? tree : { ...tree, value: flag === 'true', text: flag };
 };

@@ -106,6 +106,25 @@ describe('a suspicious gate', () => {
   );
 });
 
+describe('a limit in percent whose scale was inferred', () => {
+  // Two metrics are divided, which looks like a ratio and is about 100.
+  const query = `sum(rate(${REQUESTS}[{{window}}])) / sum(rate(http_request_duration_seconds_sum{${PODS}}[{{window}}]))`;
+
+  test(
+    'is refused where the value of stable contradicts it, until `unit` is set',
+    withUsers(async (shop) => {
+      const gate = { name: 'score', query, min: '99%' };
+
+      const refused = await shop.release({ metrics: metrics(gate) });
+      expectRejected(shop, refused, 'invalid-config');
+      expect(refused.everything).toContain('unit: percent');
+
+      const { summary } = await shop.release({ command: 'plan', metrics: metrics({ ...gate, unit: 'percent' }) });
+      expect(summary).toContain('`score`: at least 99 (`min: 99%`)');
+    }),
+  );
+});
+
 describe('the plan', () => {
   test(
     'shows each query as it will be sent and each limit as it will be applied',

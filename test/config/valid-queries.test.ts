@@ -14,6 +14,7 @@ describe('a valid query', () => {
   test.each([
     ['a value that looks like a variable', 'max(queue{pod=~"{{pods}}", topic="$share"})', { max: 10 }],
     ['a value that looks like a pattern', 'max(queue{pod=~"{{pods}}", status="5.."})', { max: 10 }],
+    ['an offset of an hour', 'sum(r{pod=~"{{pods}}"} offset 1h)', { max: 10 }],
     ['a database that is called primary', 'max(lag{service="{{service}}-primary"})', { max: 10 }],
     ['milliseconds in a metric named seconds', 'max(wait_seconds{pod=~"{{pods}}"})', { max: 250, unit: 'ms' }],
     ['an upper limit on a 2xx status', 'sum(r{pod=~"{{pods}}", code="200"}) / sum(r{pod=~"{{pods}}"})', { max: 0.1 }],
@@ -65,6 +66,16 @@ describe('a limit with a unit', () => {
   ])('needs `unit` for %s', (query, max, unit, applied) => {
     expect(readGate(query, { max }).errors).toContain('metrics[0].unit');
     expect(readGate(query, { max, unit }).metric?.max).toBe(applied);
+  });
+
+  test.each([
+    [`${of('memory_bytes')} / 536870912`, {}, 1],
+    [`${of('memory_bytes')} / 536870912`, { unit: 'ratio' }, 0],
+    [`${OK} / ${ALL} default 0`, {}, 1],
+    [`${OK} / ${ALL}`, { unit: '%' }, 1],
+    [`${OK} / ${ALL}`, {}, 0],
+  ])('gets a warning if it is converted on a guess or against `unit`: %s %j', (query, keys, count) => {
+    expect(readGate(query, { min: '80%', ...keys }).warnings).toHaveLength(count);
   });
 
   test('follows the name of a unit against an inference, but not a label, and nothing against a proof', () => {

@@ -96,11 +96,11 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   'p-retry': ['net', 'kube'],
   yaml: ['config', 'migrate', 'kube'],
   zod: ['config', 'fleet', 'kube', 'metrics'],
-  '@prometheus-io/lezer-promql': ['config', 'metrics'],
-  '@lezer/common': ['config', 'metrics'],
+  '@prometheus-io/lezer-promql': ['core', 'metrics'],
+  '@lezer/common': ['config', 'core', 'metrics'],
   '@lezer/lr': ['config', 'metrics'],
   'fastest-levenshtein': ['core', 'metrics', 'preflight'],
-  re2js: ['metrics'],
+  re2js: ['core'],
   'markdown-table': ['migrate', 'report'],
 };
 

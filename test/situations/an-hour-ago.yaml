@@ -10,7 +10,7 @@ with:
           / sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code="500"}[5m] offset 1h))
       max: 1.2
 users: httproute/web
-ends: rejected invalid-config
+ends: rejected metric-not-found
 shows: [offset, max-increase]
 ---
 apiVersion: apps/v1

@@ -4,7 +4,7 @@ import type { Reports } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 import { metricNameOf, tellsArmsApart } from './promql.ts';
-import { meaningProblems } from './promql-meaning.ts';
+import { beforeThePods, meaningProblems, ofBothAsOne, ofStableAlone } from './promql-meaning.ts';
 import { vainLimits } from './vain-limits.ts';
 
 /** By their keys. */
@@ -63,3 +63,34 @@ export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, 
 };
 
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+
+/** Any value shows that the selector matches stable's series. */
+const HAS_VALUE: StableCheck['when'] = { above: -Number.MAX_VALUE, upTo: null };
+
+/**
+ * A query for the errors of `app="web"` finds none on a canary, whose pods have another value there. Beside a metric that sees
+ * the canary, it is a valid gate on the whole service.
+ */
+export const withNameChecks = (
+  metrics: readonly AskedMetric[],
+  deployment: string | null,
+  warn: Reports['warn'],
+): readonly AskedMetric[] => {
+  const seesCanary = metrics.some((one) => !one.dryRun && Object.values(queriesOf(one)).every(tellsArmsApart));
+  return metrics.map((metric) => {
+    if (deployment === null || metric.kind !== 'measured' || metric.dryRun || metric.store !== undefined) return metric;
+    const [alone, both] = [ofStableAlone(metric.query, deployment), ofBothAsOne(metric.query, deployment)];
+    const offset = metric.onNoData === 'ignore' ? null : beforeThePods(metric.query);
+    const blind =
+      (alone && `probably would never see the canary: ${quote(alone)} names stable; select by \`{{pods}}\``) ??
+      (both && `probably cannot tell the versions apart: ${quote(both)} names both; select by \`{{pods}}\``);
+    const late =
+      offset &&
+      `has no data until the canary's pods are older than ${quote(offset)}; compare with stable instead, by \`max-increase\`, or by \`requests\` and \`failures\``;
+    for (const text of [blind, late]) if (text !== null) warn(`metric ${quote(metric.name)} ${text}`);
+    if (blind === null || seesCanary) return metric;
+    const message = `No metric selects by version, and this one ${blind}.`;
+    const check: StableCheck = { when: HAS_VALUE, severity: 'error', message, advice: null };
+    return { ...metric, stableChecks: [...(metric.stableChecks ?? []), check] };
+  });
+};
