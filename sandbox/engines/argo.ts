@@ -25,6 +25,10 @@ interface Status {
   readonly pauseConditions: readonly { readonly startTime: string }[];
 }
 
+interface Spec {
+  readonly strategy: { readonly canary: { readonly steps: readonly { pause?: { duration?: number } }[] } };
+}
+
 const HASH = 'rollouts-pod-template-hash';
 const STEPS = WEIGHTS.flatMap((setWeight) => [{ setWeight }, { pause: { duration: STEP_MS / 1000 } }]);
 const FAILED =
@@ -54,12 +58,15 @@ const nextStatus = (cluster: Cluster, player: Player): object => {
   if (status.abort) return { currentStepIndex: 0, pauseConditions: null, phase: 'Degraded' };
   if (viewSpec<{ paused?: boolean }>(player.object()).paused) return {};
   if (status.promoteFull || index === STEPS.length) return done;
+  // At a pause step without its condition, somebody has resumed it.
+  if (pause === undefined && index % 2 === 1) return { currentStepIndex: index + 1 };
   if (pause === undefined)
     return {
       currentStepIndex: index + 1,
       pauseConditions: [{ reason: 'CanaryPauseStep', startTime: new Date().toISOString() }],
     };
-  if (Date.now() - Date.parse(pause.startTime) < STEP_MS) return {};
+  const { steps } = viewSpec<Spec>(player.object()).strategy.canary;
+  if (steps[index]?.pause?.duration === undefined || Date.now() - Date.parse(pause.startTime) < STEP_MS) return {};
   return isBad(player.holder())
     ? { abort: true, conditions: [{ type: 'Progressing', reason: 'RolloutAborted', message: FAILED }] }
     : { currentStepIndex: index + 1, pauseConditions: null };

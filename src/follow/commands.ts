@@ -3,8 +3,9 @@ import type { CommandName } from '../core/command.ts';
 import { standingText } from '../core/follow/describe.ts';
 import { isOver } from '../core/follow/followed.ts';
 import { refText } from '../core/objects/objects.ts';
-import type { Outcome, RolloutEntry } from '../core/outcome.ts';
+import type { Outcome, RolloutEntry, Subject } from '../core/outcome.ts';
 import { refused, rejection } from '../core/rejection.ts';
+import { isOfAnotherRun } from '../core/run-order.ts';
 import type { Ms } from '../core/units.ts';
 import { problemFinding } from '../drive/findings.ts';
 import { lackingInputs } from '../drive/sampling.ts';
@@ -16,6 +17,7 @@ import { follow } from './follow.ts';
 import { listEngines, lookAgain, meantAmong, outdated } from './look.ts';
 import { part } from './memos.ts';
 import { permissionsOf, unreachedUntil } from './prepare.ts';
+import { foreignText, isAtOwnGate, notedIn, wasPromoted } from './run-order.ts';
 import { advanced, bareNote, requestsFor, standingIn, trackOf } from './track.ts';
 import { obey, saveNote } from './write.ts';
 
@@ -23,8 +25,7 @@ export type FollowedControl = Following & Pick<Control, 'spec' | 'by' | 'command
 
 /** The release that the engine has now, whoever began it; null: none is open. */
 export const openIn = (input: Following, look: Look): Track | null => {
-  const found = input.notes.read(look.object);
-  const ours = found === null ? null : advanced(input, trackOf(input, look, found));
+  const ours = notedIn(input, look);
   if (ours !== null && !isOver(standingIn(ours))) return ours;
   const other = advanced(input, trackOf(input, look, bareNote(look, look.engine.holder(look).name)));
   return isOver(standingIn(other)) || standingIn(other).phase === 'unnoticed' ? null : other;
@@ -44,7 +45,8 @@ export const entryOf = ({ look, note, rollout }: Track, text: string | null = nu
 /** Everything that can be told before anything is written. */
 const whyNot = (input: FollowedControl, track: Track, name: CommandName): string | null => {
   const requests = requestsFor(track, standingIn(track), name);
-  const mayNot = input.mayNotSteer(track.rollout) ?? unreachedUntil(track.look, input.spec.until);
+  const mayNot =
+    foreignText(input, track) ?? input.mayNotSteer(track.rollout) ?? unreachedUntil(track.look, input.spec.until);
   if (mayNot !== null) return mayNot;
   const isUnwatched = name === 'resume' && track.note.leftAt !== null;
   if (isUnwatched && lackingInputs(input.source, track.note.metrics) !== null)
@@ -115,18 +117,27 @@ export const orSteered = async (input: FollowedControl, own: Released, name: Com
   const looked = await lookAgain(input, found);
   if (looked.kind !== 'ok')
     return released(refused([problemFinding(looked, refText(found.ref), cluster.server)], subject));
-  const track = openIn(input, looked.value);
+  return steer(input, looked.value, name, subject);
+};
+
+const steer = async (input: FollowedControl, look: Look, name: CommandName, subject: Subject): Promise<Released> => {
+  const track = openIn(input, look);
+  const ended = track === null ? endedBefore(input, look, name) : null;
+  if (ended !== null) return ended;
+  const isOwnOver = track === null || foreignText(input, track) !== null;
+  if (isOwnOver && (name === 'resume' || name === 'promote') && wasPromoted(input, look)) {
+    const reason = reasonOf('already-running', 'the release of this run was promoted already');
+    return released({ kind: 'unchanged', reason, subject, doubts: [] });
+  }
   if (track === null)
-    return (
-      endedBefore(input, looked.value, name) ??
-      released(
-        rejection('no-rollout', `${found.engine.title} has no release of ${refText(found.ref)} under way`, subject),
-      )
+    return released(
+      rejection('no-rollout', `${look.engine.title} has no release of ${refText(look.ref)} under way`, subject),
     );
   const wrong = whyNot(input, track, name);
   if (wrong !== null) return released(rejection('command-refused', wrong, subject));
-  const { by, commandId: id, rolloutId } = input;
-  const isNeeded = requestsFor(track, standingIn(track), name).ok;
+  const { by, commandId: id, rolloutId, spec } = input;
+  const isRepeat = name === 'resume' && isAtOwnGate(input, track, spec.until);
+  const isNeeded = !isRepeat && requestsFor(track, standingIn(track), name).ok;
   const done = isNeeded ? await obey(input, track, { name, by, id, rolloutId, raw: name }) : track;
   const failed = done.note.asked.find((one) => one.id === id)?.refused ?? null;
   return failed === null ? afterCommand(input, done, name) : released(rejection('command-refused', failed, subject));
@@ -135,7 +146,7 @@ export const orSteered = async (input: FollowedControl, own: Released, name: Com
 /** The job after one that ended with `until` wants the outcome, also where the engine was quicker. */
 const endedBefore = (input: FollowedControl, look: Look, name: CommandName): Promise<Released> | null => {
   const note = input.notes.read(look.object);
-  if (name !== 'resume' || note === null) return null;
+  if (name !== 'resume' || note === null || isOfAnotherRun(input.run, note.run)) return null;
   const track = trackOf(input, look, note);
   return input.mayNotSteer(track.rollout) === null
     ? follow(input, track, { until: null, onCancel: 'keep', endsAt: 0 })

@@ -12,6 +12,8 @@ export interface Notes {
   read(object: KubeObject): Note | null;
   /** null removes it. */
   write(ref: ObjectRef, object: KubeObject, note: Note | null): Request;
+  /** Records the run whose release was promoted; [] where the runner does not number its runs. */
+  promoted(ref: ObjectRef, object: KubeObject, run: Run): readonly Request[];
   /** What somebody left with kubectl. */
   command(object: KubeObject): Command | null;
   takeCommand(ref: ObjectRef, object: KubeObject): Request;

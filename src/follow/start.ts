@@ -14,6 +14,7 @@ import { type Look, rest, say, type Track } from './context.ts';
 import { withDoubts } from './follow.ts';
 import { holderIn, lookAgain, outdated } from './look.ts';
 import type { FollowedRelease } from './prepare.ts';
+import { isPromoted, notedIn, orderFinding } from './run-order.ts';
 import { advanced, revisionIn, standingIn, trackOf, warned } from './track.ts';
 import { templateWrite, versionOf } from './version.ts';
 import { rewrite, sendAll, standingCommands, undoing } from './write.ts';
@@ -119,8 +120,10 @@ const noted = async (
   earlier: Note | null,
 ): Promise<readonly string[]> => {
   const { notes } = input;
+  const before = earlier === null ? null : notedIn(input, look);
   const failed = await rewrite(input, look, (fresh) => [
     ...(earlier === null ? [] : undoing(fresh, earlier)),
+    ...(before !== null && isPromoted(before) ? notes.promoted(fresh.ref, fresh.object, before.note.run) : []),
     notes.write(fresh.ref, fresh.object, note),
     ...(notes.command(fresh.object) === null || note.revision.wasThere
       ? []
@@ -134,6 +137,9 @@ export const start = async (input: FollowedRelease, checked: Checked): Promise<R
   const ready = await whenReady(input, checked);
   if (!ready.ok) return ready;
   const { look, before } = ready.value;
+  // Where a delivery tool writes the template, the order of commits decides.
+  const order = checked.version.owner === null ? orderFinding(input, look) : null;
+  if (order?.severity === 'error') return problem(order);
   const [revision, writes] = revisionOf(input, checked, ready.value);
   const found = input.notes.read(look.object);
   const same = found !== null && !writes && revision.wasThere && isSameRelease(found, revision) ? found : null;
@@ -158,5 +164,5 @@ export const start = async (input: FollowedRelease, checked: Checked): Promise<R
     await tellEarlier(input, earlier, [before, ...(after.kind === 'ok' ? [after.value] : [])]);
   }
   const track = { ...trackOf(input, outdated(look), { ...note, leftAt }), note };
-  return ok(warned(track, ...checked.findings.map(warningText), ...unnoted));
+  return ok(warned(track, ...[...checked.findings, ...(order === null ? [] : [order])].map(warningText), ...unnoted));
 };

@@ -4,6 +4,7 @@ import { type Request, refText } from '../core/objects/objects.ts';
 import type { Reason } from '../core/reason.ts';
 import type { CallProblem } from '../ports/cluster.ts';
 import { deadline, type Following, type Look, type Track } from './context.ts';
+import { isPromoted } from './run-order.ts';
 import { advanced, requestsFor, standingIn, warned } from './track.ts';
 
 /** In order, up to the first that fails; null: all went through. */
@@ -47,12 +48,16 @@ export const standingCommands = ({ asked }: Note): readonly CommandName[] => {
 export const undoing = (look: Look, note: Note): readonly Request[] =>
   standingCommands(note).flatMap((name) => look.engine.undo(look, name));
 
-/** After the end nothing of ours stays on the object. `keepsNote`: its end is still to be reported. */
+/** After the end only the record of a promotion stays on the object. `keepsNote`: its end is still to be reported. */
 export const tidy = async (input: Following, track: Track, keepsNote = false): Promise<Track> => {
   const failed = await rewrite(input, track.look, (fresh, found) =>
     found === null || !isSameRelease(found, track.note.revision)
       ? []
-      : [...undoing(fresh, found), ...(keepsNote ? [] : [input.notes.write(fresh.ref, fresh.object, null)])],
+      : [
+          ...undoing(fresh, found),
+          ...(isPromoted(track) ? input.notes.promoted(fresh.ref, fresh.object, found.run) : []),
+          ...(keepsNote ? [] : [input.notes.write(fresh.ref, fresh.object, null)]),
+        ],
   );
   if (failed === null) return track;
   return warned(

@@ -2,7 +2,10 @@ import { z } from 'zod';
 import type { Command } from '../core/command.ts';
 import { NOTE, type Note } from '../core/follow/note.ts';
 import { addAt, annotationPath, jsonPatch, removeAt, testAbsent, testOf } from '../core/objects/json-patch.ts';
+import { LAST_RELEASE } from '../core/objects/last-release.ts';
 import type { KubeObject, ObjectRef, Request } from '../core/objects/objects.ts';
+import type { Run } from '../core/plan.ts';
+import { attemptIn } from '../core/run-order.ts';
 import { COMMAND, commandIn } from './command-text.ts';
 import { planSchema } from './plan-schema.ts';
 import { rolloutSchema } from './rollout-schema.ts';
@@ -62,6 +65,8 @@ export const engineNotes = {
   read,
   write: (ref: ObjectRef, object: KubeObject, note: Note | null): Request =>
     annotated(ref, object, NOTE, note === null ? null : textOf(note)),
+  promoted: (ref: ObjectRef, object: KubeObject, run: Run): readonly Request[] =>
+    run.order === undefined ? [] : [annotated(ref, object, LAST_RELEASE, JSON.stringify(attemptIn(run)))],
   command: (object: KubeObject): Command | null => commandIn(object),
   takeCommand: (ref: ObjectRef, object: KubeObject): Request => annotated(ref, object, COMMAND, null),
 };

@@ -36,6 +36,7 @@ const PULLS = [
 ];
 const BARE: Inputs = { route: '', weights: '', interval: '', drain: '', comment: 'auto', 'commit-status': 'auto' };
 const timeoutMs = 1_000_000;
+const LAST_RELEASE = 'canary-rollout.github.io/last-release';
 
 export const pass = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -85,9 +86,9 @@ export const under = (name: keyof typeof PLAYERS, body: (shop: Followed) => Prom
     },
   );
 
-/** Neither a note nor what a command has switched is left, and stable runs this image. */
+/** Only the record of the last promotion is left: no note, and nothing that a command has switched. And stable runs this image. */
 export const expectOver = ({ engine }: Followed, image: string): void => {
-  expect(engine.object().metadata.annotations ?? {}).toEqual({});
+  expect(Object.keys(engine.object().metadata.annotations ?? {}).filter((key) => key !== LAST_RELEASE)).toEqual([]);
   expect(Object.values(engine.object().spec ?? {})).not.toContain(true);
   expect(engine.stableImage()).toBe(image);
 };

@@ -56,7 +56,9 @@ const play = async (lane: Lane, one: Case): Promise<readonly string[]> => {
   claims.claim(`${name}: the comment tells it`, one.comment.test(lane.comment()), line);
   const object = await kube.get(lane.object);
   const left = [
-    ...Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith('canary-rollout')),
+    ...Object.keys(object.metadata.annotations ?? {}).filter(
+      (key) => key.startsWith('canary-rollout') && !key.endsWith('/last-release'),
+    ),
     ...['suspend', 'skipAnalysis', 'paused'].filter((field) => at(object, 'spec', field) === true),
   ];
   claims.claim(`${name}: nothing of a command or the run stays`, left.length === 0, left);
