@@ -1,4 +1,5 @@
 // A mistake that the expression proves is an error. A guess is a warning, and an error only once stable's data confirms it.
+import { parseQuery, selectorsOf } from '../../core/promql/expression.ts';
 import type { AskedMetric, StableCheck } from '../../core/spec.ts';
 import type { Reports } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
@@ -53,6 +54,11 @@ export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, 
   if (series !== null && !series.endsWith('_bucket'))
     warn(
       `: \`histogram\` reads ${quote(series)}, which does not end in \`_bucket\` as the series of a classic histogram do`,
+    );
+  const [counted] = metric.kind === 'counted' ? selectorsOf(parseQuery(metric.requests)) : [];
+  if (counted?.metric?.endsWith('_bucket') === true && !counted.matchers.some(({ label }) => label === 'le'))
+    warn(
+      `: \`requests\` reads ${quote(counted.metric)}, which counts a request once in each bucket. Use the histogram's \`_count\``,
     );
   const checks = problems.flatMap(({ message, isSure, confirmedBy: when }): readonly StableCheck[] =>
     isSure || when === undefined ? [] : [{ when, severity: 'error', message: sentence(message), advice: null }],
