@@ -1,5 +1,5 @@
 import type { Sandbox } from '../sandbox/index.ts';
-import { LAST_RELEASE } from '../src/core/objects/last-release.ts';
+import { LAST_RELEASE } from '../sandbox/last-release.ts';
 import { NAMESPACE } from './shop.ts';
 
 const KINDS: Readonly<Record<string, string>> = {

@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
+import { LAST_RELEASE } from '../../sandbox/last-release.ts';
 import type { RunOptions, RunResult } from '../../sandbox/runner/index.ts';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
-import { LAST_RELEASE } from '../../src/core/objects/last-release.ts';
 import { BUNDLE } from '../harness/action.ts';
 import { type KubeObject, listAt, numberAt, textAt } from '../harness/json.ts';
 import type { Asked, Ended, Running, World } from './world.ts';

@@ -1,6 +1,6 @@
-import { LAST_RELEASE } from '../../src/core/objects/last-release.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { LAST_RELEASE } from '../../sandbox/last-release.ts';
 import { at, type KubeObject } from './json.ts';
 import { collectionOf } from './kinds.ts';
 import { type Kube, type Path, paths } from './kube.ts';
@@ -51,7 +51,9 @@ const isHistory = ({ metadata: { ownerReferences = [] } }: KubeObject, after: Sn
   ownerReferences.some(({ kind, name }) => kind === 'Deployment' && after.has(`${kind}/${name}`));
 
 const marksOf = (object: KubeObject): readonly string[] =>
-  Object.keys({ ...object.metadata.labels, ...object.metadata.annotations }).filter((key) => key.startsWith(OWN) && key !== LAST_RELEASE);
+  Object.keys({ ...object.metadata.labels, ...object.metadata.annotations }).filter(
+    (key) => key.startsWith(OWN) && key !== LAST_RELEASE,
+  );
 
 /** New objects, missing objects and marks, in words; [] when there are none. */
 export const differences = (before: Snapshot, after: Snapshot): readonly string[] => {
