@@ -12,7 +12,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the judge is off',
     file: 'src/core/machine/metrics.ts',
-    find: 'verdict: withSignals(rollout, spec, metric, verdict) }',
+    find: 'verdict: withSignals(rollout, spec, metric, withErrors) }',
     put: "verdict: { kind: 'pass', odds: byName.size, explanation: '' } }",
   },
   {

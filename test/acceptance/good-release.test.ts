@@ -104,7 +104,8 @@ describe('a good release', () => {
       dryRun || resource === 'selfsubjectaccessreviews';
 
     expect(calls.slice(0, firstWrite).filter(isCheck).length).toBeGreaterThan(10);
-    expect(calls.slice(firstWrite).filter(isCheck)).toEqual([]);
+    // Stable's update is sent as a dry run once more, just before the point of no return.
+    expect(calls.slice(firstWrite).filter(isCheck)).toMatchObject([{ resource: 'deployments', name: 'checkout' }]);
   });
 
   test('takes the lock before it writes anything else', () => {
