@@ -16,9 +16,10 @@ const PROCESSES = ['test/acceptance/{good-release,migrate,proxy}.test.ts', 'test
 const SANDBOX = 'test/sandbox/**/!(runner).test.ts';
 /** They change or watch what belongs to the whole process: its environment, clock, signals, warnings and proxies. */
 const ALONE = [
-  'test/github/{files,runner}.test.ts',
-  'test/kube/{credentials,kubeconfig-properties}.test.ts',
-  'test/net/**/*.test.ts',
+  'test/action/{files,runner}.test.ts',
+  'test/kube/client/credentials.test.ts',
+  'test/kube/kubeconfig/properties.test.ts',
+  'test/util/http/**/*.test.ts',
   'test/stack/pods.test.ts',
 ];
 // Windows ends a process at any signal; nothing can be cancelled there.

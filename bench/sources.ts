@@ -5,8 +5,8 @@ import { mkdtempSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startVirtual, type Virtual } from '../sandbox/virtual/index.ts';
-import { program } from '../src/program.ts';
-import { start } from '../src/start.ts';
+import { program } from '../src/action/program.ts';
+import { start } from '../src/action/start.ts';
 import { PLAN, type Played, RPS, release } from './sources/release.ts';
 import { WAYS, type Way } from './sources/ways.ts';
 

@@ -43,7 +43,7 @@ export const plant = (defect: Defect): { readonly source: string; readonly uproo
   }
   writeFileSync(join(folder, defect.file), changed(readFileSync(join(ROOT, defect.file), 'utf8'), defect));
   return {
-    source: join(folder, 'src/program.ts'),
+    source: join(folder, 'src/action/program.ts'),
     uproot: () => rmSync(folder, { recursive: true, force: true }),
   };
 };

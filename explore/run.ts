@@ -9,7 +9,7 @@ import { shrink } from './shrink.ts';
 import { linesOf } from './words.ts';
 import { type Worker, withWorkers } from './workers.ts';
 
-const SOURCE = join(import.meta.dirname, '../src/program.ts');
+const SOURCE = join(import.meta.dirname, '../src/action/program.ts');
 /** Releases that shrinking may take. */
 const TRIES = 40;
 const LOG_LINES = 25;

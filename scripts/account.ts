@@ -1,8 +1,8 @@
 // Writes docs/account.yaml, what the quick start applies, from the rights that the adapters name: `npm run docs`.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Permission } from '../src/core/objects/objects.ts';
-import { mergePermissions, OWN_PERMISSIONS, roleYaml, serviceProxyPermission } from '../src/core/objects/rights.ts';
+import type { Permission } from '../src/kube/objects/objects.ts';
+import { mergePermissions, OWN_PERMISSIONS, roleYaml, serviceProxyPermission } from '../src/kube/objects/rbac.ts';
 import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
 

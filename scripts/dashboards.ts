@@ -1,11 +1,11 @@
 // Writes a dashboard of Grafana for each preset, from the selectors that releases are judged by: `npm run docs`. A test holds them current.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bindPlaceholders } from '../src/core/text/placeholders.ts';
-import type { Arm } from '../src/core/units.ts';
-import { PRESETS } from '../src/metrics/presets/index.ts';
+import { tagsOf } from '../src/notifiers/grafana.ts';
 import type { Preset, PresetVariant } from '../src/ports/preset.ts';
-import { tagsOf } from '../src/receivers/grafana.ts';
+import { PRESETS } from '../src/providers/presets/index.ts';
+import { bindPlaceholders } from '../src/rollout/model/placeholders.ts';
+import type { Arm } from '../src/util/units.ts';
 
 const variable = (name: string): string => `\${${name}}`;
 const DATASOURCE = { type: 'prometheus', uid: variable('datasource') };

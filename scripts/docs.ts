@@ -1,18 +1,18 @@
 // Writes the tables of README.md and of the pages in docs/ from the data that the code itself uses: `npm run docs`. A test holds them current.
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CHECKS } from '../src/checks/index.ts';
 import { INPUTS } from '../src/config/inputs/inputs.ts';
 import { OUTPUTS } from '../src/config/inputs/outputs.ts';
-import type { Permission } from '../src/core/objects/objects.ts';
-import { mergePermissions, OWN_PERMISSIONS, roleYaml } from '../src/core/objects/rights.ts';
-import { REASONS } from '../src/core/reason.ts';
-import { METRIC_SOURCES } from '../src/metrics/index.ts';
-import { STORES } from '../src/metrics/stores/index.ts';
+import type { Permission } from '../src/kube/objects/objects.ts';
+import { mergePermissions, OWN_PERMISSIONS, roleYaml } from '../src/kube/objects/rbac.ts';
 import type { TrafficRouter } from '../src/ports/traffic-router.ts';
+import { METRIC_SOURCES } from '../src/providers/index.ts';
+import { STORES } from '../src/providers/vendors/index.ts';
+import { REASONS } from '../src/rollout/model/reason.ts';
 import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
 import { REFUSED_ROUTES } from '../src/routers/refused.ts';
 import { replicas } from '../src/routers/replicas.ts';
+import { CHECKS } from '../src/rules/index.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
 import { roomsPicture } from './rooms.ts';
 import { fewRoutersTable, ROUTER_TABLES, refusedRoutes, routersTable } from './router-tables.ts';

@@ -1,10 +1,9 @@
 // The tables of the routers, from their registry and from the rows of the e2e suite that tries them.
 import { ROWS, type RouterRow } from '../e2e/suites/routers/rows.ts';
-import { groupOf, objectRef, type Permission } from '../src/core/objects/objects.ts';
-import { mergePermissions } from '../src/core/objects/rights.ts';
-import type { Target } from '../src/core/plan.ts';
-import { formatDuration } from '../src/core/text/format.ts';
+import { groupOf, objectRef, type Permission } from '../src/kube/objects/objects.ts';
+import { mergePermissions } from '../src/kube/objects/rbac.ts';
 import type { TrafficRouter } from '../src/ports/traffic-router.ts';
+import type { Target } from '../src/rollout/model/plan.ts';
 import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
 import { routers } from '../src/routers/index.ts';
 import { istio } from '../src/routers/istio/istio.ts';
@@ -12,6 +11,7 @@ import { nginx } from '../src/routers/nginx/nginx.ts';
 import { REFUSED_ROUTES } from '../src/routers/refused.ts';
 import { replicas } from '../src/routers/replicas.ts';
 import { traefik } from '../src/routers/traefik/traefik.ts';
+import { formatDuration } from '../src/util/format.ts';
 import { code, table } from './tables.ts';
 
 const percent = (basisPoints: number): string => `${basisPoints / 100} %`;

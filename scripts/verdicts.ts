@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** What the judge says of many counts, story by story: a golden file of the tests. */
-const GOLDEN = join(import.meta.dirname, '../test/core/judgement/verdicts.txt');
+const GOLDEN = join(import.meta.dirname, '../test/analysis/verdicts.txt');
 
 /** Verdict as a reader calls it, and the story whose sentence shows it. */
 const SHOWN: readonly (readonly [verdict: string, story: string])[] = [
@@ -34,7 +34,7 @@ export const verdictRows = (): readonly (readonly [verdict: string, sentence: st
   const all = stories();
   return SHOWN.map(([verdict, story]) => {
     const [sentence] = all.get(story) ?? [];
-    if (sentence === undefined) throw new Error(`test/core/judgement/verdicts.txt: no story is called "${story}"`);
+    if (sentence === undefined) throw new Error(`test/analysis/verdicts.txt: no story is called "${story}"`);
     return [verdict, sentence];
   });
 };

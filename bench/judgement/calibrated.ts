@@ -1,6 +1,6 @@
-import { calibrate } from '../../src/core/judgement/calibration.ts';
-import type { Calibration } from '../../src/core/plan.ts';
-import type { Sample } from '../../src/core/sample.ts';
+import { calibrate } from '../../src/analysis/calibration.ts';
+import type { Calibration } from '../../src/rollout/model/plan.ts';
+import type { Sample } from '../../src/rollout/model/sample.ts';
 import { ERRORS } from './ours.ts';
 import { weightOf } from './ramp.ts';
 import { canaryPods } from './world.ts';

@@ -1,10 +1,10 @@
-import { noClumps, withReference, withSubject } from '../../src/core/judgement/clumps.ts';
-import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from '../../src/core/judgement/evidence.ts';
-import { type EvidenceSpec, judge, MIN_FAILURES, ODDS, settingsOf } from '../../src/core/judgement/judgement.ts';
-import { inForce, relearnt } from '../../src/core/judgement/learning.ts';
-import { clockStands } from '../../src/core/machine/may-rise.ts';
-import type { Calibration, PlannedJudgement } from '../../src/core/plan.ts';
-import type { MetricVerdict, Rollout, Stream, Tally } from '../../src/core/rollout.ts';
+import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
+import { inForce, relearnt } from '../../src/analysis/learning.ts';
+import { noClumps, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
+import { type EvidenceSpec, judge, MIN_FAILURES, ODDS, settingsOf } from '../../src/analysis/verdict.ts';
+import { clockStands } from '../../src/rollout/machine/step-gate.ts';
+import type { Calibration, PlannedJudgement } from '../../src/rollout/model/plan.ts';
+import type { MetricVerdict, Rollout, Stream, Tally } from '../../src/rollout/model/rollout.ts';
 import { type Ending, INTERVAL, WEIGHTS, weightOf } from './ramp.ts';
 import type { Random } from './random.ts';
 import { canaryPods, TICK, type Traffic, type World } from './world.ts';
@@ -66,7 +66,7 @@ const START: Progress = {
 };
 
 /**
- * Drives the decider of src/core through the plan, one look every tick. `loss`: part of the samples that get lost; `seen`
+ * Drives the decider of src/analysis through the plan, one look every tick. `loss`: part of the samples that get lost; `seen`
  * is told of every look.
  */
 export const ours = (

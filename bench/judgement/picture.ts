@@ -1,6 +1,6 @@
-import { oddsOf } from '../../src/core/judgement/evidence.ts';
-import { ODDS, settingsOf } from '../../src/core/judgement/judgement.ts';
-import type { Calibration } from '../../src/core/plan.ts';
+import { oddsOf } from '../../src/analysis/evidence.ts';
+import { ODDS, settingsOf } from '../../src/analysis/verdict.ts';
+import type { Calibration } from '../../src/rollout/model/plan.ts';
 import { ERRORS, ours } from './ours.ts';
 import { type Ending, INTERVAL, WEIGHTS } from './ramp.ts';
 import { createRandom } from './random.ts';

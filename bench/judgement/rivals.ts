@@ -1,4 +1,4 @@
-import type { Tally } from '../../src/core/rollout.ts';
+import type { Tally } from '../../src/rollout/model/rollout.ts';
 import { type Ending, INTERVAL, WEIGHTS, weightOf } from './ramp.ts';
 import type { World } from './world.ts';
 

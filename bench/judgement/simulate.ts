@@ -1,4 +1,4 @@
-import type { Calibration } from '../../src/core/plan.ts';
+import type { Calibration } from '../../src/rollout/model/plan.ts';
 import { calibrated } from './calibrated.ts';
 import { type Cell, DECIDERS, type Decider, failureRatio } from './cells.ts';
 import { ours } from './ours.ts';

@@ -1,4 +1,4 @@
-import { divergence } from '../../src/core/judgement/evidence.ts';
+import { divergence } from '../../src/analysis/evidence.ts';
 
 /** Both errors that Wald's bound is computed for: a good release rolled back, a bad one not. */
 const ERROR = 0.01;

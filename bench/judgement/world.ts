@@ -1,6 +1,6 @@
-import type { Counts } from '../../src/core/judgement/clumps.ts';
-import type { Tally } from '../../src/core/rollout.ts';
-import type { Sample, Series } from '../../src/core/sample.ts';
+import type { Counts } from '../../src/analysis/overdispersion.ts';
+import type { Tally } from '../../src/rollout/model/rollout.ts';
+import type { Sample, Series } from '../../src/rollout/model/sample.ts';
 import type { Random } from './random.ts';
 
 /** The users, the application and its troubles. Times in seconds, ratios from 0 to 1. */

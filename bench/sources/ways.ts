@@ -7,8 +7,8 @@ import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { deploymentOf } from '../../sandbox/stores/counting.ts';
 import { startStandIn } from '../../sandbox/stores/index.ts';
 import { storeInputs } from '../../sandbox/stores/usages.ts';
-import { STORES } from '../../src/metrics/stores/index.ts';
-import type { CountStore } from '../../src/ports/count-store.ts';
+import type { CountStore } from '../../src/ports/count-provider.ts';
+import { STORES } from '../../src/providers/vendors/index.ts';
 import { startStore } from '../waits/store.ts';
 
 export interface Opened {
@@ -67,10 +67,10 @@ const web = async ({ traffic }: Sandbox): Promise<Opened> => {
 };
 
 const ofStore = ({ name, bucketMs, delayMs }: CountStore): Way => {
-  const recorded = join(import.meta.dirname, `../../test/metrics/stores/recorded/${name}.json`);
+  const recorded = join(import.meta.dirname, `../../test/providers/vendors/recorded/${name}.json`);
   return {
     name: `\`store: ${name}\``,
-    tests: ['test/metrics/stores/conformance', `store ${name},`],
+    tests: ['test/providers/vendors/conformance', `store ${name},`],
     triedOn: existsSync(recorded)
       ? (JSON.parse(readFileSync(recorded, 'utf8')) as { readonly of: string }).of
       : '*stand-in*',
@@ -82,27 +82,27 @@ const ofStore = ({ name, bucketMs, delayMs }: CountStore): Way => {
   };
 };
 
-const SCRAPE = ['test/metrics/scrape-conformance'] as const;
+const SCRAPE = ['test/providers/scrape/conformance'] as const;
 const NO_REQUESTS = 'counts no requests';
 
 export const WAYS: readonly Way[] = [
   {
     name: '`prometheus`, `scrape: off`',
-    tests: ['test/metrics/prometheus.test'],
+    tests: ['test/providers/prometheus/prometheus.test'],
     triedOn: 'Prometheus, VictoriaMetrics',
     age: 'a scrape, here 15 s',
     open: prometheus('off'),
   },
   {
     name: '`prometheus`, pods read ahead',
-    tests: ['test/metrics/scrape-ahead'],
+    tests: ['test/providers/scrape/direct'],
     triedOn: 'Prometheus',
     age: '1 s',
     open: prometheus(''),
   },
   {
     name: '`prometheus-login`',
-    tests: ['test/metrics/login/conformance'],
+    tests: ['test/providers/auth/conformance'],
     triedOn: 'moto (STS); *stand-ins*',
     age: 'a scrape',
     open: 'as `prometheus`',
@@ -110,10 +110,10 @@ export const WAYS: readonly Way[] = [
   { name: '`scrape`', tests: SCRAPE, triedOn: 'kube-apiserver', age: '1 s', open: scrape },
   { name: '`scrape-router`', tests: SCRAPE, triedOn: 'Traefik', age: '1 s', open: 'not measured' },
   ...STORES.map(ofStore),
-  { name: '`url`', tests: ['test/metrics/endpoints/conformance', 'web'], triedOn: '*stand-in*', age: '2 s', open: web },
+  { name: '`url`', tests: ['test/providers/web/conformance', 'web'], triedOn: '*stand-in*', age: '2 s', open: web },
   {
     name: '`external`',
-    tests: ['test/metrics/endpoints/conformance', 'external'],
+    tests: ['test/providers/web/conformance', 'external'],
     triedOn: 'kube-apiserver; *stand-in* adapter',
     age: "the adapter's",
     open: 'not measured',

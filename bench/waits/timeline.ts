@@ -1,6 +1,6 @@
 import { plant } from '../../explore/plant.ts';
-import { ruleOf } from '../../src/core/machine/stage.ts';
-import type { Rollout } from '../../src/core/rollout.ts';
+import { ruleOf } from '../../src/rollout/machine/stage.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
 
 /** A rollout as it was after an event. */
 export interface Turn {
@@ -23,7 +23,7 @@ type Hooked = Record<symbol, ((rollout: Rollout) => void) | undefined>;
 export const plantHook = (): ReturnType<typeof plant> =>
   plant({
     name: 'turns',
-    file: 'src/drive/drive.ts',
+    file: 'src/rollout/reconciler/reconcile.ts',
     find: '      yield rollout;',
     put: `      (globalThis as Record<symbol, any>)[Symbol.for('${HOOK}')](rollout);\n      yield rollout;`,
   });

@@ -1,4 +1,4 @@
-import { CLUSTER_NAME_RULE, isClusterName } from '../core/cluster-name.ts';
+import { CLUSTER_NAME_RULE, isClusterName } from '../rollout/model/cluster-name.ts';
 import { type Reading, scalarOf } from './text/fields.ts';
 import { quote } from './text/words.ts';
 

@@ -1,9 +1,9 @@
-import type { ControlSpec, Until } from '../core/spec.ts';
+import type { ControlSpec, Until } from '../rollout/model/spec.ts';
 import { isWide } from './inputs/commands.ts';
 import type { Parts } from './parts.ts';
+import { soundSources } from './providers/providers.ts';
 import { followedControl } from './release/followed.ts';
 import { namespaceOf } from './release-spec.ts';
-import { soundSources } from './sources/sources.ts';
 import { nameOf, type Reading, requireInput, textOf } from './text/fields.ts';
 
 const EVERYWHERE = '*';

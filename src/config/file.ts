@@ -1,10 +1,10 @@
-import type { Issue } from '../core/outcome.ts';
+import type { Issue } from '../rollout/model/outcome.ts';
 import { ENVIRONMENTS, type Environment, environmentsIn, overlaid } from './fleet/environments.ts';
 import { openKeys } from './fleet/open-keys.ts';
+import { inputInstead } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
 import { INPUTS, inputNamed } from './inputs/inputs.ts';
-import { inputInstead } from './inputs/words-of-others.ts';
-import { holdsCredentials } from './sources/prometheus-address.ts';
+import { holdsCredentials } from './providers/prometheus-address.ts';
 import { parseYaml } from './text/document.ts';
 import { unquoted } from './text/quotes.ts';
 import type { Entry, MapTree, Place } from './text/tree.ts';

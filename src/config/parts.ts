@@ -1,19 +1,19 @@
-import type { StoreSpec } from '../core/sources-spec.ts';
-import type { AskedMetric, ImageChange, RouteChoice, Spec, Step } from '../core/spec.ts';
-import { readJudgement } from './metrics/judgement.ts';
+import type { StoreSpec } from '../rollout/model/providers-spec.ts';
+import type { AskedMetric, ImageChange, RouteChoice, Spec, Step } from '../rollout/model/spec.ts';
+import { readSurroundings } from './cluster-options.ts';
+import { readJudgement } from './metrics/analysis.ts';
 import { withPodsApart } from './metrics/pods-preset.ts';
 import { readChecks } from './release/checks.ts';
 import { readFirstSeen } from './release/cohort.ts';
-import { readConduct, readOthers } from './release/conduct.ts';
 import { readEngine } from './release/followed.ts';
 import { readImages } from './release/images.ts';
 import { readMirror } from './release/mirror.ts';
+import { readConduct, readOthers } from './release/policy.ts';
 import { type Catalogue, readRoute } from './release/routes.ts';
 import { readSteps } from './release/steps.ts';
 import { readWatchdog } from './release/watchdog.ts';
-import { readMetricsAndStore } from './stores/metrics.ts';
-import { readSurroundings } from './surroundings.ts';
 import { choiceOf, durationOf, flagOf, nameOf, type Reading, soundOf } from './text/fields.ts';
+import { readMetricsAndStore } from './vendors/metrics.ts';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;

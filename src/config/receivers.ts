@@ -1,6 +1,6 @@
-import type { ReceiverSettings } from '../core/bulletin.ts';
+import type { ReceiverSettings } from '../rollout/model/notification.ts';
 import { RECEIVER_INPUTS, type ReceiverInput } from './inputs/receiver-inputs.ts';
-import { type Header, readHeaders } from './sources/prometheus-headers.ts';
+import { type Header, readHeaders } from './providers/prometheus-headers.ts';
 import { type Reading, scalarOf } from './text/fields.ts';
 import { unquoted } from './text/quotes.ts';
 import type { Place } from './text/tree.ts';

@@ -1,19 +1,19 @@
-import type { ImageChange, Spec } from '../core/spec.ts';
+import type { ImageChange, Spec } from '../rollout/model/spec.ts';
 import { belowWeb } from './endpoints/sources.ts';
 import { warnOfRare } from './metrics/metrics.ts';
-import { tellsArmsApart } from './metrics/promql.ts';
 import { withNameChecks } from './metrics/query-checks.ts';
+import { tellsArmsApart } from './metrics/syntax.ts';
 import { warnOfTolerance } from './metrics/tolerance.ts';
 import type { Parts } from './parts.ts';
-import { warnOfLateApproval } from './release/conduct.ts';
+import { readSources, reportWithoutSource } from './providers/providers.ts';
 import { NO_METRICS, readFollowed } from './release/followed.ts';
 import { deploymentsHint, onlyDeployment, readManifest } from './release/manifest.ts';
 import { ownRoute } from './release/own-route.ts';
 import { reportPair } from './release/pair.ts';
+import { warnOfLateApproval } from './release/policy.ts';
 import { reportInPlace } from './release/promote-at.ts';
 import { reportTooLong } from './release/steps.ts';
 import { reportUnreachable } from './release/until.ts';
-import { readSources, reportWithoutSource } from './sources/sources.ts';
 import { missing, nameOf, type Reading, requireInput } from './text/fields.ts';
 import { quote } from './text/words.ts';
 

@@ -1,8 +1,8 @@
-import type { ReceiverSettings } from '../core/bulletin.ts';
+import type { ReceiverSettings } from '../rollout/model/notification.ts';
 import { readClusterName } from './cluster-name.ts';
 import { type FleetSettings, readFleet } from './fleet/settings.ts';
+import { warnOfSources } from './providers/warnings.ts';
 import { readReceivers } from './receivers.ts';
-import { warnOfSources } from './sources/source-warnings.ts';
 import { choiceOf, type Reading, textOf } from './text/fields.ts';
 
 /** Inputs that only the surroundings need: they say nothing about the rollout itself. */

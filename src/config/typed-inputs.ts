@@ -1,6 +1,6 @@
 import { checkMeant, pathsIn } from './check-forms.ts';
+import { numberMeant } from './hints/numbers.ts';
 import { inputNamed } from './inputs/inputs.ts';
-import { numberMeant } from './metrics/number-words.ts';
 import { imagesInJson } from './release/build-output.ts';
 import { parseWithin, parseYaml } from './text/document.ts';
 import { unquoted } from './text/quotes.ts';

@@ -1,13 +1,13 @@
-import { ROLLOUT_COMMANDS } from '../core/command.ts';
-import type { Reason, ReasonCode } from '../core/reason.ts';
-import type { Rollout } from '../core/rollout.ts';
-import type { Ms } from '../core/units.ts';
 import { plain } from '../report/escape.ts';
+import { ROLLOUT_COMMANDS } from '../rollout/model/command.ts';
+import type { Reason, ReasonCode } from '../rollout/model/reason.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Ms } from '../util/units.ts';
+import { problemText } from './api-errors.ts';
 import type { GitHubClient } from './client.ts';
 import { type CommentEvent, type CommentSeen, commentOf } from './comment-event.ts';
 import type { RunContext } from './context.ts';
 import { lackOf, permissionOf } from './permission.ts';
-import { problemText } from './trouble.ts';
 
 /** A comment that may steer: re-read from GitHub, by somebody who may write to the repository. */
 export interface Proof {

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getOctokit } from '@actions/github';
-import { redactor } from '../core/text/redact.ts';
-import { type Ms, ok, problem, type Result } from '../core/units.ts';
 import { plain } from '../report/escape.ts';
+import { redactor } from '../util/redact.ts';
+import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import { field, numberAt, textAt } from './json.ts';
 import { createRateLimit, isRateLimited, type RateLimit } from './rate-limit.ts';
-import { createWaits, type Waits } from './waits.ts';
+import { createWaits, type Waits } from './time-budget.ts';
 
 export interface GitHubProblem {
   readonly kind: 'unauthorised' | 'forbidden' | 'not-found' | 'invalid' | 'rate-limited' | 'server' | 'unreachable';

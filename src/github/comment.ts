@@ -1,18 +1,18 @@
-import type { Outcome } from '../core/outcome.ts';
-import { type Ms, ok, type Result } from '../core/units.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import { type Extras, renderComment } from '../report/comment.ts';
 import { markerText } from '../report/escape.ts';
 import type { OtherCluster } from '../report/other-cluster.ts';
 import type { Situation } from '../report/subject.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
+import { type Ms, ok, type Result } from '../util/units.ts';
+import { createTrouble } from './api-errors.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
 import type { RunContext } from './context.ts';
 import { commentFinder, type Found, foundOf, type Place } from './find-comments.ts';
-import { latestOnly } from './latest.ts';
+import { latestOnly } from './latest-only.ts';
 import { findPullRequest } from './pull-request.ts';
 import { type ClusterSeen, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
 import { othersAmong, ownAmong, type Signature, signatureLines, signatureOf } from './signature.ts';
-import { createTrouble } from './trouble.ts';
 
 export interface CommentOptions extends ClusterSeen {
   readonly client: GitHubClient;

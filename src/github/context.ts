@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import type { Run } from '../core/plan.ts';
-import { attemptIn, type RunAttempt } from '../core/run-order.ts';
-import { type Cause, causeOf } from './cause.ts';
+import type { Environment } from '../action/runner/inputs.ts';
+import type { Run } from '../rollout/model/plan.ts';
+import { attemptIn, type RunAttempt } from '../rollout/model/run-order.ts';
 import type { GitHubClient } from './client.ts';
 import { type CommentEvent, commentEventOf } from './comment-event.ts';
-import type { Environment } from './inputs.ts';
+import { type Cause, causeOf } from './event-trust.ts';
 import { field, flagAt, numberAt, textAt } from './json.ts';
 import { attemptOf } from './run-attempt.ts';
 

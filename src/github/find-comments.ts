@@ -1,4 +1,4 @@
-import { ok, type Result } from '../core/units.ts';
+import { ok, type Result } from '../util/units.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
 import { listOf, numberAt, textAt } from './json.ts';
 import { type Signature, signatureIn } from './signature.ts';

@@ -1,7 +1,7 @@
 import { plain } from '../report/escape.ts';
+import { problemText } from './api-errors.ts';
 import type { GitHubClient } from './client.ts';
 import { numberAt, textAt } from './json.ts';
-import { problemText } from './trouble.ts';
 
 export type Permission =
   | { readonly kind: 'may' }

@@ -1,6 +1,6 @@
-import { isJob } from '../core/own-checks.ts';
-import type { Rollout } from '../core/rollout.ts';
 import type { Reporter } from '../ports/reporter.ts';
+import { isJob } from '../rollout/model/checks.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
 import type { GitHubClient } from './client.ts';
 
 /** A person is waited for or has acted, or the rollout has turned back or ended. Always reported. */

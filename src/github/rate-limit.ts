@@ -1,4 +1,4 @@
-import type { Ms } from '../core/units.ts';
+import type { Ms } from '../util/units.ts';
 import { textAt } from './json.ts';
 
 /**

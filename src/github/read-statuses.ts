@@ -1,5 +1,5 @@
-import { ok, type Result } from '../core/units.ts';
 import { STANDINGS, type Standing, WORST_FIRST } from '../report/clusters.ts';
+import { ok, type Result } from '../util/units.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
 import { field, listOf, numberAt, textAt } from './json.ts';
 import type { Commit } from './status-context.ts';

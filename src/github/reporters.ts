@@ -1,9 +1,9 @@
-import type { Outcome } from '../core/outcome.ts';
-import type { Run } from '../core/plan.ts';
-import type { Spec } from '../core/spec.ts';
-import type { Ms } from '../core/units.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import { type OtherCluster, otherClusterWarning } from '../report/other-cluster.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
+import type { Run } from '../rollout/model/plan.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
 import { createClustersReporter } from './clusters/reporter.ts';
 import { type CommentReporter, createCommentReporter } from './comment.ts';

@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatTime } from '../core/text/format.ts';
-import { type Ms, ok } from '../core/units.ts';
+import type { ActionLog } from '../action/runner/log.ts';
+import { formatTime } from '../util/format.ts';
+import { type Ms, ok } from '../util/units.ts';
+import { problemText } from './api-errors.ts';
 import { createClient, type GitHubClient, type GitHubProblem, isTransient, STATUS } from './client.ts';
 import { ALL_CLUSTERS } from './clusters/rows.ts';
 import { SHARED_MARKER } from './clusters/writer.ts';
 import type { RunContext } from './context.ts';
 import { field, listOf, textAt } from './json.ts';
-import type { ActionLog } from './log.ts';
 import { type Unsent, watched } from './outbox.ts';
 import { buildReporters } from './reporters.ts';
-import { problemText } from './trouble.ts';
-import { createWaits } from './waits.ts';
+import { createWaits } from './time-budget.ts';
 
 export interface Resending {
   readonly token: string;

@@ -1,8 +1,9 @@
 // A run's number, attempt and step, from the runner's variables and the event:
 // https://docs.github.com/en/actions/reference/workflows-and-actions/variables
-import { shortHash } from '../core/objects/marks.ts';
-import type { RunAttempt, RunOrder } from '../core/run-order.ts';
-import type { Environment } from './inputs.ts';
+
+import type { Environment } from '../action/runner/inputs.ts';
+import { shortHash } from '../kube/objects/fencing-tokens.ts';
+import type { RunAttempt, RunOrder } from '../rollout/model/run-order.ts';
 import { field, numberAt, textAt } from './json.ts';
 
 const positive = (text: string | undefined): number | null =>

@@ -1,4 +1,4 @@
-import { shortHash } from '../core/objects/marks.ts';
+import { shortHash } from '../kube/objects/fencing-tokens.ts';
 import type { RunContext } from './context.ts';
 
 /**

@@ -1,16 +1,16 @@
-import type { Ms } from '../core/units.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import { situationOf } from '../report/clusters.ts';
 import { statusDescription } from '../report/headline.ts';
 import { statusOf } from '../report/result.ts';
 import type { Situation } from '../report/subject.ts';
+import type { Ms } from '../util/units.ts';
+import { createTrouble } from './api-errors.ts';
 import type { GitHubClient } from './client.ts';
 import { type RunContext, resolveContext } from './context.ts';
-import { latestOnly } from './latest.ts';
+import { latestOnly } from './latest-only.ts';
 import { type ClusterSeen, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
 import { contextOf, createClaims, withMark } from './status-context.ts';
 import { statusText } from './status-text.ts';
-import { createTrouble } from './trouble.ts';
 
 export interface StatusOptions extends ClusterSeen {
   readonly client: GitHubClient;

@@ -2,13 +2,13 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { summary } from '@actions/core';
-import type { Ms } from '../core/units.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import { type Extras, renderSummary } from '../report/comment.ts';
 import type { OtherCluster } from '../report/other-cluster.ts';
 import type { Situation } from '../report/subject.ts';
+import type { Ms } from '../util/units.ts';
 import type { RunContext } from './context.ts';
-import { latestOnly } from './latest.ts';
+import { latestOnly } from './latest-only.ts';
 
 export interface SummaryOptions {
   readonly context: RunContext;

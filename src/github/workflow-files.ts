@@ -1,9 +1,9 @@
-import type { WorkflowFile } from '../core/own-checks.ts';
+import type { Environment } from '../action/runner/inputs.ts';
 import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
+import type { WorkflowFile } from '../rollout/model/checks.ts';
+import { problemText } from './api-errors.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
-import type { Environment } from './inputs.ts';
 import { listOf, textAt } from './json.ts';
-import { problemText } from './trouble.ts';
 
 export interface FinderOptions {
   readonly client: GitHubClient;

@@ -1,10 +1,10 @@
-import type { WorkflowOutcome, WorkflowRun } from '../core/own-checks.ts';
-import type { Result } from '../core/units.ts';
 import type { WorkflowQuestion, Workflows } from '../ports/workflows.ts';
+import type { WorkflowOutcome, WorkflowRun } from '../rollout/model/checks.ts';
+import type { Result } from '../util/units.ts';
+import { problemText } from './api-errors.ts';
 import { type GitHubClient, type GitHubProblem, isEnterpriseServer, isTransient } from './client.ts';
 import { createDispatcher } from './dispatch.ts';
 import { field, listOf, numberAt, textAt } from './json.ts';
-import { problemText } from './trouble.ts';
 import { createFinder, type FinderOptions } from './workflow-files.ts';
 
 export interface WorkflowsOptions extends FinderOptions {

@@ -1,6 +1,6 @@
 import { formatDuration } from '../config/text/durations.ts';
-import { COHORT_NAME, COHORT_VALUE } from '../core/text/cohort.ts';
-import type { Ms } from '../core/units.ts';
+import { COHORT_NAME, COHORT_VALUE } from '../rollout/model/cohort-text.ts';
+import type { Ms } from '../util/units.ts';
 import { type Field, textAt } from './read/field.ts';
 import { becomes, byHand, changed, type Keys, type Row, remark } from './row.ts';
 

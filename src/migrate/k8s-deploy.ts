@@ -1,4 +1,4 @@
-import { DEPLOYMENT } from '../core/objects/objects.ts';
+import { DEPLOYMENT } from '../kube/objects/objects.ts';
 import { APPROVAL, byPodsRow, courseRows, MINUTE } from './course.ts';
 import {
   at,

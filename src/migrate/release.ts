@@ -1,5 +1,5 @@
 import type { Catalogue } from '../config/release/routes.ts';
-import { DEPLOYMENT } from '../core/objects/objects.ts';
+import { DEPLOYMENT } from '../kube/objects/objects.ts';
 import { at, type Field, itemsOf, partsOf, type Source, specOf, textAt, wholeOf } from './read/field.ts';
 import { named } from './read/sources.ts';
 import { becomes, byHand, carried, expression, fatesIn, lost, type Row, remark } from './row.ts';

@@ -1,6 +1,6 @@
 import { formatDuration } from '../config/text/durations.ts';
 import { listed } from '../config/text/words.ts';
-import type { Json } from '../core/units.ts';
+import type { Json } from '../util/units.ts';
 import { at, durationAt, type Field, isGiven, type Path, partsOf } from './read/field.ts';
 
 export type Keys = Readonly<Record<string, Json>>;

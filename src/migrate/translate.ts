@@ -1,5 +1,5 @@
 import type { ConfigFile } from '../config/file.ts';
-import { problem } from '../core/units.ts';
+import { problem } from '../util/units.ts';
 import { fromRollout } from './argo/rollout.ts';
 import { fromCanary } from './flagger/canary.ts';
 import { providerOf } from './flagger/provider.ts';

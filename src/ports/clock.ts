@@ -1,4 +1,4 @@
-import type { Ms } from '../core/units.ts';
+import type { Ms } from '../util/units.ts';
 
 export interface Clock {
   /** Epoch ms. */

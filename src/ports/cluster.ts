@@ -1,4 +1,4 @@
-import type { KubeObject, ListRef, ObjectRef, Request, ResourceKind } from '../core/objects/objects.ts';
+import type { KubeObject, ListRef, ObjectRef, Request, ResourceKind } from '../kube/objects/objects.ts';
 
 /** Why a call did not do what it was asked; the same words for every verb. Messages carry no credentials. */
 export type CallProblem =

@@ -1,5 +1,5 @@
-import type { KubeObject } from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
+import type { KubeObject } from '../kube/objects/objects.ts';
+import type { Target } from '../rollout/model/plan.ts';
 
 /** A router's, or a convention's, own counters and histograms, known beforehand. Pure data: `drive` turns it into metrics. */
 export interface Preset {

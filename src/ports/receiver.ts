@@ -1,7 +1,7 @@
-import type { Bulletin, ReceiverSettings, Stretch } from '../core/bulletin.ts';
-import type { Rollout } from '../core/rollout.ts';
+import type { Bulletin, ReceiverSettings, Stretch } from '../rollout/model/notification.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
 import type { HttpOptions } from './http.ts';
-import type { Store } from './store.ts';
+import type { Store } from './state-store.ts';
 
 /** A service outside of GitHub that is told of releases. It says what to send; it neither waits, repeats nor warns. */
 export interface Receiver {

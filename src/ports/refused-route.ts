@@ -1,4 +1,4 @@
-import type { ResourceKind } from '../core/objects/objects.ts';
+import type { ResourceKind } from '../kube/objects/objects.ts';
 
 /** What splits traffic in some clusters, and no router works with: told with what to do instead. */
 export interface RefusedRoute {

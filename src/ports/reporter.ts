@@ -1,6 +1,6 @@
-import type { Entry } from '../core/journal.ts';
-import type { Outcome, PodNote } from '../core/outcome.ts';
-import type { Rollout } from '../core/rollout.ts';
+import type { Entry } from '../rollout/model/journal.ts';
+import type { Outcome, PodNote } from '../rollout/model/outcome.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
 
 export type { PodNote };
 

@@ -1,4 +1,4 @@
-import type { Guard } from '../core/objects/marks.ts';
+import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import type {
   KubeObject,
   ObjectRef,
@@ -7,11 +7,11 @@ import type {
   Request,
   ResourceKind,
   Seen,
-} from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Abilities, Traffic, Verification } from '../core/traffic.ts';
-import type { BasisPoints, Json, Ms, Result } from '../core/units.ts';
+} from '../kube/objects/objects.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Abilities, Traffic, Verification } from '../rollout/model/traffic.ts';
+import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';
 
 /** With `subsets`, what leads only to those of other Deployments does not lead to it. */
 export interface StableService extends Pick<Target, 'subsets'> {

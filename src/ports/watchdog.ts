@@ -1,7 +1,7 @@
-import type { Guard } from '../core/objects/marks.ts';
-import type { KubeObject, ObjectRef, Permission, Request, Seen } from '../core/objects/objects.ts';
-import type { Plan, Target } from '../core/plan.ts';
-import type { Progress } from '../core/rollout.ts';
+import type { Guard } from '../kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectRef, Permission, Request, Seen } from '../kube/objects/objects.ts';
+import type { Plan, Target } from '../rollout/model/plan.ts';
+import type { Progress } from '../rollout/model/rollout.ts';
 
 /** What a watchdog is to do when the runner falls silent, as the adapters planned it at the time it is started. */
 export interface WatchdogOrders {

@@ -1,4 +1,4 @@
-import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../core/own-checks.ts';
+import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../rollout/model/checks.ts';
 
 /** One run that is asked for: of this workflow, at this moment of this rollout. */
 export interface WorkflowQuestion {

@@ -1,12 +1,12 @@
-import type { Guard } from '../core/objects/marks.ts';
-import type { KubeObject, ListRef, ObjectRef, Permission, ReadRef, Request, Seen } from '../core/objects/objects.ts';
-import type { Peak } from '../core/outcome.ts';
-import type { Companion, Plan, Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { ArmSeen, Progress, WorkloadStage } from '../core/rollout.ts';
-import type { CopiedKind, ImageChange, Manifest } from '../core/spec.ts';
-import type { Cohort } from '../core/traffic.ts';
-import type { Arm, Json, Result } from '../core/units.ts';
+import type { Guard } from '../kube/objects/fencing-tokens.ts';
+import type { KubeObject, ListRef, ObjectRef, Permission, ReadRef, Request, Seen } from '../kube/objects/objects.ts';
+import type { Peak } from '../rollout/model/outcome.ts';
+import type { Companion, Plan, Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { ArmSeen, Progress, WorkloadStage } from '../rollout/model/rollout.ts';
+import type { CopiedKind, ImageChange, Manifest } from '../rollout/model/spec.ts';
+import type { Cohort } from '../rollout/model/traffic.ts';
+import type { Arm, Json, Result } from '../util/units.ts';
 
 /** Stable's template with other images, a whole template, or the one that it had before the current one. */
 export type RequestedVersion =

@@ -1,10 +1,10 @@
-import type { Entry } from '../core/journal.ts';
-import type { Seen } from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Ms } from '../core/units.ts';
+import type { Seen } from '../kube/objects/objects.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Workload } from '../ports/workload.ts';
+import type { Entry } from '../rollout/model/journal.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Ms } from '../util/units.ts';
 
 export interface Waiting {
   readonly clock: Clock;

@@ -1,11 +1,11 @@
-import type { Entry } from '../core/journal.ts';
-import type { Seen } from '../core/objects/objects.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Ms } from '../core/units.ts';
-import { readAll } from '../drive/read.ts';
+import type { Seen } from '../kube/objects/objects.ts';
+import { readAll } from '../kube/objects/read.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import type { Entry } from '../rollout/model/journal.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Ms } from '../util/units.ts';
 
 interface Asking {
   readonly cluster: Cluster;

@@ -1,15 +1,15 @@
-import { groupOf, listRef, type ObjectRef, objectRef, refText, type Seen } from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { RouteChoice, Spec } from '../core/spec.ts';
-import { nearest, someOf } from '../core/text/nearest.ts';
-import { ok, problem, type Result } from '../core/units.ts';
-import type { Routing } from '../drive/context.ts';
-import { errorFinding } from '../drive/findings.ts';
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { groupOf, listRef, type ObjectRef, objectRef, refText, type Seen } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { RouteChoice, Spec } from '../rollout/model/spec.ts';
+import type { Routing } from '../rollout/reconciler/context.ts';
+import { nearest, someOf } from '../util/nearest.ts';
+import { ok, problem, type Result } from '../util/units.ts';
 import { type Chosen, findRoute, servedOf, type Wanted } from './find-route.ts';
 import { refusedMesh, refusedNamesake } from './refused-routes.ts';
 

@@ -1,11 +1,11 @@
-import type { Request, Seen } from '../core/objects/objects.ts';
-import { refText } from '../core/objects/objects.ts';
-import type { Finding } from '../core/reason.ts';
-import { fieldsOf } from '../core/text/shape.ts';
-import type { Json } from '../core/units.ts';
-import { hasErrors, problemFinding } from '../drive/findings.ts';
+import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
+import type { Request, Seen } from '../kube/objects/objects.ts';
+import { refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { fieldsOf } from '../util/shape.ts';
+import type { Json } from '../util/units.ts';
 
 export interface Completed {
   readonly request: WorkloadRequest;

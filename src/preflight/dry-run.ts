@@ -1,21 +1,21 @@
-import { changedPaths } from '../core/objects/changed-paths.ts';
-import { addAt } from '../core/objects/json-patch.ts';
-import type { Guard } from '../core/objects/marks.ts';
-import { type KubeObject, objectIn, type Request, refKey, refText, type Seen } from '../core/objects/objects.ts';
-import type { Plan } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { WorkloadStage } from '../core/rollout.ts';
-import { canonical, type Fields, isFields } from '../core/text/shape.ts';
-import { weightOnly } from '../core/traffic.ts';
-import { errorFinding, problemFinding } from '../drive/findings.ts';
-import { madeRefs, sendableDry } from '../drive/made-objects.ts';
-import { claimRequest, withoutMarkTests } from '../drive/marking.ts';
-import { mergeSeen, readAll } from '../drive/read.ts';
-import { watchdogCreation } from '../drive/watchdog.ts';
+import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
+import { changedPaths } from '../kube/objects/changed-paths.ts';
+import type { Guard } from '../kube/objects/fencing-tokens.ts';
+import { addAt } from '../kube/objects/json-patch.ts';
+import { type KubeObject, objectIn, type Request, refKey, refText, type Seen } from '../kube/objects/objects.ts';
+import { mergeSeen, readAll } from '../kube/objects/read.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload } from '../ports/workload.ts';
+import type { Plan } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { WorkloadStage } from '../rollout/model/rollout.ts';
+import { weightOnly } from '../rollout/model/traffic.ts';
+import { claimRequest, withoutMarkTests } from '../rollout/reconciler/fencing.ts';
+import { madeRefs, sendableDry } from '../rollout/reconciler/router-objects.ts';
+import { watchdogCreation } from '../rollout/reconciler/watchdog.ts';
+import { canonical, type Fields, isFields } from '../util/shape.ts';
 
 /** For plans that are only ever sent dry. */
 export const DRY_TOKEN = 'dry-run';

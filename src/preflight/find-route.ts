@@ -1,3 +1,4 @@
+import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
 import {
   groupOf,
   type KubeObject,
@@ -8,14 +9,13 @@ import {
   type ResourceKind,
   refKey,
   type Seen,
-} from '../core/objects/objects.ts';
-import { namesService } from '../core/objects/service-host.ts';
-import type { Finding } from '../core/reason.ts';
-import { ok, problem, type Result } from '../core/units.ts';
-import type { Routing } from '../drive/context.ts';
-import { errorFinding, problemFinding } from '../drive/findings.ts';
+} from '../kube/objects/objects.ts';
+import { namesService } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Routing } from '../rollout/reconciler/context.ts';
+import { ok, problem, type Result } from '../util/units.ts';
 import { type NamedService, refusedIn } from './refused-routes.ts';
 import { unknownVersions } from './unknown-versions.ts';
 

@@ -1,15 +1,15 @@
-import { writableWeight } from '../core/machine/make-plan.ts';
-import { type ObjectRef, refKey, type Seen } from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Spec } from '../core/spec.ts';
-import { formatWeight } from '../core/text/format.ts';
-import type { Abilities } from '../core/traffic.ts';
-import type { BasisPoints } from '../core/units.ts';
-import { mergeSeen } from '../drive/read.ts';
+import { isAllowed } from '../findings/allow.ts';
+import { type ObjectRef, refKey, type Seen } from '../kube/objects/objects.ts';
+import { mergeSeen } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Coarser, TrafficRouter } from '../ports/traffic-router.ts';
-import { isAllowed } from './allowances.ts';
+import { writableWeight } from '../rollout/machine/make-plan.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import type { Abilities } from '../rollout/model/traffic.ts';
+import { formatWeight } from '../util/format.ts';
+import type { BasisPoints } from '../util/units.ts';
 
 /** What cannot be read is not in the answer: few may read it. */
 const readHints = async (cluster: Cluster, refs: readonly ObjectRef[], signal: AbortSignal): Promise<Seen> => {

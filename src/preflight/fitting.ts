@@ -1,7 +1,7 @@
-import type { Spec } from '../core/spec.ts';
-import type { Check, PathKind } from '../ports/check.ts';
 import type { Cluster } from '../ports/cluster.ts';
+import type { Check, PathKind } from '../ports/rule.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
+import type { Spec } from '../rollout/model/spec.ts';
 import { pathKinds } from './path-kinds.ts';
 
 interface Adapters {

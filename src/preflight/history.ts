@@ -1,6 +1,6 @@
-import type { BoundQuery, BucketSeries, Sample, Series } from '../core/sample.ts';
-import type { Ms } from '../core/units.ts';
-import type { MetricSource } from '../ports/metric-source.ts';
+import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { BoundQuery, BucketSeries, Sample, Series } from '../rollout/model/sample.ts';
+import type { Ms } from '../util/units.ts';
 
 /** A store that is slow to remember keeps nobody waiting for longer. */
 const TIMEOUT_MS: Ms = 20_000;

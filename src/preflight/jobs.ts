@@ -1,12 +1,12 @@
-import { checkJobCreation } from '../core/objects/check-job.ts';
-import { DEPLOYMENT, objectIn, objectRef, POD, type Request, SERVICE } from '../core/objects/objects.ts';
-import type { JobCheck, PlannedWorkflow } from '../core/own-checks.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Spec } from '../core/spec.ts';
-import { type Fields, fieldsOf } from '../core/text/shape.ts';
-import { errorFinding, problemFinding } from '../drive/findings.ts';
-import { jobValues } from '../drive/jobs.ts';
+import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
+import { checkJobCreation } from '../kube/objects/check-job.ts';
+import { DEPLOYMENT, objectIn, objectRef, POD, type Request, SERVICE } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
+import type { JobCheck, PlannedWorkflow } from '../rollout/model/checks.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { jobValues } from '../rollout/reconciler/jobs.ts';
+import { type Fields, fieldsOf } from '../util/shape.ts';
 import type { Preflight } from './preflight.ts';
 
 type Ready = Extract<Preflight, { kind: 'ready' }>;

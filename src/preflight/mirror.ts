@@ -1,9 +1,9 @@
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Spec } from '../core/spec.ts';
-import { formatWeight } from '../core/text/format.ts';
-import { errorFinding } from '../drive/findings.ts';
+import { errorFinding } from '../findings/cluster-errors.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { formatWeight } from '../util/format.ts';
 
 type Resolved = Omit<Target, 'router' | 'routes'>;
 

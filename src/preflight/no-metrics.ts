@@ -1,5 +1,5 @@
-import type { Finding } from '../core/reason.ts';
-import type { Spec } from '../core/spec.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
 
 /** Said in every plan and rollout that nothing but readiness judges. */
 export const noMetrics = (spec: Pick<Spec, 'metrics' | 'smoke' | 'workflows' | 'jobs'>): readonly Finding[] =>

@@ -1,6 +1,6 @@
-import { groupOf, type Permission } from '../core/objects/objects.ts';
-import type { PathKind } from '../ports/check.ts';
+import { groupOf, type Permission } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
+import type { PathKind } from '../ports/rule.ts';
 import type { RouteKind, TrafficRouter, UnsplitKind } from '../ports/traffic-router.ts';
 
 interface Known {

@@ -1,17 +1,17 @@
-import { makePlan, type Planned } from '../core/machine/make-plan.ts';
-import { guardOf } from '../core/objects/marks.ts';
-import { isListRef, type ObjectRef, objectIn, refKey, type Seen } from '../core/objects/objects.ts';
-import { routeOwners, standingTime } from '../core/objects/owner.ts';
-import type { Plan, Run, Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Spec } from '../core/spec.ts';
-import { errorFinding } from '../drive/findings.ts';
-import { refsOf } from '../drive/look.ts';
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { guardOf } from '../kube/objects/fencing-tokens.ts';
+import { isListRef, type ObjectRef, objectIn, refKey, type Seen } from '../kube/objects/objects.ts';
+import { routeOwners, standingTime } from '../kube/objects/owner.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { CheckedMetrics } from './check-metrics.ts';
+import { makePlan, type Planned } from '../rollout/machine/make-plan.ts';
+import type { Plan, Run, Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { refsOf } from '../rollout/reconciler/observe.ts';
 import { DRY_TOKEN } from './dry-run.ts';
 import { plannedChecks } from './smoke.ts';
+import type { CheckedMetrics } from './validate-metrics.ts';
 
 /** The whole rollout as a value, from what was found; the findings say what cannot be planned. */
 export const planOf = (

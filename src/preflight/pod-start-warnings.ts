@@ -1,8 +1,8 @@
-import { writtenTemplate } from '../core/objects/manifest.ts';
-import type { Finding } from '../core/reason.ts';
-import { predictingRollback } from '../core/rollback-risk.ts';
-import type { Manifest } from '../core/spec.ts';
-import { type Fields, fieldsOf, listOf } from '../core/text/shape.ts';
+import { predictingRollback } from '../findings/rollback-risk.ts';
+import { writtenTemplate } from '../kube/objects/manifest.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Manifest } from '../rollout/model/spec.ts';
+import { type Fields, fieldsOf, listOf } from '../util/shape.ts';
 
 interface Mistake {
   readonly message: string;

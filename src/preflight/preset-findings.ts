@@ -1,7 +1,7 @@
-import type { Finding } from '../core/reason.ts';
-import type { MetricSpec, PresetSpec } from '../core/spec.ts';
-import { errorFinding } from '../drive/findings.ts';
+import { errorFinding } from '../findings/cluster-errors.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 
 export interface ResolvedPresets {
   /** In the order asked for, each preset replaced by its metrics; those that an error finding is about are left out. */

@@ -1,7 +1,8 @@
 // The metrics that one spelling of a preset becomes.
-import type { Target } from '../core/plan.ts';
-import type { CountedSpec, LatencySpec, PresetSpec } from '../core/spec.ts';
+
 import type { PresetVariant } from '../ports/preset.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { CountedSpec, LatencySpec, PresetSpec } from '../rollout/model/spec.ts';
 
 /** `preset-signals.ts` completes it from stable's series. */
 const UNREAD = {

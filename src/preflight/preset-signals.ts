@@ -1,14 +1,14 @@
 // How a preset's series are read: which labels hold status, route and pod, and which requests are probes.
-import { podTicks } from '../core/judgement/history.ts';
-import type { EvidenceSpec } from '../core/judgement/judgement.ts';
-import { requestSeries } from '../core/judgement/new-series.ts';
-import { arePaths, isProbeRoute, routeLabelsOf, routeOf } from '../core/judgement/routes.ts';
-import { total } from '../core/judgement/unevenness.ts';
-import { countedProbes, countsScrapes } from '../core/judgement/user-history.ts';
-import type { PodProbe } from '../core/objects/pod-probes.ts';
-import { labelsOf, type Sample, type Series } from '../core/sample.ts';
-import { isOn, type Probe, type Signals } from '../core/signals.ts';
-import type { Ms } from '../core/units.ts';
+import { podTicks } from '../analysis/history.ts';
+import { requestSeries } from '../analysis/new-series.ts';
+import { total } from '../analysis/overdispersion-estimate.ts';
+import { arePaths, isProbeRoute, routeLabelsOf, routeOf } from '../analysis/routes.ts';
+import { countedProbes, countsScrapes } from '../analysis/user-history.ts';
+import type { EvidenceSpec } from '../analysis/verdict.ts';
+import type { PodProbe } from '../kube/objects/pod-probes.ts';
+import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
+import { isOn, type Probe, type Signals } from '../rollout/model/signals.ts';
+import type { Ms } from '../util/units.ts';
 
 /** The rest of `MOST_ROUTES` is left for routes that appear during the rollout. */
 const BUSIEST_ROUTES = 20;

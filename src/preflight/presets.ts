@@ -1,10 +1,10 @@
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { AskedMetric, MetricSpec, PresetSpec } from '../core/spec.ts';
-import { placeholdersIn } from '../core/text/placeholders.ts';
-import { errorFinding } from '../drive/findings.ts';
+import { errorFinding } from '../findings/cluster-errors.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
-import { type Browse, ownCounters } from './own-counters.ts';
+import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { AskedMetric, MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
+import { type Browse, ownCounters } from './app-counters.ts';
 import { asOtherLabels, byOtherLabels } from './pod-labels.ts';
 import {
   AUTO,

@@ -1,13 +1,13 @@
-import { objectIn, type Permission, type Seen } from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Spec } from '../core/spec.ts';
-import { cohortText, PLAIN_ADDRESS } from '../core/text/cohort.ts';
-import type { Cohort } from '../core/traffic.ts';
-import { errorFinding } from '../drive/findings.ts';
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { objectIn, type Permission, type Seen } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
+import { cohortText, PLAIN_ADDRESS } from '../rollout/model/cohort-text.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import type { Cohort } from '../rollout/model/traffic.ts';
 import { mirrorFor } from './mirror.ts';
-import { routePermissions } from './route-rights.ts';
+import { routePermissions } from './rbac-routes.ts';
 
 type Resolved = Omit<Target, 'router' | 'routes'>;
 type Judged = { readonly metrics: readonly unknown[] };

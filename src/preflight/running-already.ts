@@ -1,8 +1,8 @@
-import { repositoryOf } from '../core/objects/image-name.ts';
-import { DEPLOYMENT, listRef } from '../core/objects/objects.ts';
-import type { Finding } from '../core/reason.ts';
-import { fieldsOf, listOf, textOf } from '../core/text/shape.ts';
-import type { TemplateInput } from './check-template.ts';
+import { repositoryOf } from '../kube/objects/image-name.ts';
+import { DEPLOYMENT, listRef } from '../kube/objects/objects.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { fieldsOf, listOf, textOf } from '../util/shape.ts';
+import type { TemplateInput } from './validate-template.ts';
 
 /** What `helm template` calls a release that was given no name: helm/helm, pkg/cmd/template.go, `client.ReleaseName`. */
 const UNNAMED = /^release-name(?:-|$)/;

@@ -1,8 +1,8 @@
-import { refKey, type Seen } from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
-import { mergeSeen } from '../drive/read.ts';
+import { refKey, type Seen } from '../kube/objects/objects.ts';
+import { mergeSeen } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload } from '../ports/workload.ts';
+import type { Target } from '../rollout/model/plan.ts';
 
 interface SampleInput {
   readonly cluster: Cluster;

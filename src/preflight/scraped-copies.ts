@@ -1,5 +1,6 @@
-import { COPIED, MONITOR_KINDS } from '../core/objects/copied-kinds.ts';
-import { guardOf } from '../core/objects/marks.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { COPIED, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
+import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import {
   type KubeObject,
   listIn,
@@ -8,16 +9,15 @@ import {
   refText,
   SERVICE,
   type Seen,
-} from '../core/objects/objects.ts';
-import { quantityOf } from '../core/objects/quantity.ts';
-import type { Companion, Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Spec } from '../core/spec.ts';
-import { fieldsOf } from '../core/text/shape.ts';
-import { problemFinding } from '../drive/findings.ts';
-import { mergeSeen, readAll } from '../drive/read.ts';
+} from '../kube/objects/objects.ts';
+import { quantityOf } from '../kube/objects/quantity.ts';
+import { mergeSeen, readAll } from '../kube/objects/read.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import type { Companion, Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { fieldsOf } from '../util/shape.ts';
 import { DRY_TOKEN } from './dry-run.ts';
 
 interface Asking {

@@ -1,4 +1,4 @@
-import { groupOf, type ResourceKind } from '../core/objects/objects.ts';
+import { groupOf, type ResourceKind } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 
 const keyOf = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string => `${type.plural}.${groupOf(type)}`;

@@ -1,17 +1,17 @@
-import { CHECK_JOB_PERMISSION } from '../core/objects/check-job.ts';
-import { DEPLOYMENT, objectIn, objectRef, type Permission, SERVICE, type Seen } from '../core/objects/objects.ts';
-import type { SmokeCheck } from '../core/own-checks.ts';
-import type { Plan, PlannedCheck, Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import { predictingRollback } from '../core/rollback-risk.ts';
-import type { Spec } from '../core/spec.ts';
-import { countOf, type Fields, fieldsOf, listOf, textOf } from '../core/text/shape.ts';
-import { systemClock } from '../drive/clock.ts';
-import { errorFinding } from '../drive/findings.ts';
-import { askPods } from '../drive/smoke.ts';
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { predictingRollback } from '../findings/rollback-risk.ts';
+import { CHECK_JOB_PERMISSION } from '../kube/objects/check-job.ts';
+import { DEPLOYMENT, objectIn, objectRef, type Permission, SERVICE, type Seen } from '../kube/objects/objects.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload } from '../ports/workload.ts';
+import type { SmokeCheck } from '../rollout/model/checks.ts';
+import type { Plan, PlannedCheck, Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { askPods } from '../rollout/reconciler/smoke.ts';
+import { systemClock } from '../util/clock.ts';
+import { countOf, type Fields, fieldsOf, listOf, textOf } from '../util/shape.ts';
 
 const PERMISSION: Permission = {
   group: '',

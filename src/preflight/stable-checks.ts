@@ -1,7 +1,7 @@
-import { METRIC_ALLOWANCES } from '../core/metric-allowances.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Sample } from '../core/sample.ts';
-import type { MeasuredSpec, MetricSpec, StableCheck } from '../core/spec.ts';
+import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Sample } from '../rollout/model/sample.ts';
+import type { MeasuredSpec, MetricSpec, StableCheck } from '../rollout/model/spec.ts';
 import { whereOf } from './preset-findings.ts';
 
 /** Stable's current answer to a metric. */

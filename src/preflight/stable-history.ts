@@ -1,13 +1,13 @@
 // What stable counted before the rollout, and the calibration of the analysis by it.
-import { calibrate } from '../core/judgement/calibration.ts';
-import type { EvidenceSpec } from '../core/judgement/judgement.ts';
-import { requestsPerMs } from '../core/judgement/thin-traffic.ts';
-import { ofUsers } from '../core/judgement/user-history.ts';
-import type { Facts } from '../core/machine/make-plan.ts';
-import type { Finding } from '../core/reason.ts';
-import type { BoundQuery, Sample } from '../core/sample.ts';
-import type { Ms } from '../core/units.ts';
-import type { MetricSource } from '../ports/metric-source.ts';
+import { calibrate } from '../analysis/calibration.ts';
+import { requestsPerMs } from '../analysis/traffic-estimate.ts';
+import { ofUsers } from '../analysis/user-history.ts';
+import type { EvidenceSpec } from '../analysis/verdict.ts';
+import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { Facts } from '../rollout/machine/make-plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
+import type { Ms } from '../util/units.ts';
 import { readHistory } from './history.ts';
 import { whereOf } from './preset-findings.ts';
 import { withBaseline } from './preset-signals.ts';

@@ -1,4 +1,4 @@
-import { groupOf } from '../core/objects/objects.ts';
+import { groupOf } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 

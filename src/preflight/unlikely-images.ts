@@ -1,9 +1,9 @@
-import { writtenTemplate } from '../core/objects/manifest.ts';
-import { unlikelyImage } from '../core/objects/unlikely-image.ts';
-import type { Finding } from '../core/reason.ts';
-import { predictingRollback } from '../core/rollback-risk.ts';
-import type { Spec } from '../core/spec.ts';
-import { fieldsOf, listOf, textOf } from '../core/text/shape.ts';
+import { predictingRollback } from '../findings/rollback-risk.ts';
+import { writtenTemplate } from '../kube/objects/manifest.ts';
+import { unlikelyImage } from '../kube/objects/unlikely-image.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { fieldsOf, listOf, textOf } from '../util/shape.ts';
 
 const imagesOf = ({ images, manifest }: Pick<Spec, 'images' | 'manifest'>): readonly string[] => {
   if (manifest === null) return images.map(({ image }) => image);

@@ -1,9 +1,9 @@
-import { INPUT_NAMES, type PlannedWorkflow, type WorkflowCheck, type WorkflowFile } from '../core/own-checks.ts';
-import type { Finding } from '../core/reason.ts';
-import type { Spec } from '../core/spec.ts';
-import { nearest, someOf } from '../core/text/nearest.ts';
-import { errorFinding, hasErrors } from '../drive/findings.ts';
+import { errorFinding, hasErrors } from '../findings/cluster-errors.ts';
 import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
+import { INPUT_NAMES, type PlannedWorkflow, type WorkflowCheck, type WorkflowFile } from '../rollout/model/checks.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { nearest, someOf } from '../util/nearest.ts';
 import type { Preflight } from './preflight.ts';
 
 interface Asking {

@@ -1,7 +1,7 @@
-import type { Run } from '../core/plan.ts';
-import type { Spec } from '../core/spec.ts';
-import { placeholdersIn } from '../core/text/placeholders.ts';
 import type { RequestedVersion, WorkloadRequest } from '../ports/workload.ts';
+import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import type { Run } from '../rollout/model/plan.ts';
+import type { Spec } from '../rollout/model/spec.ts';
 
 interface Asked {
   readonly spec: Spec;

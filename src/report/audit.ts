@@ -1,6 +1,6 @@
-import type { Asked } from '../core/command.ts';
-import type { Rollout } from '../core/rollout.ts';
-import type { Ms } from '../core/units.ts';
+import type { Asked } from '../rollout/model/command.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Ms } from '../util/units.ts';
 import { type Section, section } from './document.ts';
 import { cut } from './escape.ts';
 import { code, type Inline, prose, say, toMarkdown } from './inline.ts';

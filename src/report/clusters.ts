@@ -1,10 +1,10 @@
 import { markdownTable } from 'markdown-table';
-import type { Rollout } from '../core/rollout.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
 import { COMMENT_LIMIT } from './document.ts';
 import { cut } from './escape.ts';
 import { code, type Inline, NOTHING, runLink, say, toMarkdown } from './inline.ts';
+import { whatNowLine } from './pod-diagnostics.ts';
 import { statusOf } from './result.ts';
-import { whatNowLine } from './signs.ts';
 import { type Situation, wasAborted } from './subject.ts';
 
 /** How a release stands in one cluster, the worst first. `state`: of its commit status. */

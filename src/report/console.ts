@@ -1,4 +1,4 @@
-import type { Entry } from '../core/journal.ts';
+import type { Entry } from '../rollout/model/journal.ts';
 import { cut, visible } from './escape.ts';
 import { clockTime } from './numbers.ts';
 

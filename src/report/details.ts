@@ -1,19 +1,19 @@
 import { markdownTable } from 'markdown-table';
-import type { Entry } from '../core/journal.ts';
-import { calibrationOf, type EvidenceSpec } from '../core/judgement/judgement.ts';
-import { refText } from '../core/objects/objects.ts';
-import { previewObjects } from '../core/objects/preview-objects.ts';
-import type { PlannedJudgement } from '../core/plan.ts';
-import type { Rollout } from '../core/rollout.ts';
-import type { MetricSpec } from '../core/spec.ts';
-import { formatDuration, formatNumber, formatRatio, formatWeight } from '../core/text/format.ts';
+import { calibrationOf, type EvidenceSpec } from '../analysis/verdict.ts';
+import { refText } from '../kube/objects/objects.ts';
+import { previewObjects } from '../kube/objects/preview-objects.ts';
+import type { Entry } from '../rollout/model/journal.ts';
+import type { PlannedJudgement } from '../rollout/model/plan.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import type { MetricSpec } from '../rollout/model/spec.ts';
+import { formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
 import { consoleLines } from './console.ts';
 import { type Section, section } from './document.ts';
 import { cut, markdownFence } from './escape.ts';
 import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
 import { clockTime } from './numbers.ts';
+import { aheadLine } from './pod-diagnostics.ts';
 import { adviceBlock } from './rejected.ts';
-import { aheadLine } from './signs.ts';
 import { RUNGS, routeNames } from './subject.ts';
 
 /** What a pod said last; hostile text. */

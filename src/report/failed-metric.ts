@@ -1,6 +1,6 @@
-import { PODS } from '../core/pods/health.ts';
-import type { Cause } from '../core/signals.ts';
-import type { MetricSpec } from '../core/spec.ts';
+import { PODS } from '../rollout/model/pod-health.ts';
+import type { Cause } from '../rollout/model/signals.ts';
+import type { MetricSpec } from '../rollout/model/spec.ts';
 import { code, type Inline, say } from './inline.ts';
 
 const CAUSES: Readonly<Record<Cause, string>> = {

@@ -1,16 +1,16 @@
-import { isDeployedByUser, isInPlace } from '../core/machine/phases/in-place.ts';
-import { isStableGone } from '../core/machine/turns.ts';
-import type { ObjectRef } from '../core/objects/objects.ts';
-import { storeName } from '../core/objects/store-name.ts';
-import type { ContainerImage, Pair, Target } from '../core/plan.ts';
-import type { ArmSeen, Rollout } from '../core/rollout.ts';
-import { formatTime, formatWeight } from '../core/text/format.ts';
-import { ALL_TRAFFIC } from '../core/units.ts';
+import type { ObjectRef } from '../kube/objects/objects.ts';
+import { storeName } from '../kube/objects/state-name.ts';
+import { isDeployedByUser, isInPlace } from '../rollout/machine/phases/in-place.ts';
+import { isStableGone } from '../rollout/machine/transitions.ts';
+import type { ContainerImage, Pair, Target } from '../rollout/model/plan.ts';
+import type { ArmSeen, Rollout } from '../rollout/model/rollout.ts';
+import { formatTime, formatWeight } from '../util/format.ts';
+import { ALL_TRAFFIC } from '../util/units.ts';
+import { accepts, annotateLine, canaryEnds, isPlainName, kubectlLine } from './commands.ts';
 import { markdownFence } from './escape.ts';
-import { haltedVersions } from './halted-versions.ts';
-import { copyWords, heldLine, madeWords, releaseCommands } from './held.ts';
+import { haltedVersions } from './halted-knative.ts';
+import { copyWords, heldLine, madeWords, releaseCommands } from './held-autoscaler.ts';
 import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
-import { accepts, annotateLine, canaryEnds, isPlainName, kubectlLine } from './steer.ts';
 import { isOldStable, knownWeight, versionOf, versions } from './subject.ts';
 
 /** For `halted`: what is where, what a person can do, and the commands. The first ones only read. */

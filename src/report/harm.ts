@@ -1,9 +1,10 @@
 // How many users a canary failed.
-import { answeredAndDue } from '../core/judgement/unanswered.ts';
-import { type Counts, isClientError, isUnanswered, REQUESTS, totalIn, totalOf } from '../core/readings.ts';
-import type { MetricState, Rollout } from '../core/rollout.ts';
-import { lateCounter } from '../core/stores/planned.ts';
-import { formatCount } from '../core/text/format.ts';
+
+import { lateCounter } from '../analysis/providers/planned-buckets.ts';
+import { answeredAndDue } from '../analysis/unanswered.ts';
+import { type Counts, isClientError, isUnanswered, REQUESTS, totalIn, totalOf } from '../rollout/model/readings.ts';
+import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
+import { formatCount } from '../util/format.ts';
 import { type Inline, say, strong } from './inline.ts';
 
 export interface Harm {

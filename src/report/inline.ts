@@ -1,4 +1,4 @@
-import type { Ms } from '../core/units.ts';
+import type { Ms } from '../util/units.ts';
 import { markdownCode, markdownText, plain, safeUrl } from './escape.ts';
 import { instant } from './numbers.ts';
 

@@ -1,5 +1,5 @@
-import { formatDuration, formatNumber } from '../core/text/format.ts';
-import type { Ms } from '../core/units.ts';
+import { formatDuration, formatNumber } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
 import { cut } from './escape.ts';
 
 /** `0.6 s` where whole seconds would hide the number, else as durations are written everywhere. */

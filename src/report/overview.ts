@@ -1,14 +1,14 @@
 import { markdownTable } from 'markdown-table';
-import { standingText } from '../core/follow/describe.ts';
-import { allTrafficOf } from '../core/machine/outside.ts';
-import type { Outcome, RolloutEntry } from '../core/outcome.ts';
-import type { Rollout, Wait } from '../core/rollout.ts';
-import { formatWeight as share } from '../core/text/format.ts';
-import type { Ms } from '../core/units.ts';
+import { allTrafficOf } from '../rollout/machine/bypass-traffic.ts';
+import type { Outcome, RolloutEntry } from '../rollout/model/outcome.ts';
+import type { Rollout, Wait } from '../rollout/model/rollout.ts';
+import { formatWeight as share } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
 import { type Section, section } from './document.ts';
+import { standingText } from './external/describe.ts';
 import { code, type Inline, joined, linkedRuns, NOTHING, prose, runLink, say, toMarkdown } from './inline.ts';
 import { instant, isoTime } from './numbers.ts';
-import { whatNowLine } from './signs.ts';
+import { whatNowLine } from './pod-diagnostics.ts';
 import {
   approvalEnd,
   deploymentIn,

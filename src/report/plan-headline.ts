@@ -1,6 +1,6 @@
-import type { Outcome, PlanDetails } from '../core/outcome.ts';
-import { type RollbackCause, type RollbackRisk, rollbackRiskOf } from '../core/rollback-risk.ts';
-import { formatDuration } from '../core/text/format.ts';
+import { type RollbackCause, type RollbackRisk, rollbackRiskOf } from '../findings/rollback-risk.ts';
+import type { Outcome, PlanDetails } from '../rollout/model/outcome.ts';
+import { formatDuration } from '../util/format.ts';
 import { type Inline, say } from './inline.ts';
 import { deploymentIn, versions } from './subject.ts';
 

@@ -1,9 +1,9 @@
-import { namesOf } from '../core/placeholder-names.ts';
-import type { Plan, Target } from '../core/plan.ts';
-import { rounded } from '../core/promql/arithmetic.ts';
-import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../core/spec.ts';
-import { placeholdersIn } from '../core/text/placeholders.ts';
-import type { Arm } from '../core/units.ts';
+import { rounded } from '../promql/arithmetic.ts';
+import { namesOf } from '../rollout/model/placeholder-names.ts';
+import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import type { Plan, Target } from '../rollout/model/plan.ts';
+import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../rollout/model/spec.ts';
+import type { Arm } from '../util/units.ts';
 import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
 import { code, type Inline, joined, say, toMarkdown } from './inline.ts';

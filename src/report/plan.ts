@@ -1,19 +1,19 @@
 import { markdownTable } from 'markdown-table';
-import { allOfPlan } from '../core/machine/outside.ts';
-import { isInPlace } from '../core/machine/phases/in-place.ts';
-import type { Peak, PlanDetails } from '../core/outcome.ts';
-import type { Plan } from '../core/plan.ts';
-import { formatAmount, formatDuration, formatWeight } from '../core/text/format.ts';
+import { allOfPlan } from '../rollout/machine/bypass-traffic.ts';
+import { isInPlace } from '../rollout/machine/phases/in-place.ts';
+import type { Peak, PlanDetails } from '../rollout/model/outcome.ts';
+import type { Plan } from '../rollout/model/plan.ts';
+import { formatAmount, formatDuration, formatWeight } from '../util/format.ts';
 import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
-import { engineLine } from './follow/sections.ts';
-import { foresightSections } from './foresight.ts';
+import { engineLine } from './external/sections.ts';
+import { foresightSections } from './forecast.ts';
 import { code, type Inline, joined, link, say, toMarkdown } from './inline.ts';
-import { storeLines, withStoreText } from './late-store.ts';
 import { metricsSection } from './plan-metrics.ts';
+import { aheadLine, podsPlanLine } from './pod-diagnostics.ts';
 import { previewPlanLine } from './preview.ts';
+import { storeLines, withStoreText } from './provider-delay.ts';
 import { findingSections } from './rejected.ts';
-import { aheadLine, podsPlanLine } from './signs.ts';
 import { besideText, routeNames, versions } from './subject.ts';
 import { plannedWorkflows } from './workflows.ts';
 

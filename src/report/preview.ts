@@ -1,7 +1,7 @@
-import type { Plan } from '../core/plan.ts';
-import type { Rollout } from '../core/rollout.ts';
-import { curlOption } from '../core/text/cohort.ts';
-import type { Cohort } from '../core/traffic.ts';
+import { curlOption } from '../rollout/model/cohort-text.ts';
+import type { Plan } from '../rollout/model/plan.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Cohort } from '../rollout/model/traffic.ts';
 import { code, type Inline, say, strong, toMarkdown } from './inline.ts';
 
 const askedBy = ({ kind, name, value }: Cohort): Inline =>

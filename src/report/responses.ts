@@ -1,6 +1,6 @@
 // What both versions answered, whether or not it decided anything.
-import { MATTERS, meanSlowdown, msPerUnit } from '../core/judgement/slowdown.ts';
-import { answeredAndDue } from '../core/judgement/unanswered.ts';
+import { MATTERS, meanSlowdown, msPerUnit } from '../analysis/slowdown.ts';
+import { answeredAndDue } from '../analysis/unanswered.ts';
 import {
   addCounts,
   boundsIn,
@@ -17,11 +17,11 @@ import {
   slowerThan,
   totalIn,
   totalOf,
-} from '../core/readings.ts';
-import type { MetricState, Rollout } from '../core/rollout.ts';
-import type { LatencySpec } from '../core/spec.ts';
-import { formatCount, formatNumber, formatRatio } from '../core/text/format.ts';
-import type { Arm } from '../core/units.ts';
+} from '../rollout/model/readings.ts';
+import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
+import type { LatencySpec } from '../rollout/model/spec.ts';
+import { formatCount, formatNumber, formatRatio } from '../util/format.ts';
+import type { Arm } from '../util/units.ts';
 import { type Section, section } from './document.ts';
 import { code, type Inline, joined, say, strong, toMarkdown } from './inline.ts';
 

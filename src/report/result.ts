@@ -1,8 +1,8 @@
-import type { FirstRelease, Outcome, Status } from '../core/outcome.ts';
-import { REASONS, type Reason } from '../core/reason.ts';
-import type { Rollout, StepRecord } from '../core/rollout.ts';
-import { unreachable } from '../core/units.ts';
-import { type ResultForesight, resultForesight } from './foresight-result.ts';
+import type { FirstRelease, Outcome, Status } from '../rollout/model/outcome.ts';
+import { REASONS, type Reason } from '../rollout/model/reason.ts';
+import type { Rollout, StepRecord } from '../rollout/model/rollout.ts';
+import { unreachable } from '../util/units.ts';
+import { type ResultForesight, resultForesight } from './forecast-result.ts';
 import { harmOf } from './harm.ts';
 import { isoTime } from './numbers.ts';
 import { type ResultRollout, resultRollouts } from './overview.ts';

@@ -1,9 +1,9 @@
-import { nextStepAfter } from '../core/next-step.ts';
-import { isSameImage } from '../core/objects/image-name.ts';
-import type { ContainerImage } from '../core/plan.ts';
-import type { Rollout } from '../core/rollout.ts';
-import { formatCount, formatDuration, formatTime, formatWeight } from '../core/text/format.ts';
-import type { Ms } from '../core/units.ts';
+import { nextStepAfter } from '../findings/advice-by-reason.ts';
+import { isSameImage } from '../kube/objects/image-name.ts';
+import type { ContainerImage } from '../rollout/model/plan.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import { formatCount, formatDuration, formatTime, formatWeight } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
 import { harmLine } from './harm.ts';
 import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from './inline.ts';
 import { clockMinute, exactDuration, instant } from './numbers.ts';

@@ -1,13 +1,13 @@
-import { isOldVersion } from '../core/machine/phases/in-place.ts';
-import { isSameImage } from '../core/objects/image-name.ts';
-import { groupOf, type ObjectRef } from '../core/objects/objects.ts';
-import type { Outcome } from '../core/outcome.ts';
-import type { ContainerImage, Plan, PlannedStep, Target } from '../core/plan.ts';
-import type { Rollout, StepMetric, StepRecord, Wait } from '../core/rollout.ts';
-import type { MetricSpec } from '../core/spec.ts';
-import { formatWeight } from '../core/text/format.ts';
-import type { Rung } from '../core/traffic.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../core/units.ts';
+import { isSameImage } from '../kube/objects/image-name.ts';
+import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
+import { isOldVersion } from '../rollout/machine/phases/in-place.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
+import type { ContainerImage, Plan, PlannedStep, Target } from '../rollout/model/plan.ts';
+import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
+import type { MetricSpec } from '../rollout/model/spec.ts';
+import type { Rung } from '../rollout/model/traffic.ts';
+import { formatWeight } from '../util/format.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
 import { code, type Inline, say } from './inline.ts';
 
 /** What a report is about: a rollout under way, or how a run ended. */

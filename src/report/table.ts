@@ -1,8 +1,8 @@
 import { markdownTable } from 'markdown-table';
-import type { PlannedStep } from '../core/plan.ts';
-import type { Rollout, StepMetric, StepRecord, Wait } from '../core/rollout.ts';
-import type { MetricSpec } from '../core/spec.ts';
-import { formatRatio as percent, formatWeight as share } from '../core/text/format.ts';
+import type { PlannedStep } from '../rollout/model/plan.ts';
+import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
+import type { MetricSpec } from '../rollout/model/spec.ts';
+import { formatRatio as percent, formatWeight as share } from '../util/format.ts';
 import { asker } from './audit.ts';
 import { cut } from './escape.ts';
 import { code, type Inline, joined, NOTHING, say, strong, toMarkdown } from './inline.ts';

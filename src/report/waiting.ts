@@ -1,11 +1,11 @@
-import { countsCohort } from '../core/cohort.ts';
-import { waitsForApproval } from '../core/machine/waiting.ts';
-import type { Rollout, Unwatched, Wait } from '../core/rollout.ts';
-import { formatDuration, formatWeight } from '../core/text/format.ts';
-import type { Ms } from '../core/units.ts';
+import { waitsForApproval } from '../rollout/machine/waiting.ts';
+import { countsCohort } from '../rollout/model/cohort.ts';
+import type { Rollout, Unwatched, Wait } from '../rollout/model/rollout.ts';
+import { formatDuration, formatWeight } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
+import { canaryEnds, ways } from './commands.ts';
 import { code, type Inline, joined, prose, say, strong } from './inline.ts';
 import { clockMinute, clockTime, instant, instantOfDay } from './numbers.ts';
-import { canaryEnds, ways } from './steer.ts';
 import { approvalEnd, holdEnd, isNewStable, mostPressing, pausedBy, versions } from './subject.ts';
 
 /** What a rollout that is open waits for, until when, who can end it and how. */

@@ -1,9 +1,9 @@
 import { markdownTable } from 'markdown-table';
-import { checkJobRef } from '../core/objects/check-job.ts';
-import { type AskedWorkflow, isJob, testKind } from '../core/own-checks.ts';
-import type { Plan } from '../core/plan.ts';
-import type { Rollout } from '../core/rollout.ts';
-import { formatDuration, formatWeight } from '../core/text/format.ts';
+import { checkJobRef } from '../kube/objects/check-job.ts';
+import { type AskedWorkflow, isJob, testKind } from '../rollout/model/checks.ts';
+import type { Plan } from '../rollout/model/plan.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import { formatDuration, formatWeight } from '../util/format.ts';
 import { type Section, section } from './document.ts';
 import { code, type Inline, NOTHING, prose, runLink, say, toMarkdown } from './inline.ts';
 import { isoTime } from './numbers.ts';

@@ -1,5 +1,5 @@
-import { conditionOf } from '../core/objects/conditions.ts';
-import { addAt } from '../core/objects/json-patch.ts';
+import { conditionOf } from '../kube/objects/conditions.ts';
+import { addAt } from '../kube/objects/json-patch.ts';
 import {
   type KubeObject,
   type ObjectRef,
@@ -7,17 +7,17 @@ import {
   objectRef,
   type ResourceKind,
   refText,
-} from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../core/text/shape.ts';
-import { ok, problem } from '../core/units.ts';
+} from '../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { routeFinding, splitsConnections } from './shared/findings.ts';
-import type { Dialect, Route, Rule, Sides } from './weighted/dialect.ts';
-import { addAfter, copyOf, type Described, readEntries, removeEntry, roleOf } from './weighted/entries.ts';
-import { weightedRouter } from './weighted/router.ts';
-import { ofRole } from './weighted/rules.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../util/shape.ts';
+import { ok, problem } from '../util/units.ts';
+import { routeFinding, splitsConnections } from './base/findings.ts';
+import type { Dialect, Route, Rule, Sides } from './base/weighted/dialect.ts';
+import { addAfter, copyOf, type Described, readEntries, removeEntry, roleOf } from './base/weighted/entries.ts';
+import { weightedRouter } from './base/weighted/router.ts';
+import { ofRole } from './base/weighted/rules.ts';
 
 const API_VERSION = 'appmesh.k8s.aws/v1beta2';
 

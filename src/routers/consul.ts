@@ -1,16 +1,16 @@
-import { conditionOf } from '../core/objects/conditions.ts';
-import { type KubeObject, refText } from '../core/objects/objects.ts';
-import type { Finding } from '../core/reason.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../core/text/shape.ts';
-import type { Verification } from '../core/traffic.ts';
-import { ok, problem } from '../core/units.ts';
+import { conditionOf } from '../kube/objects/conditions.ts';
+import { type KubeObject, refText } from '../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { routeFinding } from './shared/findings.ts';
-import type { Unsplit } from './shared/kinds.ts';
-import { complaint } from './shared/status.ts';
-import type { Dialect, Route, Sides } from './weighted/dialect.ts';
-import { type Described, type Listing, namedEntries, readEntries, roleOf } from './weighted/entries.ts';
-import { weightedRouter } from './weighted/router.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Verification } from '../rollout/model/traffic.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../util/shape.ts';
+import { ok, problem } from '../util/units.ts';
+import { routeFinding } from './base/findings.ts';
+import type { Unsplit } from './base/kinds.ts';
+import { complaint } from './base/status.ts';
+import type { Dialect, Route, Sides } from './base/weighted/dialect.ts';
+import { type Described, type Listing, namedEntries, readEntries, roleOf } from './base/weighted/entries.ts';
+import { weightedRouter } from './base/weighted/router.ts';
 
 // Where a file is cited alone, it is of github.com/hashicorp/consul-k8s at a507b1d (2.1.0-dev), below control-plane/;
 // where it begins with agent/, of github.com/hashicorp/consul 1.22.0.

@@ -1,5 +1,6 @@
-import { isTrue } from '../core/objects/conditions.ts';
-import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../core/objects/json-patch.ts';
+import { isTrue } from '../kube/objects/conditions.ts';
+import { type Guard, type Mark, markOn, markPath } from '../kube/objects/fencing-tokens.ts';
+import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../kube/objects/json-patch.ts';
 import {
   conditionNow,
   type Entry,
@@ -12,18 +13,17 @@ import {
   placesIn,
   templateOf,
   trafficOf,
-} from '../core/objects/knative.ts';
-import { type Guard, type Mark, markOn, markPath } from '../core/objects/marks.ts';
-import { type KubeObject, type ObjectRef, objectIn, refKey, refText, type Seen } from '../core/objects/objects.ts';
-import type { Target } from '../core/plan.ts';
-import type { Finding } from '../core/reason.ts';
-import { formatWeight } from '../core/text/format.ts';
-import { canonical, fieldsOf, listOf, textOf } from '../core/text/shape.ts';
-import { type Verification, weightOnly } from '../core/traffic.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../core/units.ts';
+} from '../kube/objects/knative.ts';
+import { type KubeObject, type ObjectRef, objectIn, refKey, refText, type Seen } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { isClaimed, objectFindings, routeFinding } from './shared/findings.ts';
-import { kindPermissions } from './shared/kinds.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { type Verification, weightOnly } from '../rollout/model/traffic.ts';
+import { formatWeight } from '../util/format.ts';
+import { canonical, fieldsOf, listOf, textOf } from '../util/shape.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../util/units.ts';
+import { isClaimed, objectFindings, routeFinding } from './base/findings.ts';
+import { kindPermissions } from './base/kinds.ts';
 
 const KIND: TrafficRouter['kinds'][number] = { ...KNATIVE, aliases: ['ksvc', 'kservice'], versions: ['v1'] };
 const LIST = '/spec/traffic';

@@ -1,5 +1,5 @@
-import { addAt, jsonPatch, type Operation, testOf } from '../core/objects/json-patch.ts';
-import { type Mark, markPath } from '../core/objects/marks.ts';
+import { type Mark, markPath } from '../kube/objects/fencing-tokens.ts';
+import { addAt, jsonPatch, type Operation, testOf } from '../kube/objects/json-patch.ts';
 import {
   DEPLOYMENT,
   ENDPOINT_SLICE,
@@ -14,16 +14,16 @@ import {
   refText,
   SERVICE,
   type Seen,
-} from '../core/objects/objects.ts';
-import { isUntouched } from '../core/objects/pair.ts';
-import type { Target } from '../core/plan.ts';
-import { podShare, podsFor } from '../core/pod-share.ts';
-import type { Finding } from '../core/reason.ts';
-import { formatWeight } from '../core/text/format.ts';
-import { countOf, fieldsOf, listOf, textOf } from '../core/text/shape.ts';
-import { type Traffic, type Verification, weightOnly } from '../core/traffic.ts';
-import { type BasisPoints, type Json, ok, problem } from '../core/units.ts';
+} from '../kube/objects/objects.ts';
+import { isUntouched } from '../kube/objects/pair.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import { podShare, podsFor } from '../rollout/model/pod-share.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { type Traffic, type Verification, weightOnly } from '../rollout/model/traffic.ts';
+import { formatWeight } from '../util/format.ts';
+import { countOf, fieldsOf, listOf, textOf } from '../util/shape.ts';
+import { type BasisPoints, type Json, ok, problem } from '../util/units.ts';
 
 const stableRef = (target: Target): ObjectRef => objectRef(DEPLOYMENT, target.namespace, target.deployment);
 const canaryRef = (target: Target): ObjectRef => objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment);

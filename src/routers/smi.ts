@@ -1,11 +1,11 @@
-import type { Finding } from '../core/reason.ts';
-import { canonical, type Fields, fieldsOf, textOf } from '../core/text/shape.ts';
-import { ok, problem } from '../core/units.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { routeFinding } from './shared/findings.ts';
-import type { Dialect, Rule, Sides } from './weighted/dialect.ts';
-import { type Described, NONE_IF_ABSENT, namedEntries, readEntries, roleOf } from './weighted/entries.ts';
-import { weightedRouter } from './weighted/router.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { canonical, type Fields, fieldsOf, textOf } from '../util/shape.ts';
+import { ok, problem } from '../util/units.ts';
+import { routeFinding } from './base/findings.ts';
+import type { Dialect, Rule, Sides } from './base/weighted/dialect.ts';
+import { type Described, NONE_IF_ABSENT, namedEntries, readEntries, roleOf } from './base/weighted/entries.ts';
+import { weightedRouter } from './base/weighted/router.ts';
 
 /** v1alpha1 writes weights as quantities (`500m`) and is left out. */
 const KIND: RouteKind = {

@@ -1,5 +1,5 @@
 import type { Workload } from '../ports/workload.ts';
-import { deploymentWorkload } from './deployment.ts';
+import { deploymentWorkload } from './deployment/index.ts';
 import { knativeWorkload } from './knative/knative.ts';
 
 /** Every kind of workload that can be rolled out. */

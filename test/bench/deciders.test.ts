@@ -4,7 +4,7 @@ import { createRandom } from '../../bench/judgement/random.ts';
 import { argo, flagger } from '../../bench/judgement/rivals.ts';
 import { waldFloor } from '../../bench/judgement/wald.ts';
 import type { World } from '../../bench/judgement/world.ts';
-import type { Calibration } from '../../src/core/plan.ts';
+import type { Calibration } from '../../src/rollout/model/plan.ts';
 
 /** 1000 requests a second without chance; the canary's failure ratio by the second, and every weight that was asked for. */
 const scripted = (

@@ -9,7 +9,7 @@ import {
   STABLE_PODS,
   type Traffic,
 } from '../../bench/judgement/world.ts';
-import { addTallies } from '../../src/core/judgement/evidence.ts';
+import { addTallies } from '../../src/analysis/evidence.ts';
 
 const scenario: Scenario = { ...CALM, rate: 1_000, base: 0.01 };
 

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { configJsonSchema } from '../../src/config/inputs/config-file-shape.ts';
 import { type ConfigRead, readSpec } from '../../src/config/read.ts';
 import { renderIssue } from '../../src/config/text/render.ts';
-import type { Spec } from '../../src/core/spec.ts';
+import type { Spec } from '../../src/rollout/model/spec.ts';
 import { CATALOGUE } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { measure } from '../../src/core/judgement/threshold.ts';
-import type { BoundQuery } from '../../src/core/sample.ts';
+import { measure } from '../../src/analysis/threshold.ts';
+import type { BoundQuery } from '../../src/rollout/model/sample.ts';
 import { cases } from '../many.ts';
-import { measured, NOW, signal } from '../metrics/pods.ts';
-import { samplesOf, storeWith } from '../metrics/stores.ts';
+import { measured, NOW, signal } from '../providers/pods.ts';
+import { samplesOf, storeWith } from '../providers/stores.ts';
 import { readGate } from './gate.ts';
 
 const SEEDED = { seed: 20_261_226, numRuns: cases(200, 2_000) };

@@ -1,5 +1,5 @@
 import { readSpec } from '../../src/config/read.ts';
-import type { MeasuredSpec } from '../../src/core/spec.ts';
+import type { MeasuredSpec } from '../../src/rollout/model/spec.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
 
 export interface Gate {

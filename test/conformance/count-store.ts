@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Hit } from '../../sandbox/stores/counting.ts';
 import { RETRY_AFTER_MS, type Trouble } from '../../sandbox/stores/index.ts';
 import { STORE_KEY } from '../../sandbox/stores/usages.ts';
-import type { Sample } from '../../src/core/sample.ts';
+import type { Sample } from '../../src/rollout/model/sample.ts';
 import { CANARY, type Opened, STABLE } from './count-store-subject.ts';
 
 const hits = (

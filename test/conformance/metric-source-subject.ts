@@ -1,7 +1,7 @@
-import type { Endpoint } from '../../src/core/endpoint.ts';
-import { listRef, POD } from '../../src/core/objects/objects.ts';
-import type { BoundQuery, Sample } from '../../src/core/sample.ts';
-import type { MetricSource, SourceCheck } from '../../src/ports/metric-source.ts';
+import { listRef, POD } from '../../src/kube/objects/objects.ts';
+import type { MetricSource, SourceCheck } from '../../src/ports/metrics-provider.ts';
+import type { Endpoint } from '../../src/rollout/model/endpoint.ts';
+import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 
 type Points = readonly (readonly [at: number, value: number])[];
 type Labels = Readonly<Record<string, string>>;

@@ -1,11 +1,11 @@
 import type fc from 'fast-check';
-import { type Guard, MARK_PREFIX, markField } from '../../src/core/objects/marks.ts';
-import { type KubeObject, type ObjectRef, type Request, refKey } from '../../src/core/objects/objects.ts';
-import type { Target } from '../../src/core/plan.ts';
-import type { ReasonCode } from '../../src/core/reason.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
-import type { BasisPoints, Json } from '../../src/core/units.ts';
+import { type Guard, MARK_PREFIX, markField } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, type ObjectRef, type Request, refKey } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
+import type { Target } from '../../src/rollout/model/plan.ts';
+import type { ReasonCode } from '../../src/rollout/model/reason.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import type { BasisPoints, Json } from '../../src/util/units.ts';
 import type { OneBackend } from './router-one-backend.ts';
 import { type OnWrite, objectAt, seenOf, sendAll, type World, write } from './world.ts';
 

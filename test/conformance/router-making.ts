@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { MANAGED_BY, MANAGER } from '../../src/core/objects/made.ts';
-import { guardOf, markOn } from '../../src/core/objects/marks.ts';
-import { type ObjectRef, type Request, refKey } from '../../src/core/objects/objects.ts';
+import { guardOf, markOn } from '../../src/kube/objects/fencing-tokens.ts';
+import { MANAGED_BY, MANAGER } from '../../src/kube/objects/managed.ts';
+import { type ObjectRef, type Request, refKey } from '../../src/kube/objects/objects.ts';
 import { checkedWrite, driverOf, type RouterFixture, unmark } from './router-fixture.ts';
 import { objectAt, send, sendAll, type World, without, write } from './world.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { driverOf, type RouterFixture } from './router-fixture.ts';
 import type { World } from './world.ts';
 

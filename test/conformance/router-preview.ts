@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { type ObjectRef, type Request, refKey } from '../../src/core/objects/objects.ts';
-import type { Target } from '../../src/core/plan.ts';
-import type { Cohort, Traffic } from '../../src/core/traffic.ts';
-import type { Json } from '../../src/core/units.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { type ObjectRef, type Request, refKey } from '../../src/kube/objects/objects.ts';
+import type { Target } from '../../src/rollout/model/plan.ts';
+import type { Cohort, Traffic } from '../../src/rollout/model/traffic.ts';
+import type { Json } from '../../src/util/units.ts';
 import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
 import { objectAt, send, sendAll, type World, write } from './world.ts';
 

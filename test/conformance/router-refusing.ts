@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { driverOf, type RouterFixture } from './router-fixture.ts';
 
 /** What a router has to refuse before the first write, and what it says that it cannot do. */

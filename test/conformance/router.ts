@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import type { Request } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
-import type { BasisPoints, Json } from '../../src/core/units.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import type { Request } from '../../src/kube/objects/objects.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import type { BasisPoints, Json } from '../../src/util/units.ts';
 import { patched } from '../fakes/json-patch.ts';
 import { cases } from '../many.ts';
 import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { BoundQuery, Sample } from '../../src/core/sample.ts';
-import type { Arm } from '../../src/core/units.ts';
-import type { MetricSource } from '../../src/ports/metric-source.ts';
+import type { MetricSource } from '../../src/ports/metrics-provider.ts';
+import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
+import type { Arm } from '../../src/util/units.ts';
 
 /** Counters as a pod, or the router, shows them: of each arm by status code. */
 export type Shown = Readonly<Record<Arm, Readonly<Record<string, number>>>>;

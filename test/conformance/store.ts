@@ -1,11 +1,11 @@
 import { beforeAll, expect, test } from 'vitest';
-import { CONFIG_MAP, LEASE, objectRef } from '../../src/core/objects/objects.ts';
-import { connect as connectCluster } from '../../src/kube/cluster.ts';
-import { listOpen } from '../../src/kube/open-rollouts.ts';
-import { createStore } from '../../src/kube/store.ts';
+import { connect as connectCluster } from '../../src/kube/client/cluster.ts';
+import { CONFIG_MAP, LEASE, objectRef } from '../../src/kube/objects/objects.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
-import type { Store } from '../../src/ports/store.ts';
+import type { Store } from '../../src/ports/state-store.ts';
+import { listOpen } from '../../src/rollout/state/open-rollouts.ts';
+import { createStore } from '../../src/rollout/state/state-store.ts';
 import { aPlan, aRollout } from '../fakes/rollout.ts';
 import type { Entrance, Rule } from './api-client.ts';
 

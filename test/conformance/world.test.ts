@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { addAt, jsonPatch, type Operation, removeAt, testAbsent, testOf } from '../../src/core/objects/json-patch.ts';
-import { objectRef } from '../../src/core/objects/objects.ts';
+import { addAt, jsonPatch, type Operation, removeAt, testAbsent, testOf } from '../../src/kube/objects/json-patch.ts';
+import { objectRef } from '../../src/kube/objects/objects.ts';
 import { checkedWrite } from './router-fixture.ts';
 import { sendAll, type World, worldOf } from './world.ts';
 

@@ -6,8 +6,8 @@ import {
   type Request,
   refKey,
   type Seen,
-} from '../../src/core/objects/objects.ts';
-import { canonical } from '../../src/core/text/shape.ts';
+} from '../../src/kube/objects/objects.ts';
+import { canonical } from '../../src/util/shape.ts';
 import { patched } from '../fakes/json-patch.ts';
 
 /** Objects as an API server would hold them. What a test changes is a new world. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
-import { CHECKS } from '../../src/checks/index.ts';
-import { REASONS } from '../../src/core/reason.ts';
+import { REASONS } from '../../src/rollout/model/reason.ts';
+import { CHECKS } from '../../src/rules/index.ts';
 
 const suite = files('e2e/suites/clusters/*.ts').map(textOf).join('\n');
 const names = CHECKS.map(({ name }) => name);

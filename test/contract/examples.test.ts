@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { readSpec } from '../../src/config/read.ts';
 import { renderIssue } from '../../src/config/text/render.ts';
-import { groupOf } from '../../src/core/objects/objects.ts';
-import { PRESET_NAMES } from '../../src/metrics/presets/index.ts';
-import { STORES } from '../../src/metrics/stores/index.ts';
+import { groupOf } from '../../src/kube/objects/objects.ts';
+import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
+import { STORES } from '../../src/providers/vendors/index.ts';
 import { routeKinds } from '../../src/routers/index.ts';
 import { type Example, examples, isOurs, mapOf, usesIn, workflows } from './examples.ts';
 

@@ -16,7 +16,7 @@ const allLoadedBy = (file: string): ReadonlySet<string> => {
 };
 
 test('the first line waits for no client library and no schema', () => {
-  const libraries = [...allLoadedBy('src/start.ts')].filter((name) => !/^(src\/|node:)/.test(name));
+  const libraries = [...allLoadedBy('src/action/start.ts')].filter((name) => !/^(src\/|node:)/.test(name));
 
   // Secrets are found in a kubeconfig, and hidden before anything is said.
   expect(libraries.sort()).toEqual(['fastest-levenshtein', 'yaml']);

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
-import { snippetFor } from '../../src/checks/gitops/snippets.ts';
-import { objectRef } from '../../src/core/objects/objects.ts';
-import type { Owner } from '../../src/core/objects/owner.ts';
+import { objectRef } from '../../src/kube/objects/objects.ts';
+import type { Owner } from '../../src/kube/objects/owner.ts';
 import { routers } from '../../src/routers/index.ts';
-import { aPlan } from '../core/plan.ts';
+import { snippetFor } from '../../src/rules/gitops/snippets.ts';
+import { aPlan } from '../rollout/plan.ts';
 
 const PAGE = 'docs/gitops.md';
 const ROUTE = objectRef(

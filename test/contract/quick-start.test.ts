@@ -1,7 +1,7 @@
 // What a reader copies must work as it stands.
 import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
-import { loadKubeconfig } from '../../src/kube/kubeconfig.ts';
+import { loadKubeconfig } from '../../src/kube/kubeconfig/load.ts';
 import { examples, isMap, isOurs, listOf, mapOf, usesIn, workflowFiles } from './examples.ts';
 
 const documents = files('*.md', 'docs/**/*.md');

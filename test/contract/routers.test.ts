@@ -6,10 +6,10 @@ import { ROWS } from '../../e2e/suites/routers/rows.ts';
 import { files, importsOf, textOf } from '../../scripts/sources.ts';
 import { readRoute } from '../../src/config/release/routes.ts';
 import { inputTree } from '../../src/config/text/tree.ts';
-import { groupOf } from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
+import { groupOf } from '../../src/kube/objects/objects.ts';
 import { routeKinds, routers } from '../../src/routers/index.ts';
 import { REFUSED_ROUTES, WORDS_INSTEAD } from '../../src/routers/refused.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 
 const words = routeKinds.flatMap(({ kind }) => kind.aliases);
 const catalogue = {

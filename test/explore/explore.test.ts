@@ -10,8 +10,8 @@ import type { Schedule } from '../../explore/schedule.ts';
 import { shrink } from '../../explore/shrink.ts';
 import { linesOf } from '../../explore/words.ts';
 import { startVirtual } from '../../sandbox/virtual/index.ts';
-import { program } from '../../src/program.ts';
-import { start } from '../../src/start.ts';
+import { program } from '../../src/action/program.ts';
+import { start } from '../../src/action/start.ts';
 
 /** A few of many; `npm run explore` plays as many as there is time for. */
 const SEEDS = [30, 61];

@@ -1,5 +1,5 @@
-import type { KubeObject, ListRef, ObjectRef, Request } from '../../src/core/objects/objects.ts';
-import { refKey } from '../../src/core/objects/objects.ts';
+import type { KubeObject, ListRef, ObjectRef, Request } from '../../src/kube/objects/objects.ts';
+import { refKey } from '../../src/kube/objects/objects.ts';
 import type { AccessQuestion, CallProblem, CallResult, Cluster, WatchEvent } from '../../src/ports/cluster.ts';
 import { patched } from './json-patch.ts';
 

@@ -1,4 +1,4 @@
-import type { Conduct } from '../../src/core/spec.ts';
+import type { Conduct } from '../../src/rollout/model/spec.ts';
 
 /** Nobody is asked, nothing is waited for. */
 export const CONDUCT: Conduct = {

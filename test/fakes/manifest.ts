@@ -1,5 +1,5 @@
-import type { Manifest } from '../../src/core/spec.ts';
-import type { Json } from '../../src/core/units.ts';
+import type { Manifest } from '../../src/rollout/model/spec.ts';
+import type { Json } from '../../src/util/units.ts';
 
 type Members = { readonly [member: string]: Json };
 

@@ -1,8 +1,8 @@
-import { startRollout } from '../../src/core/machine/start.ts';
-import type { Plan } from '../../src/core/plan.ts';
-import type { Observation, Rollout, StepMetric, StepRecord, Tally } from '../../src/core/rollout.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
-import type { Arm } from '../../src/core/units.ts';
+import { startRollout } from '../../src/rollout/machine/start.ts';
+import type { Plan } from '../../src/rollout/model/plan.ts';
+import type { Observation, Rollout, StepMetric, StepRecord, Tally } from '../../src/rollout/model/rollout.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import type { Arm } from '../../src/util/units.ts';
 import { CONDUCT } from './conduct.ts';
 
 /** Instants of the stories told in tests: 2026-03-01, `at('10:02:05')` UTC. */

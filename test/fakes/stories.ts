@@ -1,8 +1,8 @@
-import type { Entry } from '../../src/core/journal.ts';
-import type { Outcome } from '../../src/core/outcome.ts';
-import type { Rollout } from '../../src/core/rollout.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
 import type { PodNote } from '../../src/ports/reporter.ts';
+import type { Entry } from '../../src/rollout/model/journal.ts';
+import type { Outcome } from '../../src/rollout/model/outcome.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { FIRST_STORIES } from './first-stories.ts';
 import { anObservation, aPlan, aRollout, aStep, at, counted, latency } from './rollout.ts';
 

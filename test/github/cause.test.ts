@@ -2,9 +2,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { workflowRunEvent } from '../../sandbox/github/events.ts';
 import type { GitHub } from '../../sandbox/github/index.ts';
 import { userOf } from '../../sandbox/github/people.ts';
-import { findAsker, mayNotRelease } from '../../src/github/asker.ts';
-import { causeOf } from '../../src/github/cause.ts';
+import { findAsker, mayNotRelease } from '../../src/github/actor.ts';
 import type { RunContext } from '../../src/github/context.ts';
+import { causeOf } from '../../src/github/event-trust.ts';
 import { clientOf, empty, openGitHub } from './commented.ts';
 import { aContext } from './server.ts';
 

@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { GitHub } from '../../sandbox/github/index.ts';
-import type { Asked } from '../../src/core/command.ts';
 import { fitsRollout, type Proof, parseCommandLine, provenCommand } from '../../src/github/chatops.ts';
 import type { RunContext } from '../../src/github/context.ts';
+import type { Asked } from '../../src/rollout/model/command.ts';
 import { aPlan, aRollout } from '../fakes/rollout.ts';
 import { clientOf, contextOf, empty, openGitHub, saying, WRITTEN_AT } from './commented.ts';
 import { aContext } from './server.ts';

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { pieceRedactor } from '../../src/core/text/redact.ts';
+import { createLog } from '../../src/action/runner/log.ts';
 import { createClient } from '../../src/github/client.ts';
-import { createLog } from '../../src/github/log.ts';
-import { startServer } from '../net/server.ts';
+import { pieceRedactor } from '../../src/util/redact.ts';
+import { startServer } from '../util/http/server.ts';
 
 const TOKEN = 'ghs_Xk29fLq7Zw01mNb4RtYu';
 

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { RunContext } from '../../src/github/context.ts';
-import { createWaits, WAIT_LIMITS, type Waits } from '../../src/github/waits.ts';
+import { createWaits, WAIT_LIMITS, type Waits } from '../../src/github/time-budget.ts';
 
 export interface Call {
   readonly method: string;

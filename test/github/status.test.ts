@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Outcome } from '../../src/core/outcome.ts';
 import { createClient } from '../../src/github/client.ts';
 import { resolveContext } from '../../src/github/context.ts';
 import { createStatusReporter } from '../../src/github/status.ts';
+import type { Outcome } from '../../src/rollout/model/outcome.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { promoted, rolledBack, STORIES } from '../fakes/stories.ts';
 import { aContext, type FakeGitHub, playGitHub } from './server.ts';

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Outcome } from '../../src/core/outcome.ts';
-import { rejection } from '../../src/core/rejection.ts';
-import type { Rollout } from '../../src/core/rollout.ts';
 import { createClient } from '../../src/github/client.ts';
 import { commentEventOf } from '../../src/github/comment-event.ts';
 import type { RunContext } from '../../src/github/context.ts';
 import { withPullRequest } from '../../src/github/pull-request.ts';
 import { buildReporters } from '../../src/github/reporters.ts';
+import type { Outcome } from '../../src/rollout/model/outcome.ts';
+import { rejection } from '../../src/rollout/model/rejection.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { aPlan, at } from '../fakes/rollout.ts';
 import { promoted } from '../fakes/stories.ts';
 import { aContext, type Call, commentStore, type FakeGitHub, playGitHub, within } from './server.ts';

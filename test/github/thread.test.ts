@@ -1,12 +1,12 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { GitHub } from '../../sandbox/github/index.ts';
-import type { Outcome } from '../../src/core/outcome.ts';
-import { rejection } from '../../src/core/rejection.ts';
-import type { Rollout } from '../../src/core/rollout.ts';
-import { findAsker, whoAsks } from '../../src/github/asker.ts';
+import { findAsker, whoAsks } from '../../src/github/actor.ts';
 import type { GitHubClient } from '../../src/github/client.ts';
+import { openThread } from '../../src/github/command-reply.ts';
 import type { RunContext } from '../../src/github/context.ts';
-import { openThread } from '../../src/github/thread.ts';
+import type { Outcome } from '../../src/rollout/model/outcome.ts';
+import { rejection } from '../../src/rollout/model/rejection.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { clientOf, contextOf, empty, openGitHub, saying } from './commented.ts';
 import { aContext } from './server.ts';

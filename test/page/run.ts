@@ -11,7 +11,7 @@ import axe from 'axe-core';
 import type { Page } from 'playwright-core';
 import { DESKTOP, findBrowser, inBrowser, PHONE, takePicture } from '../../e2e/harness/browser.ts';
 import { createLedger } from '../../e2e/harness/claims.ts';
-import { renderPage } from '../../src/fleet/page/render.ts';
+import { renderPage } from '../../src/report/page/render.ts';
 import { writeExample } from './releases.ts';
 
 const { values } = parseArgs({ options: { picture: { type: 'boolean', default: false } } });

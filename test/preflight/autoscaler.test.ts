@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, refText, SCALED_OBJECT } from '../../src/core/objects/objects.ts';
-import { readAll } from '../../src/drive/read.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, refText, SCALED_OBJECT } from '../../src/kube/objects/objects.ts';
+import { readAll } from '../../src/kube/objects/read.ts';
 import type { AccessQuestion } from '../../src/ports/cluster.ts';
-import { checkAutoscalerRights } from '../../src/preflight/check-target-rights.ts';
 import { dryRun, plannedWrites } from '../../src/preflight/dry-run.ts';
+import { checkAutoscalerRights } from '../../src/preflight/rbac-target.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
-import { aPlan, aRoute, guard, ROUTE, router, signal } from '../drive/adapters.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
-import { deployment, object, service, targetIn } from '../workloads/world.ts';
+import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
+import { deployment, object, service, targetIn } from '../workloads/deployment/world.ts';
 
 const OBJECTS = [deployment(), service('checkout', { app: 'checkout' })];
 const HPA = object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {

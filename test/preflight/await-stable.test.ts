@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { surveyed } from '../../src/preflight/await-stable.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
-import { signal } from '../drive/adapters.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
-import { deployment, request, service } from '../workloads/world.ts';
+import { signal } from '../rollout/reconciler/adapters.ts';
+import { deployment, request, service } from '../workloads/deployment/world.ts';
 
 const HTTP = service('checkout', { app: 'checkout' });
 const leaving = (object: KubeObject): KubeObject => ({

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { DEPLOYMENT, type KubeObject, objectRef, refKey, type Seen } from '../../src/core/objects/objects.ts';
-import { checkFirst } from '../../src/preflight/check-first.ts';
+import { DEPLOYMENT, type KubeObject, objectRef, refKey, type Seen } from '../../src/kube/objects/objects.ts';
 import { completeManifest } from '../../src/preflight/complete-manifest.ts';
+import { checkFirst } from '../../src/preflight/first-release.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
-import { signal } from '../drive/adapters.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aManifest, POD_TEMPLATE } from '../fakes/manifest.ts';
-import { deployment, request } from '../workloads/world.ts';
+import { signal } from '../rollout/reconciler/adapters.ts';
+import { deployment, request } from '../workloads/deployment/world.ts';
 
 const REF = objectRef(DEPLOYMENT, 'shop', 'checkout');
 const MANIFEST = aManifest();

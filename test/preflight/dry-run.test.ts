@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject, Request } from '../../src/core/objects/objects.ts';
-import { readAll } from '../../src/drive/read.ts';
+import type { KubeObject, Request } from '../../src/kube/objects/objects.ts';
+import { readAll } from '../../src/kube/objects/read.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
 import { dryRun, fieldsOfRequest, plannedWrites } from '../../src/preflight/dry-run.ts';
 import { skipper } from '../../src/routers/skipper/skipper.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
-import { aPlan, aRoute, guard, ROUTE, router, signal } from '../drive/adapters.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
-import { deployment, request, service, targetIn } from '../workloads/world.ts';
+import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
+import { deployment, request, service, targetIn } from '../workloads/deployment/world.ts';
 
 const STABLE = deployment();
 const OBJECTS = [STABLE, service('checkout', { app: 'checkout' })];

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { groupOf, type KubeObject, objectRef, type Permission } from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
+import { groupOf, type KubeObject, objectRef, type Permission } from '../../src/kube/objects/objects.ts';
 import type { RefusedRoute } from '../../src/ports/refused-route.ts';
 import type { RouteKind, TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { chooseRoute } from '../../src/preflight/choose-route.ts';
-import { routePermissions } from '../../src/preflight/route-rights.ts';
-import { router, signal } from '../drive/adapters.ts';
+import { routePermissions } from '../../src/preflight/rbac-routes.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { type FakeCluster, type FakeClusterOptions, fakeCluster } from '../fakes/cluster.ts';
+import { router, signal } from '../rollout/reconciler/adapters.ts';
 
 const kind = (apiVersion: string, name: string, aliases: readonly string[]): RouteKind => ({
   apiVersion,

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import type { Step } from '../../src/core/spec.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { finestWeights } from '../../src/preflight/finest-weight.ts';
+import type { Step } from '../../src/rollout/model/spec.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
 import { openshift } from '../../src/routers/openshift/openshift.ts';
 import { seenOf } from '../conformance/world.ts';
-import { signal } from '../drive/adapters.ts';
 import { type FakeClusterOptions, fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
+import { signal } from '../rollout/reconciler/adapters.ts';
 import { ingress, ingressOf, ingressWorld, path, rule } from '../routers/nginx-ingresses.ts';
 import { targetOf } from '../routers/routes.ts';
 

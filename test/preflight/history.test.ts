@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { BoundQuery, Sample } from '../../src/core/sample.ts';
-import type { MetricSource } from '../../src/ports/metric-source.ts';
+import type { MetricSource } from '../../src/ports/metrics-provider.ts';
 import { readHistory } from '../../src/preflight/history.ts';
+import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 
 const COMMON = {
   arm: 'stable',

@@ -1,10 +1,10 @@
 import type { Cluster } from '../../src/ports/cluster.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import type { PreflightInput } from '../../src/preflight/preflight.ts';
-import { aPlan } from '../core/plan.ts';
-import { router, signal, workload } from '../drive/adapters.ts';
 import { anObservation } from '../fakes/rollout.ts';
 import { aSpec } from '../fakes/spec.ts';
+import { aPlan } from '../rollout/plan.ts';
+import { router, signal, workload } from '../rollout/reconciler/adapters.ts';
 
 /** Finds the Deployment, with all its pods ready. */
 export const healthy: Workload = {

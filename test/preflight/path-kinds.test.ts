@@ -3,8 +3,8 @@ import type { CallResult } from '../../src/ports/cluster.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { pathKinds, pathPermissions } from '../../src/preflight/path-kinds.ts';
 import { rememberServed } from '../../src/preflight/served.ts';
-import { ROUTE, router, signal } from '../drive/adapters.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
+import { ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
 
 const OLD = { apiVersion: 'example.com/v1', kind: 'Plain', plural: 'plains', versions: ['v2', 'v1'] };
 const both: TrafficRouter = { ...router, unsplit: [OLD] };

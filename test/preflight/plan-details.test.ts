@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { BoundQuery, Sample } from '../../src/core/sample.ts';
-import type { MetricSpec } from '../../src/core/spec.ts';
-import type { MetricSource } from '../../src/ports/metric-source.ts';
+import type { MetricSource } from '../../src/ports/metrics-provider.ts';
 import { type DetailParts, planDetails } from '../../src/preflight/plan-details.ts';
 import type { Preflight } from '../../src/preflight/preflight.ts';
-import { ERRORS, LATENCY } from '../core/plan.ts';
-import { aPast, countersOf } from '../core/stable-past.ts';
-import { aPlan, router, workload } from '../drive/adapters.ts';
+import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
+import type { MetricSpec } from '../../src/rollout/model/spec.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
+import { ERRORS, LATENCY } from '../rollout/plan.ts';
+import { aPlan, router, workload } from '../rollout/reconciler/adapters.ts';
+import { aPast, countersOf } from '../rollout/stable-past.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const HOUR = 3_600_000;

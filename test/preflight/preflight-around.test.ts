@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, listRef, objectIn, objectRef, POD, refKey } from '../../src/core/objects/objects.ts';
-import type { Finding } from '../../src/core/reason.ts';
-import type { Check } from '../../src/ports/check.ts';
+import { type KubeObject, listRef, objectIn, objectRef, POD, refKey } from '../../src/kube/objects/objects.ts';
+import type { Check } from '../../src/ports/rule.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import { preflight } from '../../src/preflight/preflight.ts';
-import { aRoute, aService } from '../drive/adapters.ts';
+import type { Finding } from '../../src/rollout/model/reason.ts';
 import { type FakeCluster, fakeCluster, type Interference } from '../fakes/cluster.ts';
+import { aRoute, aService } from '../rollout/reconciler/adapters.ts';
 import { anInput, healthy } from './input.ts';
 
 const STATEFUL_SET = { apiVersion: 'apps/v1', kind: 'StatefulSet', plural: 'statefulsets' };

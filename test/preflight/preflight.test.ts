@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import type { Spec } from '../../src/core/spec.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { RequestedVersion } from '../../src/ports/workload.ts';
 import { preflight } from '../../src/preflight/preflight.ts';
-import { aRoute, aService, router } from '../drive/adapters.ts';
+import type { Spec } from '../../src/rollout/model/spec.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
+import { aRoute, aService, router } from '../rollout/reconciler/adapters.ts';
 import { anInput, healthy } from './input.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');

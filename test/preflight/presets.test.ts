@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { objectRef } from '../../src/core/objects/objects.ts';
-import type { Target } from '../../src/core/plan.ts';
-import type { Finding } from '../../src/core/reason.ts';
-import type { CountedSpec, MetricSpec, PresetSpec } from '../../src/core/spec.ts';
-import { PRESETS } from '../../src/metrics/presets/index.ts';
+import { objectRef } from '../../src/kube/objects/objects.ts';
 import type { Preset } from '../../src/ports/preset.ts';
 import { type Probe, resolvePresets, whyNotSeparate } from '../../src/preflight/presets.ts';
-import { aPlan, ERRORS } from '../core/plan.ts';
+import { PRESETS } from '../../src/providers/presets/index.ts';
+import type { Target } from '../../src/rollout/model/plan.ts';
+import type { Finding } from '../../src/rollout/model/reason.ts';
+import type { CountedSpec, MetricSpec, PresetSpec } from '../../src/rollout/model/spec.ts';
+import { aPlan, ERRORS } from '../rollout/plan.ts';
 
 const routeRef = (kind: string, name: string) =>
   objectRef({ apiVersion: 'gateway.networking.k8s.io/v1', kind, plural: `${kind.toLowerCase()}s` }, 'shop', name);

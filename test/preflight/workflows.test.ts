@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { WorkflowFile } from '../../src/core/own-checks.ts';
-import type { Spec } from '../../src/core/spec.ts';
 import type { WorkflowFound, Workflows } from '../../src/ports/workflows.ts';
 import type { Preflight } from '../../src/preflight/preflight.ts';
 import { checkWorkflows, withWorkflows } from '../../src/preflight/workflows.ts';
+import type { WorkflowFile } from '../../src/rollout/model/checks.ts';
+import type { Spec } from '../../src/rollout/model/spec.ts';
 
 const SMOKE = { file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' } as const;
 

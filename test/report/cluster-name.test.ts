@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { misconfigured, rejection } from '../../src/core/rejection.ts';
 import { renderComment, renderSummary } from '../../src/report/comment.ts';
 import { statusDescription } from '../../src/report/headline.ts';
 import { type OtherCluster, otherClusterWarning } from '../../src/report/other-cluster.ts';
 import { outputsOf } from '../../src/report/result.ts';
 import type { Situation } from '../../src/report/subject.ts';
+import { misconfigured, rejection } from '../../src/rollout/model/rejection.ts';
 import { at } from '../fakes/rollout.ts';
 import { rolledBack, STORIES } from '../fakes/stories.ts';
 import { inCluster } from './cluster-stories.ts';

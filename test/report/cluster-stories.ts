@@ -1,4 +1,4 @@
-import type { Rollout } from '../../src/core/rollout.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { promoted, rolledBack, type Story } from '../fakes/stories.ts';
 import { accepted, entry, finished, left } from './open-rollouts.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { outsideText } from '../../src/core/machine/outside.ts';
-import type { Rollout } from '../../src/core/rollout.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
 import { renderComment } from '../../src/report/comment.ts';
 import { headline } from '../../src/report/headline.ts';
 import { toPlain } from '../../src/report/inline.ts';
+import { outsideText } from '../../src/rollout/machine/bypass-traffic.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { anObservation, aPlan } from '../fakes/rollout.ts';
 import { promoted, type Story } from '../fakes/stories.ts';
 import { arm, canary, finished, halted, planWith } from './open-rollouts.ts';

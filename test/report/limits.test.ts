@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { Entry } from '../../src/core/journal.ts';
 import { renderComment, renderSummary } from '../../src/report/comment.ts';
 import { statusDescription } from '../../src/report/headline.ts';
+import type { Entry } from '../../src/rollout/model/journal.ts';
 import { aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
 import { rolledBack, STORIES } from '../fakes/stories.ts';
 import { asked, everyEntry } from './open-rollouts.ts';

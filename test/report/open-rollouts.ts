@@ -1,10 +1,10 @@
-import type { Asked } from '../../src/core/command.ts';
-import type { Outcome, RolloutEntry } from '../../src/core/outcome.ts';
-import type { Plan, PlannedStep } from '../../src/core/plan.ts';
-import type { ReasonCode } from '../../src/core/reason.ts';
-import type { Rollout } from '../../src/core/rollout.ts';
-import type { Conduct } from '../../src/core/spec.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import type { Asked } from '../../src/rollout/model/command.ts';
+import type { Outcome, RolloutEntry } from '../../src/rollout/model/outcome.ts';
+import type { Plan, PlannedStep } from '../../src/rollout/model/plan.ts';
+import type { ReasonCode } from '../../src/rollout/model/reason.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
+import type { Conduct } from '../../src/rollout/model/spec.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { CONDUCT } from '../fakes/conduct.ts';
 import { anObservation, aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
 import { promoted, type Story } from '../fakes/stories.ts';

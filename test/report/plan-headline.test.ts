@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Plan } from '../../src/core/plan.ts';
-import type { Finding } from '../../src/core/reason.ts';
-import { predictingRollback } from '../../src/core/rollback-risk.ts';
+import { predictingRollback } from '../../src/findings/rollback-risk.ts';
 import { toMarkdown } from '../../src/report/inline.ts';
 import { plannedLine } from '../../src/report/plan-headline.ts';
-import { aPlan, ERRORS } from '../core/plan.ts';
+import type { Plan } from '../../src/rollout/model/plan.ts';
+import type { Finding } from '../../src/rollout/model/reason.ts';
+import { aPlan, ERRORS } from '../rollout/plan.ts';
 
 const warning = (code: Finding['code']): Finding => ({
   severity: 'warning',

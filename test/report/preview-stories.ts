@@ -1,4 +1,4 @@
-import { weightOnly } from '../../src/core/traffic.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
 import type { Story } from '../fakes/stories.ts';
 import { planWith, running } from './open-rollouts.ts';

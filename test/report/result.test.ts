@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Outcome } from '../../src/core/outcome.ts';
-import type { Rollout } from '../../src/core/rollout.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
 import { consoleLines } from '../../src/report/console.ts';
 import { exitCode, finalWeight, outputsOf, resultOf, statusOf } from '../../src/report/result.ts';
+import type { Outcome } from '../../src/rollout/model/outcome.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { aPlan, aRollout, at } from '../fakes/rollout.ts';
 import { promoted, rolledBack, STORIES } from '../fakes/stories.ts';
 import { atDeploy, left } from './open-rollouts.ts';

@@ -1,6 +1,6 @@
-import type { Plan } from '../../src/core/plan.ts';
-import type { Rollout } from '../../src/core/rollout.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import type { Plan } from '../../src/rollout/model/plan.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { anObservation, aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
 import { promoted, rolledBack, type Story } from '../fakes/stories.ts';
 import {

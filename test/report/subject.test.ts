@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { objectRef } from '../../src/core/objects/objects.ts';
+import { objectRef } from '../../src/kube/objects/objects.ts';
 import { isNewStable, routeNames } from '../../src/report/subject.ts';
 import { routeKinds } from '../../src/routers/index.ts';
 import { anObservation, aPlan, aRollout } from '../fakes/rollout.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Rollout } from '../../src/core/rollout.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
 import { renderComment } from '../../src/report/comment.ts';
 import { statusDescription } from '../../src/report/headline.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { anObservation, aRollout, at } from '../fakes/rollout.ts';
 import { rolledBack } from '../fakes/stories.ts';
 import { left } from './open-rollouts.ts';

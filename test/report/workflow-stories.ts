@@ -1,4 +1,4 @@
-import type { AskedWorkflow } from '../../src/core/own-checks.ts';
+import type { AskedWorkflow } from '../../src/rollout/model/checks.ts';
 import { aPlan, aRollout, at } from '../fakes/rollout.ts';
 import { rolledBack, type Story } from '../fakes/stories.ts';
 import { finished, running } from './open-rollouts.ts';

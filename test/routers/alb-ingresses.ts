@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../src/core/objects/objects.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { annotated, ingressOf, pathTo } from './ingresses.ts';
 import { place } from './lists.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { type KubeObject, refKey } from '../../src/core/objects/objects.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { alb } from '../../src/routers/alb/alb.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World, write } from '../conformance/world.ts';

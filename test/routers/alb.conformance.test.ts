@@ -1,7 +1,7 @@
 import fc from 'fast-check';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { alb } from '../../src/routers/alb/alb.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { worldOf } from '../conformance/world.ts';

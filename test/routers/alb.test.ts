@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { alb } from '../../src/routers/alb/alb.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, write } from '../conformance/world.ts';

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { type KubeObject, refKey } from '../../src/core/objects/objects.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
-import type { Json } from '../../src/core/units.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { alb } from '../../src/routers/alb/alb.ts';
 import { skipper } from '../../src/routers/skipper/skipper.ts';
+import type { Json } from '../../src/util/units.ts';
 import { seenOf, worldOf } from '../conformance/world.ts';
 import { annotated, ingressOf, ingressRef, pathTo } from './ingresses.ts';
 import { targetOf } from './routes.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { apisix } from '../../src/routers/apisix/apisix.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { type World, worldOf } from '../conformance/world.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { virtualRouter } from '../../e2e/schemas/appmesh.ts';
-import { type KubeObject, type ObjectRef, objectRef } from '../../src/core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import { type KubeObject, type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
 import { appmesh } from '../../src/routers/appmesh.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, objectRef } from '../../src/core/objects/objects.ts';
+import { type KubeObject, objectRef } from '../../src/kube/objects/objects.ts';
 import { appmesh } from '../../src/routers/appmesh.ts';
 import { seenOf, worldOf } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';

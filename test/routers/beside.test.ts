@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { emissary } from '../../src/routers/emissary/emissary.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, seenOf, send, type World, without, worldOf, write } from '../conformance/world.ts';
 import { mapping, mappingOf } from './mappings.ts';

@@ -1,7 +1,7 @@
-import { guardOf } from '../../src/core/objects/marks.ts';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import type { Target } from '../../src/core/plan.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
+import type { Target } from '../../src/rollout/model/plan.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { objectAt, seenOf, sendAll, type World, write } from '../conformance/world.ts';
 import { backendsOf, httpRoute, mapRoutes, routeOf, routesWorld, rulesOf, targetOf } from './routes.ts';

@@ -1,5 +1,5 @@
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import type { World } from '../conformance/world.ts';
 import { objectFor, worldWith } from './lists.ts';
 

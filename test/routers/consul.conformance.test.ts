@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { serviceSplitter } from '../../e2e/schemas/consul.ts';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import type { Fields } from '../../src/core/text/shape.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { consul } from '../../src/routers/consul.ts';
+import type { Fields } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { consul } from '../../src/routers/consul.ts';
 import { seenOf } from '../conformance/world.ts';
 import { entry, SPLITTER, splitter, synced, worldOfSplitters } from './consul-splitters.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf, isFields, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { contour } from '../../src/routers/contour/contour.ts';
+import { fieldsOf, isFields, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { emissary } from '../../src/routers/emissary/emissary.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';

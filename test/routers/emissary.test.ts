@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
-import type { Json } from '../../src/core/units.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { emissary } from '../../src/routers/emissary/emissary.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
+import type { Json } from '../../src/util/units.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World, write } from '../conformance/world.ts';
 import { mapping, mappingOf, mappingWorld } from './mappings.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { f5 } from '../../src/routers/f5/f5.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt } from '../conformance/world.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { listOf } from '../../src/core/text/shape.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { f5 } from '../../src/routers/f5/f5.ts';
+import { listOf } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World } from '../conformance/world.ts';
 import { mapWorld, withSpec } from './lists.ts';

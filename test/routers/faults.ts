@@ -1,6 +1,6 @@
 import { Ajv } from 'ajv';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
 
 // What controllers and their schemas refuse of an object, told without the help of the adapter that wrote it.
 

@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { type ObjectRef, objectRef } from '../../src/core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { apisix } from '../../src/routers/apisix/apisix.ts';
 import { contour } from '../../src/routers/contour/contour.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { istio } from '../../src/routers/istio/istio.ts';
 import { traefik } from '../../src/routers/traefik/traefik.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, worldOf, write } from '../conformance/world.ts';
 import { cases } from '../many.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe } from 'vitest';
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { mirrorConformance } from '../conformance/router-mirror.ts';

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, type ObjectRef, refKey } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
-import { PRESET_NAMES } from '../../src/metrics/presets/index.ts';
+import { type KubeObject, type ObjectRef, refKey } from '../../src/kube/objects/objects.ts';
+import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { GENERIC, PROFILES, type Profile, profileOf } from '../../src/routers/gateway-api/profiles.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { objectAt, type World } from '../conformance/world.ts';
 import { claimed, guard, read, set, simple } from './claimed-route.ts';
 import { accepted, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, refKey } from '../../src/core/objects/objects.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { read, ref, set, simple, target, worldOfRules } from './claimed-route.ts';
 import { accepted, grpcRoute, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';

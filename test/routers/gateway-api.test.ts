@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import type { World } from '../conformance/world.ts';
 import { objectAt, operationsOf, sendAll } from '../conformance/world.ts';

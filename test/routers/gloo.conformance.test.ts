@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { glooRouteTable, glooVirtualService } from '../../e2e/schemas/gloo.ts';
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { gloo } from '../../src/routers/gloo/gloo.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
@@ -142,7 +142,7 @@ const ofRoute: Fares = {
   how: 'not touched',
   source: `${GLOO}, projects/gloo/pkg/translator/route_config.go (setAction): options of the route`,
 };
-/** Of what was written into the Upstream instead, test/checks/gloo-upstreams.test.ts tells. */
+/** Of what was written into the Upstream instead, test/rules/policies/gloo-upstreams.test.ts tells. */
 const ofService: Fares = {
   how: 'not touched',
   source: `${GLOO}, projects/gloo/pkg/plugins/kubernetes/serviceconverter: annotations of the Service, which the canary's has too`,

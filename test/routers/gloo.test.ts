@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { type KubeObject, refKey } from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gloo } from '../../src/routers/gloo/gloo.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { objectAt, seenOf, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import {
   kube,

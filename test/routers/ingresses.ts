@@ -1,5 +1,5 @@
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { withAnnotations } from './lists.ts';
 
 // Ingresses as users write them, for the routers that work with their annotations.

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import type { Companion, Target } from '../../src/core/plan.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
+import type { Companion, Target } from '../../src/rollout/model/plan.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { istio } from '../../src/routers/istio/istio.ts';
 import { objectAt, operationsOf, seenOf, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import {

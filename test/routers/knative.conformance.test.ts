@@ -1,7 +1,7 @@
 import fc from 'fast-check';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import { type Fields, fieldsOf } from '../../src/core/text/shape.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { knative } from '../../src/routers/knative.ts';
+import { type Fields, fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { type KubeObject, refKey, type Seen } from '../../src/core/objects/objects.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, refKey, type Seen } from '../../src/kube/objects/objects.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { knative } from '../../src/routers/knative.ts';
 import { objectAt, sendAll, worldOf } from '../conformance/world.ts';
 import {

@@ -1,7 +1,7 @@
-import { REVISION } from '../../src/core/objects/knative.ts';
-import { type KubeObject, type ObjectRef, objectRef } from '../../src/core/objects/objects.ts';
-import type { Target } from '../../src/core/plan.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import { REVISION } from '../../src/kube/objects/knative.ts';
+import { type KubeObject, type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
+import type { Target } from '../../src/rollout/model/plan.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { targetOf } from './routes.ts';
 
 // Services of Knative, told without the help of the adapters.

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { meshHttpRoute, meshTcpRoute } from '../../e2e/schemas/kuma.ts';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { kuma } from '../../src/routers/kuma/kuma.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';

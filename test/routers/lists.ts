@@ -1,5 +1,5 @@
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { type Placed, type World, worldOf } from '../conformance/world.ts';
 
 // How the objects of a router split traffic, told without the help of its adapter: as lists of Services with weights.

@@ -1,6 +1,6 @@
-import { MARK_PREFIX } from '../../src/core/objects/marks.ts';
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
+import { MARK_PREFIX } from '../../src/kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 
 // Mappings of Emissary, for tests. Nothing here asks the adapter anything.

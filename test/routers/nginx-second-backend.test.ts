@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
 import { seenOf } from '../conformance/world.ts';
 import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';

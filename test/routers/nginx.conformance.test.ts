@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';

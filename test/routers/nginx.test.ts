@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import type { Target } from '../../src/core/plan.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
+import type { Target } from '../../src/rollout/model/plan.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, write } from '../conformance/world.ts';
 import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';

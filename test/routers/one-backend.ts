@@ -1,5 +1,5 @@
-import type { ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { ObjectRef } from '../../src/kube/objects/objects.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, type World } from '../conformance/world.ts';
 import { httpRoute, routeOf, routesWorld } from './routes.ts';
@@ -16,7 +16,7 @@ const untouched = (source: string): Fares => ({ how: 'not touched', source });
 
 const HTTP_TYPES = 'sigs.k8s.io/gateway-api v1.5.1, apis/v1/httproute_types.go';
 /** What hangs on a Service is no part of a route: `gatewayPolicies` refuses it where the canary's Service lacks it. */
-const ON_THE_SERVICE = 'src/checks/policies/services.ts refuses policies that only the Service of stable has';
+const ON_THE_SERVICE = 'src/rules/policies/services.ts refuses policies that only the Service of stable has';
 
 const httpRef: ObjectRef = httpRoute();
 const httpWorld = (rule: object, entry: object = {}): World =>
@@ -46,17 +46,17 @@ export const httpRouteSettings: OneBackend = {
   'timeouts and buffers': untouched(`${HTTP_TYPES}, HTTPRouteRule.Timeouts`),
   retries: untouched(`${HTTP_TYPES}, HTTPRouteRule.Retry`),
   'rate limits': untouched(`${HTTP_TYPES} has none; ${ON_THE_SERVICE}`),
-  'choice of a pod': untouched(`src/checks/policies/hashed-weights.ts refuses Envoy Gateway's ConsistentHash`),
+  'choice of a pod': untouched(`src/rules/policies/hashed-weights.ts refuses Envoy Gateway's ConsistentHash`),
 };
 
 // --- Istio ------------------------------------------------------------------------------
 
 const VIRTUAL_SERVICE = 'istio.io/api v1.31, networking/v1alpha3/virtual_service.proto';
 /** A DestinationRule is for a host, and the canary has another one. */
-const ON_THE_HOST = 'src/checks/policies refuses a DestinationRule that only the host of stable has';
+const ON_THE_HOST = 'src/rules/policies refuses a DestinationRule that only the host of stable has';
 
 export const virtualServiceSettings: OneBackend = {
-  authentication: untouched('src/checks/policies/mesh.ts refuses policies that select the pods of stable only'),
+  authentication: untouched('src/rules/policies/mesh.ts refuses policies that select the pods of stable only'),
   rewrites: {
     how: 'with each backend',
     source: `${VIRTUAL_SERVICE}, HTTPRouteDestination.headers`,
@@ -67,7 +67,7 @@ export const virtualServiceSettings: OneBackend = {
       return entryIn(entriesOf(rule), hostOf, service, 'headers');
     },
   },
-  stickiness: untouched(`src/checks/policies/destination-rules.ts warns of consistentHash; ${ON_THE_HOST}`),
+  stickiness: untouched(`src/rules/policies/destination-rules.ts warns of consistentHash; ${ON_THE_HOST}`),
   'health checks': untouched(`outlierDetection: ${ON_THE_HOST}`),
   'TLS to the pods': untouched(ON_THE_HOST),
   'timeouts and buffers': untouched(`${VIRTUAL_SERVICE}, HTTPRoute.timeout`),

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import type { Fields } from '../../src/core/text/shape.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { alb } from '../../src/routers/alb/alb.ts';
 import { apisix } from '../../src/routers/apisix/apisix.ts';
@@ -13,6 +12,7 @@ import { kuma } from '../../src/routers/kuma/kuma.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
 import { skipper } from '../../src/routers/skipper/skipper.ts';
 import { traefik } from '../../src/routers/traefik/traefik.ts';
+import type { Fields } from '../../src/util/shape.ts';
 import { ALONE, withAction } from './alb-ingresses.ts';
 import { ingressOf, pathTo } from './ingresses.ts';
 import { objectFor } from './lists.ts';

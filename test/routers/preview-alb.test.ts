@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
-import type { Cohort } from '../../src/core/traffic.ts';
+import type { KubeObject } from '../../src/kube/objects/objects.ts';
+import type { Cohort } from '../../src/rollout/model/traffic.ts';
 import { alb } from '../../src/routers/alb/alb.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { ALONE, forward, withAction } from './alb-ingresses.ts';
 import { annotated, ingressOf, ingressRef, pathTo } from './ingresses.ts';

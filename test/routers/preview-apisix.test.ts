@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Fields } from '../../src/core/text/shape.ts';
 import { apisix } from '../../src/routers/apisix/apisix.ts';
+import type { Fields } from '../../src/util/shape.ts';
 import { objectFor } from './lists.ts';
 import { beside, COOKIE, HEADER, opened, refOf, refusal, refusalOf } from './preview-opening.ts';
 

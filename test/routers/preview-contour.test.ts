@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
-import type { Cohort } from '../../src/core/traffic.ts';
+import type { Cohort } from '../../src/rollout/model/traffic.ts';
 import { contour } from '../../src/routers/contour/contour.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
 import { COOKIE, HEADER, openedWorld, PATTERN, refOf, refusalOf } from './preview-opening.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Fields } from '../../src/core/text/shape.ts';
 import { emissary } from '../../src/routers/emissary/emissary.ts';
+import type { Fields } from '../../src/util/shape.ts';
 import { objectFor } from './lists.ts';
 import { beside, COOKIE, HEADER, opened, PATTERN, refOf, refusal, refusalOf } from './preview-opening.ts';
 

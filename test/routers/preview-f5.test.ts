@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { type Fields, fieldsOf } from '../../src/core/text/shape.ts';
-import type { Cohort } from '../../src/core/traffic.ts';
+import type { Cohort } from '../../src/rollout/model/traffic.ts';
 import { f5 } from '../../src/routers/f5/f5.ts';
+import { type Fields, fieldsOf } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
 import { COOKIE, HEADER, isOpen, openedWorld, refOf, refusalOf, returned } from './preview-opening.ts';

@@ -1,8 +1,8 @@
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { type KubeObject, type ObjectRef, refKey } from '../../src/core/objects/objects.ts';
-import type { Fields } from '../../src/core/text/shape.ts';
-import type { Cohort } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, type ObjectRef, refKey } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
+import type { Cohort } from '../../src/rollout/model/traffic.ts';
+import type { Fields } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Fields, fieldsOf } from '../../src/core/text/shape.ts';
 import { skipper } from '../../src/routers/skipper/skipper.ts';
+import { type Fields, fieldsOf } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
 import {

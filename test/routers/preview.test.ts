@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Fields } from '../../src/core/text/shape.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { istio } from '../../src/routers/istio/istio.ts';
 import { traefik } from '../../src/routers/traefik/traefik.ts';
+import type { Fields } from '../../src/util/shape.ts';
 import { COOKIE, HEADER, opened, PATTERN, refOf, refusal, writtenFields } from './preview-opening.ts';
 import { targetOf } from './routes.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, objectRef, SERVICE } from '../../src/core/objects/objects.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, objectRef, SERVICE } from '../../src/kube/objects/objects.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { replicas } from '../../src/routers/replicas.ts';
 import { seenOf, worldOf } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';

@@ -6,9 +6,9 @@ import {
   objectRef,
   refKey,
   SERVICE,
-} from '../../src/core/objects/objects.ts';
-import { fieldsOf } from '../../src/core/text/shape.ts';
+} from '../../src/kube/objects/objects.ts';
 import { replicas } from '../../src/routers/replicas.ts';
+import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';

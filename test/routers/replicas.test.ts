@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, objectRef, SERVICE } from '../../src/core/objects/objects.ts';
-import { expressibleSteps, podShare, podsFor, tooCoarse } from '../../src/core/pod-share.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, objectRef, SERVICE } from '../../src/kube/objects/objects.ts';
+import { expressibleSteps, podShare, podsFor, tooCoarse } from '../../src/rollout/model/pod-share.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { replicas } from '../../src/routers/replicas.ts';
 import { operationsOf, seenOf, worldOf } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';

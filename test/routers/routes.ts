@@ -1,6 +1,6 @@
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import type { Target } from '../../src/core/plan.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
+import type { Target } from '../../src/rollout/model/plan.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { type Placed, type World, worldOf } from '../conformance/world.ts';
 
 // Routes as the Gateway API has them, for tests. Nothing here asks the adapter anything.

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, refKey, refText } from '../../src/core/objects/objects.ts';
-import { weightOnly } from '../../src/core/traffic.ts';
+import { type KubeObject, refKey, refText } from '../../src/kube/objects/objects.ts';
+import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { objectAt, seenOf, send, sendAll, type World } from '../conformance/world.ts';
 import { claimed, guard } from './claimed-route.ts';

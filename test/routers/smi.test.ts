@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ObjectRef } from '../../src/core/objects/objects.ts';
+import type { ObjectRef } from '../../src/kube/objects/objects.ts';
 import { smi } from '../../src/routers/smi.ts';
 import { seenOf } from '../conformance/world.ts';
 import { objectFor, worldWith } from './lists.ts';

@@ -1,5 +1,5 @@
-import type { ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { ObjectRef } from '../../src/kube/objects/objects.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, type World, worldOf } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/core/objects/marks.ts';
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { traefik } from '../../src/routers/traefik/traefik.ts';
+import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World, worldOf } from '../conformance/world.ts';
 import { objectFor, withSpec } from './lists.ts';

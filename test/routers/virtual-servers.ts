@@ -1,5 +1,5 @@
-import type { KubeObject, ObjectRef } from '../../src/core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { objectAt, type World, worldOf, write } from '../conformance/world.ts';
 import { type Item, objectFor, type Reading, withSpec } from './lists.ts';
 

@@ -1,5 +1,5 @@
-import { type KubeObject, type ObjectRef, objectRef } from '../../src/core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/core/text/shape.ts';
+import { type KubeObject, type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
+import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { targetOf as target } from './routes.ts';
 

@@ -4,15 +4,15 @@ import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts'
 import { scrapeMsOf } from '../../../sandbox/app/release.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import type { Samples } from '../../../sandbox/prometheus/samples.ts';
-import { badVerdict, bakeWaits, clockStands, isSuspected } from '../../../src/core/machine/may-rise.ts';
-import { foldSamples } from '../../../src/core/machine/metrics.ts';
-import { enterNamed } from '../../../src/core/machine/stage.ts';
-import { startRollout } from '../../../src/core/machine/start.ts';
-import { refreshRecord } from '../../../src/core/machine/steps.ts';
-import type { Reason } from '../../../src/core/reason.ts';
-import type { Observation, Rollout } from '../../../src/core/rollout.ts';
-import { weightOnly } from '../../../src/core/traffic.ts';
-import { bindQueries } from '../../../src/drive/sampling.ts';
+import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
+import { enterNamed } from '../../../src/rollout/machine/stage.ts';
+import { startRollout } from '../../../src/rollout/machine/start.ts';
+import { badVerdict, bakeWaits, clockStands, isSuspected } from '../../../src/rollout/machine/step-gate.ts';
+import { refreshRecord } from '../../../src/rollout/machine/steps.ts';
+import type { Reason } from '../../../src/rollout/model/reason.ts';
+import type { Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
+import { weightOnly } from '../../../src/rollout/model/traffic.ts';
+import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
 import { armSeen, planOf, SEEN, SIGNAL, sourceOf, workloadOf } from './plan.ts';
 
 const START = Date.parse('2026-03-01T10:00:00Z');

@@ -6,7 +6,7 @@ import { SHAPES } from '../../../test/conformance/count-store.ts';
 import { type Behind, openStore, type Recording, requestText } from '../../../test/conformance/count-store-subject.ts';
 import type { Real } from './real.ts';
 
-const RECORDED = join(import.meta.dirname, '../../../test/metrics/stores/recorded');
+const RECORDED = join(import.meta.dirname, '../../../test/providers/vendors/recorded');
 
 const both = (text: string) => ({ metrics: JSON.stringify([{ name: 'errors', requests: text, failures: text }]) });
 const PROXIED = { 'store-url': 'service://monitoring/store:80', 'store-headers': '' };

@@ -1,8 +1,8 @@
-import type { Endpoint } from '../../core/endpoint.ts';
-import { type AskedMetric, PLACEHOLDERS } from '../../core/spec.ts';
-import { bindText, bindUrl } from '../../core/text/endpoint-placeholders.ts';
-import { parseJsonPath } from '../../core/text/json-path.ts';
-import { placeholdersIn, unclosedPlaceholders } from '../../core/text/placeholders.ts';
+import type { Endpoint } from '../../rollout/model/endpoint.ts';
+import { bindText, bindUrl } from '../../rollout/model/endpoint-placeholders.ts';
+import { placeholdersIn, unclosedPlaceholders } from '../../rollout/model/placeholders.ts';
+import { type AskedMetric, PLACEHOLDERS } from '../../rollout/model/spec.ts';
+import { parseJsonPath } from '../../util/json-path.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { entryOf, type MapTree, type Reports } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';

@@ -1,5 +1,5 @@
-import { isBelow, type WebSpec } from '../../core/endpoint.ts';
-import type { AskedMetric } from '../../core/spec.ts';
+import { isBelow, type WebSpec } from '../../rollout/model/endpoint.ts';
+import type { AskedMetric } from '../../rollout/model/spec.ts';
 import { missing, type Reading } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 

@@ -1,8 +1,8 @@
-import { climbs, serviceAddress } from '../../core/endpoint.ts';
-import type { SourcesSpec } from '../../core/sources-spec.ts';
-import { KEPT, readCertificates } from '../sources/prometheus.ts';
-import { goesInClear } from '../sources/prometheus-address.ts';
-import { readHeaders } from '../sources/prometheus-headers.ts';
+import { climbs, serviceAddress } from '../../rollout/model/endpoint.ts';
+import type { SourcesSpec } from '../../rollout/model/providers-spec.ts';
+import { KEPT, readCertificates } from '../providers/prometheus.ts';
+import { goesInClear } from '../providers/prometheus-address.ts';
+import { readHeaders } from '../providers/prometheus-headers.ts';
 import { type Reading, scalarOf } from '../text/fields.ts';
 
 const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_]?key)|auth|pass|sig)=/i;

@@ -1,4 +1,4 @@
-import type { Issue } from '../../core/outcome.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
 import { missing } from '../text/fields.ts';
 import { type Entry, entryOf, type MapTree, relocated, type Tree } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';

@@ -1,4 +1,4 @@
-import type { Issue } from '../../core/outcome.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
 import { FILE_KEY_NAMES } from '../inputs/config-file-shape.ts';
 import { inputTree } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';

@@ -1,4 +1,4 @@
-import type { Issue } from '../../core/outcome.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
 import { type ConfigFile, environmentAsked, readFile } from '../file.ts';
 import { renderIssue } from '../text/render.ts';
 import { listed, quote } from '../text/words.ts';

@@ -1,5 +1,5 @@
-import { CLUSTER_NAME_RULE, isClusterName, MOST_CLUSTERS } from '../../core/cluster-name.ts';
-import type { Run } from '../../core/plan.ts';
+import { CLUSTER_NAME_RULE, isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
+import type { Run } from '../../rollout/model/plan.ts';
 import { parseYaml } from '../text/document.ts';
 import { choiceOf, missing, type Reading, scalarOf, textOf } from '../text/fields.ts';
 import { pathProblem, variableIn } from '../text/path.ts';

@@ -1,5 +1,5 @@
-import { ROLLOUT_COMMANDS } from '../../core/command.ts';
-import type { ControlSpec, Spec } from '../../core/spec.ts';
+import { ROLLOUT_COMMANDS } from '../../rollout/model/command.ts';
+import type { ControlSpec, Spec } from '../../rollout/model/spec.ts';
 
 /** The values of `command`, in the order of the documentation. */
 export const COMMANDS = [

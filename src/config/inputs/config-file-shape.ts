@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Issue } from '../../core/outcome.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
 import { increaseProblem } from '../text/ratios.ts';
 import { type MapTree, plain, type Tree, treeAt } from '../text/tree.ts';
 import { below } from '../text/words.ts';

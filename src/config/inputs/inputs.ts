@@ -1,8 +1,8 @@
+import { JUDGEMENT_INPUTS } from './analysis-inputs.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { ENGINE_INPUT } from './engine-input.ts';
 import { FLEET_INPUTS } from './fleet-inputs.ts';
 import { type InputDefinition, input } from './input-definition.ts';
-import { JUDGEMENT_INPUTS } from './judgement-inputs.ts';
 import { MIGRATE_INPUTS } from './migrate-inputs.ts';
 import { RECEIVER_INPUTS } from './receiver-inputs.ts';
 import { SOURCE_INPUTS } from './source-inputs.ts';

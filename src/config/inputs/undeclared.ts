@@ -1,8 +1,8 @@
+import { inputInstead } from '../hints/input-aliases.ts';
 import { parseYaml } from '../text/document.ts';
 import { entryOf, type Tree } from '../text/tree.ts';
 import { nearest, quote } from '../text/words.ts';
 import { INPUTS } from './inputs.ts';
-import { inputInstead } from './words-of-others.ts';
 
 // The runner passes a key of `with:` and a variable `INPUT_*` of the job in the same way (actions/runner 02835c2,
 // ActionRunner.cs). Only the workflow file shows which of the two an undeclared name is.

@@ -1,4 +1,4 @@
-import type { CountedSpec } from '../../core/spec.ts';
+import type { CountedSpec } from '../../rollout/model/spec.ts';
 import {
   burnRateLimit,
   ceilingOf,

@@ -1,8 +1,8 @@
-import { rounded } from '../../core/promql/arithmetic.ts';
-import type { MeasuredSpec, StableCheck } from '../../core/spec.ts';
+import { rounded } from '../../promql/arithmetic.ts';
+import type { MeasuredSpec, StableCheck } from '../../rollout/model/spec.ts';
+import { type Quantity, type QueryUnit, quantityOf, textIn, UNITS, type Unit, unitOf } from '../hints/numbers.ts';
 import { below, quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
-import { type Quantity, type QueryUnit, quantityOf, textIn, UNITS, type Unit, unitOf } from './number-words.ts';
 
 interface Limit extends Quantity {
   readonly key: string;

@@ -1,6 +1,6 @@
-import { constantOf } from '../../core/promql/arithmetic.ts';
-import { isOperator, parseQuery } from '../../core/promql/expression.ts';
-import type { MeasuredSpec } from '../../core/spec.ts';
+import { constantOf } from '../../promql/arithmetic.ts';
+import { isOperator, parseQuery } from '../../promql/expression.ts';
+import type { MeasuredSpec } from '../../rollout/model/spec.ts';
 import { parseDuration } from '../text/durations.ts';
 import { increaseProblem, parsePercentage } from '../text/ratios.ts';
 import { entryOf } from '../text/tree.ts';

@@ -1,4 +1,4 @@
-import type { StoreKind } from '../../core/stores/store-kind.ts';
+import type { StoreKind } from '../../rollout/model/provider-kind.ts';
 import { entryOf, type MapTree, type Place, type Report, type ScalarTree } from '../text/tree.ts';
 import { nearest } from '../text/words.ts';
 

@@ -1,5 +1,5 @@
-import { SIGNALS } from '../../core/signals.ts';
-import type { AskedMetric } from '../../core/spec.ts';
+import { SIGNALS } from '../../rollout/model/signals.ts';
+import type { AskedMetric } from '../../rollout/model/spec.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
 import { entryOf, type MapTree, type Report } from '../text/tree.ts';
 import { isMisspelt } from './metric-fields.ts';

@@ -1,5 +1,5 @@
-import { PODS } from '../../core/pods/health.ts';
-import type { AskedMetric, JudgementSpec } from '../../core/spec.ts';
+import { PODS } from '../../rollout/model/pod-health.ts';
+import type { AskedMetric, JudgementSpec } from '../../rollout/model/spec.ts';
 import { quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 

@@ -1,12 +1,12 @@
 // A mistake that the expression proves is an error. A guess is a warning, and an error only once stable's data confirms it.
-import { parseQuery, selectorsOf } from '../../core/promql/expression.ts';
-import type { AskedMetric, StableCheck } from '../../core/spec.ts';
+import { parseQuery, selectorsOf } from '../../promql/expression.ts';
+import type { AskedMetric, StableCheck } from '../../rollout/model/spec.ts';
 import type { Reports } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
-import { metricNameOf, tellsArmsApart } from './promql.ts';
-import { beforeThePods, meaningProblems, ofBothAsOne, ofStableAlone } from './promql-meaning.ts';
-import { vainLimits } from './vain-limits.ts';
+import { beforeThePods, meaningProblems, ofBothAsOne, ofStableAlone } from './query-meaning.ts';
+import { metricNameOf, tellsArmsApart } from './syntax.ts';
+import { vainLimits } from './unreachable-threshold.ts';
 
 /** By their keys. */
 const queriesOf = (metric: AskedMetric): Readonly<Record<string, string>> => {

@@ -1,7 +1,7 @@
 // In which unit a query returns its value, going by its arithmetic and by the names of its metrics:
 // https://prometheus.io/docs/practices/naming/#base-units
-import { constantOf, filtered, linearOf, rounded } from '../../core/promql/arithmetic.ts';
-import { type Expression, isCall, isOperator, parseQuery, partsOf, selectorsOf } from '../../core/promql/expression.ts';
+import { constantOf, filtered, linearOf, rounded } from '../../promql/arithmetic.ts';
+import { type Expression, isCall, isOperator, parseQuery, partsOf, selectorsOf } from '../../promql/expression.ts';
 
 export type Dimension = 'ratio' | 'time' | 'bytes' | 'cores';
 

@@ -1,8 +1,8 @@
-import { constantOf, linearOf, rounded } from '../../core/promql/arithmetic.ts';
-import { type Expression, isCall, isOperator, type Selector } from '../../core/promql/expression.ts';
-import type { Matcher } from '../../core/promql/matcher.ts';
-import { COUNTER_FUNCTIONS } from '../../core/promql/ranges.ts';
-import { type Outcome, outcomeOf } from '../../core/promql/statuses.ts';
+import { constantOf, linearOf, rounded } from '../../promql/arithmetic.ts';
+import { type Expression, isCall, isOperator, type Selector } from '../../promql/expression.ts';
+import type { Matcher } from '../../promql/matcher.ts';
+import { COUNTER_FUNCTIONS } from '../../promql/ranges.ts';
+import { type Outcome, outcomeOf } from '../../promql/statuses.ts';
 
 /** A query that provably divides some series of a counter by all of them. */
 export interface Share {

@@ -1,5 +1,5 @@
-import type { AskedMetric } from '../../core/spec.ts';
-import type { Ms } from '../../core/units.ts';
+import type { AskedMetric } from '../../rollout/model/spec.ts';
+import type { Ms } from '../../util/units.ts';
 import { formatDuration } from '../text/durations.ts';
 import { quote } from '../text/words.ts';
 

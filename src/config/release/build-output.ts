@@ -1,4 +1,4 @@
-import { fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
+import { fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 
 /**
  * Images in the JSON that build tools print, as `IMAGE` or `CONTAINER=IMAGE`; null: there is none in it.

@@ -1,7 +1,7 @@
-import type { SmokeCheck } from '../../core/own-checks.ts';
-import type { Spec } from '../../core/spec.ts';
-import { isPodPath } from '../../core/text/pod-path.ts';
-import type { Ms } from '../../core/units.ts';
+import type { SmokeCheck } from '../../rollout/model/checks.ts';
+import type { Spec } from '../../rollout/model/spec.ts';
+import { isPodPath } from '../../util/pod-path.ts';
+import type { Ms } from '../../util/units.ts';
 import { CHECK_KEYS } from '../inputs/config-file-shape.ts';
 import { isMisspelt } from '../metrics/metric-fields.ts';
 import { reportKeys } from '../metrics/metrics.ts';

@@ -1,6 +1,6 @@
-import type { Spec, Step } from '../../core/spec.ts';
-import { COHORT_NAME, COHORT_VALUE } from '../../core/text/cohort.ts';
-import type { Cohort } from '../../core/traffic.ts';
+import { COHORT_NAME, COHORT_VALUE } from '../../rollout/model/cohort-text.ts';
+import type { Spec, Step } from '../../rollout/model/spec.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
 import { durationOf, missing, type Reading, soundOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 

@@ -1,5 +1,5 @@
-import type { FollowedControlSpec } from '../../core/follow/followed-spec.ts';
-import type { Spec } from '../../core/spec.ts';
+import type { FollowedControlSpec } from '../../rollout/model/external-spec.ts';
+import type { Spec } from '../../rollout/model/spec.ts';
 import { choiceOf, isRolloutNamed, type Reading } from '../text/fields.ts';
 
 /** Inputs that would be ignored where an engine releases, with what to do. */

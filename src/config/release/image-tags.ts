@@ -1,4 +1,4 @@
-import { repositoryOf } from '../../core/objects/image-name.ts';
+import { repositoryOf } from '../../kube/objects/image-name.ts';
 
 const digestOf = (image: string): string | null => /@(.*)$/.exec(image)?.[1] ?? null;
 const tagOf = (image: string): string => /:([^/:]*)$/.exec(image.replace(/@.*$/, ''))?.[1] ?? 'latest';

@@ -1,10 +1,10 @@
-import { repositoryOf, wholeName } from '../../core/objects/image-name.ts';
-import type { ImageChange } from '../../core/spec.ts';
+import { repositoryOf, wholeName } from '../../kube/objects/image-name.ts';
+import type { ImageChange } from '../../rollout/model/spec.ts';
+import { imageProblem, imageWarning, isReference, LIST_AS_TEXT, withLowerCase } from '../hints/image.ts';
 import { isDnsLabel, nameProblem } from '../text/names.ts';
 import { unquoted } from '../text/quotes.ts';
 import { type Part, piecesOf, type Reports, type Tree } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
-import { imageProblem, imageWarning, isReference, LIST_AS_TEXT, withLowerCase } from './image-problems.ts';
 import { isOneImage, tagToRelease } from './image-tags.ts';
 
 /** As others name where an image comes from: skopeo, Helm, the status of a pod, and the login to Amazon's registry. */

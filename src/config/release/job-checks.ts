@@ -1,6 +1,6 @@
-import { JOB_PLACEHOLDERS, type JobCheck } from '../../core/own-checks.ts';
-import { fieldsOf, listOf } from '../../core/text/shape.ts';
-import type { Json, Ms } from '../../core/units.ts';
+import { JOB_PLACEHOLDERS, type JobCheck } from '../../rollout/model/checks.ts';
+import { fieldsOf, listOf } from '../../util/shape.ts';
+import type { Json, Ms } from '../../util/units.ts';
 import type { Reading } from '../text/fields.ts';
 import { pathProblem, variableIn } from '../text/path.ts';
 import { inputTree, type MapTree, type Place } from '../text/tree.ts';

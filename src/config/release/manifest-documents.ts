@@ -10,8 +10,8 @@ import {
   type Tags,
   visit,
 } from 'yaml';
-import type { Issue } from '../../core/outcome.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
+import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { syntaxMessage, withSpaces } from '../text/document.ts';
 import type { Place } from '../text/tree.ts';
 import { below, quote } from '../text/words.ts';

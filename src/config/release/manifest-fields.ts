@@ -1,5 +1,5 @@
-import { HOMES, OF_CONTAINER, OF_METADATA, OF_POD } from '../../core/objects/pod-fields.ts';
-import { type Fields, fieldsOf, isFields, listOf } from '../../core/text/shape.ts';
+import { HOMES, OF_CONTAINER, OF_METADATA, OF_POD } from '../../kube/objects/pod-fields.ts';
+import { type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
 import { quote } from '../text/words.ts';
 
 type Path = readonly (string | number)[];

@@ -1,11 +1,11 @@
-import { repositoryOf } from '../../core/objects/image-name.ts';
-import type { Issue } from '../../core/outcome.ts';
-import type { ImageChange } from '../../core/spec.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
-import type { Json } from '../../core/units.ts';
+import { repositoryOf } from '../../kube/objects/image-name.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
+import type { ImageChange } from '../../rollout/model/spec.ts';
+import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
+import { imageProblem } from '../hints/image.ts';
 import type { Place } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';
-import { imageProblem } from './image-problems.ts';
 import type { Found } from './manifest-documents.ts';
 import { checkFields } from './manifest-fields.ts';
 

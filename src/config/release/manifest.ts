@@ -1,19 +1,19 @@
-import { repositoryOf } from '../../core/objects/image-name.ts';
-import { writtenTemplate } from '../../core/objects/manifest.ts';
-import { groupOf } from '../../core/objects/objects.ts';
-import { onlyDeployments, otherWorkload } from '../../core/objects/other-workloads.ts';
-import type { Issue } from '../../core/outcome.ts';
-import type { ImageChange, Manifest, ManifestObject } from '../../core/spec.ts';
-import { fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
+import { repositoryOf } from '../../kube/objects/image-name.ts';
+import { writtenTemplate } from '../../kube/objects/manifest.ts';
+import { groupOf } from '../../kube/objects/objects.ts';
+import { onlyDeployments, otherWorkload } from '../../kube/objects/other-workloads.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
+import type { ImageChange, Manifest, ManifestObject } from '../../rollout/model/spec.ts';
+import { fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { folderProblem } from '../hints/manifest-folder.ts';
 import { type Reading, soundOf } from '../text/fields.ts';
 import { isDnsSubdomain } from '../text/names.ts';
 import { missingFile, pathProblem, textForPath } from '../text/path.ts';
 import type { Place } from '../text/tree.ts';
 import { nearest, quote, unfilled } from '../text/words.ts';
 import { type Found, readDocuments } from './manifest-documents.ts';
-import { templateDoubts } from './manifest-doubts.ts';
-import { folderProblem } from './manifest-folder.ts';
 import { jsonOf, templateIssues } from './manifest-template.ts';
+import { templateDoubts } from './manifest-warnings.ts';
 
 /** Which Deployment is meant, and what is put into it. */
 export interface Wanted {

@@ -1,4 +1,4 @@
-import type { BasisPoints } from '../../core/units.ts';
+import type { BasisPoints } from '../../util/units.ts';
 import { type Reading, soundOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 

@@ -1,4 +1,4 @@
-import type { RouteChoice, Spec } from '../../core/spec.ts';
+import type { RouteChoice, Spec } from '../../rollout/model/spec.ts';
 import type { Parts } from '../parts.ts';
 import { missing, type Reading, releasedKind } from '../text/fields.ts';
 import { quote } from '../text/words.ts';

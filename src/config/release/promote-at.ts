@@ -1,4 +1,4 @@
-import { ALL_TRAFFIC } from '../../core/units.ts';
+import { ALL_TRAFFIC } from '../../util/units.ts';
 import type { Parts } from '../parts.ts';
 import { missing, type Reading } from '../text/fields.ts';
 import { listed } from '../text/words.ts';

@@ -1,6 +1,6 @@
-import type { RouteChoice } from '../../core/spec.ts';
-import type { StoreKind } from '../../core/stores/store-kind.ts';
-import { ok, problem, type Result } from '../../core/units.ts';
+import type { StoreKind } from '../../rollout/model/provider-kind.ts';
+import type { RouteChoice } from '../../rollout/model/spec.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import { nameProblem } from '../text/names.ts';
 import { type Part, piecesOf, type Report, type Tree } from '../text/tree.ts';
 import { listed, nearest, quote } from '../text/words.ts';

@@ -1,5 +1,5 @@
-import type { Step } from '../../core/spec.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../core/units.ts';
+import type { Step } from '../../rollout/model/spec.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
 import { reportKeys } from '../metrics/metrics.ts';
 import { formatDuration, parseDuration } from '../text/durations.ts';

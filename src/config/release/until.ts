@@ -1,5 +1,5 @@
-import type { Step, Until } from '../../core/spec.ts';
-import type { BasisPoints } from '../../core/units.ts';
+import type { Step, Until } from '../../rollout/model/spec.ts';
+import type { BasisPoints } from '../../util/units.ts';
 import type { Place, Report, Tree } from '../text/tree.ts';
 import { listed, nearest, quote } from '../text/words.ts';
 import { formatPercent, parseWeight } from './weights.ts';

@@ -1,8 +1,8 @@
-import type { WatchdogSpec } from '../../core/spec.ts';
-import type { Ms } from '../../core/units.ts';
+import type { WatchdogSpec } from '../../rollout/model/spec.ts';
+import type { Ms } from '../../util/units.ts';
+import { imageProblem } from '../hints/image.ts';
 import { durationOf, missing, nameOf, type Reading, scalarOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
-import { imageProblem } from './image-problems.ts';
 
 const AFTER_DEFAULT_MS: Ms = 60_000;
 /**

@@ -1,4 +1,4 @@
-import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../../core/units.ts';
+import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../../util/units.ts';
 import type { Part, Report } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 

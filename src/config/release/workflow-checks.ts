@@ -1,5 +1,5 @@
-import type { WorkflowCheck } from '../../core/own-checks.ts';
-import type { Ms } from '../../core/units.ts';
+import type { WorkflowCheck } from '../../rollout/model/checks.ts';
+import type { Ms } from '../../util/units.ts';
 import { parseDuration } from '../text/durations.ts';
 import type { Reading } from '../text/fields.ts';
 import { entryOf, type MapTree, type Place, type ScalarTree } from '../text/tree.ts';

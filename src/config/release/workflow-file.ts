@@ -1,4 +1,4 @@
-import type { WorkflowFile } from '../../core/own-checks.ts';
+import type { WorkflowFile } from '../../rollout/model/checks.ts';
 import { parseYaml } from '../text/document.ts';
 import { entryOf, type MapTree, type Tree } from '../text/tree.ts';
 

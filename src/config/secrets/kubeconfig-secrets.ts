@@ -1,6 +1,6 @@
 import { parseAllDocuments } from 'yaml';
-import { credentialsIn } from '../../core/text/kubeconfig-credentials.ts';
-import { kubeconfigText } from '../../core/text/kubeconfig-text.ts';
+import { credentialsIn } from '../../kube/kubeconfig/credentials.ts';
+import { kubeconfigText } from '../../kube/kubeconfig/text.ts';
 
 /** Long enough to be a credential, or a piece of one, in a text that cannot be understood. */
 const SHORTEST_PIECE = 12;

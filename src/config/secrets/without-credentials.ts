@@ -1,5 +1,5 @@
-import type { Issue } from '../../core/outcome.ts';
-import { pieceRedactor } from '../../core/text/redact.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
+import { pieceRedactor } from '../../util/redact.ts';
 import { credentialsIn, randomIn } from '../text/credentials.ts';
 import { inPieces, secretsOf } from './secrets.ts';
 

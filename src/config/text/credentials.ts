@@ -1,4 +1,4 @@
-import { percentDecoded } from '../../core/text/percent.ts';
+import { percentDecoded } from '../../util/percent.ts';
 
 const CREDENTIAL_NAME =
   /authorization|cookie|token|key|secret|passw|passphrase|pwd|credential|signature|^(?:auth|pass|sig)$/i;

@@ -11,7 +11,7 @@ import {
   Scalar,
   type YAMLError,
 } from 'yaml';
-import type { Issue } from '../../core/outcome.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
 import { type Entry, type Place, relocated, type ScalarTree, type Tree } from './tree.ts';
 import { below, quote } from './words.ts';
 

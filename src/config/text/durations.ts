@@ -1,4 +1,4 @@
-import { type Ms, ok, problem, type Result } from '../../core/units.ts';
+import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { quote } from './words.ts';
 
 const SECOND = 1_000;

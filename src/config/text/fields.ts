@@ -1,5 +1,5 @@
-import { type OtherWorkload, onlyDeployments, otherWorkload } from '../../core/objects/other-workloads.ts';
-import type { Ms } from '../../core/units.ts';
+import { type OtherWorkload, onlyDeployments, otherWorkload } from '../../kube/objects/other-workloads.ts';
+import type { Ms } from '../../util/units.ts';
 import { randomIn } from './credentials.ts';
 import { LONGEST_DURATION, parseDuration } from './durations.ts';
 import { type NameForm, nameProblem, readName } from './names.ts';

@@ -1,4 +1,4 @@
-import { kubeconfigText } from '../../core/text/kubeconfig-text.ts';
+import { kubeconfigText } from '../../kube/kubeconfig/text.ts';
 import { quote, unfilled } from './words.ts';
 
 /** The first of them that is there is read when the input `config` is not given. */

@@ -1,4 +1,4 @@
-import type { Issue } from '../../core/outcome.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
 
 // A line break or an escape sequence in a message would start a line of its own, which the runner may read as a command.
 const CONTROL = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;

@@ -1,4 +1,4 @@
-import type { Issue } from '../../core/outcome.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
 import { unquoted } from './quotes.ts';
 
 /** Where a piece of what the user wrote stands. Lines and columns start at 1. */

@@ -1,4 +1,4 @@
-import { nearest } from '../../core/text/nearest.ts';
+import { nearest } from '../../util/nearest.ts';
 
 export { nearest };
 

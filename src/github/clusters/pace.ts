@@ -1,5 +1,5 @@
-import type { Ms } from '../../core/units.ts';
-import { latestOnly } from '../latest.ts';
+import type { Ms } from '../../util/units.ts';
+import { latestOnly } from '../latest-only.ts';
 
 export interface Paced<Value> {
   /** Written at once, in place of whatever waits. */

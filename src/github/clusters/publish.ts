@@ -1,4 +1,3 @@
-import { ok, type Result } from '../../core/units.ts';
 import {
   type ClustersReport,
   clustersLine,
@@ -8,6 +7,7 @@ import {
   worstOf,
 } from '../../report/clusters.ts';
 import { toPlain } from '../../report/inline.ts';
+import { ok, type Result } from '../../util/units.ts';
 import type { GitHubClient, GitHubProblem } from '../client.ts';
 import { readStatuses, type StatusSeen, statusSeen, withStanding } from '../read-statuses.ts';
 import { type Commit, contextOf } from '../status-context.ts';

@@ -1,9 +1,9 @@
-import type { Outcome } from '../../core/outcome.ts';
-import type { Ms } from '../../core/units.ts';
 import type { Reporter } from '../../ports/reporter.ts';
 import { type Standing, situationOf, standingOf } from '../../report/clusters.ts';
 import { statusDescription } from '../../report/headline.ts';
 import { rolloutOf, type Situation } from '../../report/subject.ts';
+import type { Outcome } from '../../rollout/model/outcome.ts';
+import type { Ms } from '../../util/units.ts';
 import { isLockHeld } from '../comment.ts';
 import type { RunContext } from '../context.ts';
 import { placeOf, type ReportTarget, targetOf } from '../report-target.ts';

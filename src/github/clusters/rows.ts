@@ -1,5 +1,5 @@
-import { isClusterName, MOST_CLUSTERS } from '../../core/cluster-name.ts';
 import { type ClusterRow, STANDINGS } from '../../report/clusters.ts';
+import { isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
 import type { StatusSeen } from '../read-statuses.ts';
 import { contextOf, targetIn } from '../status-context.ts';
 

@@ -1,4 +1,4 @@
-import { ok, type Result } from '../../core/units.ts';
+import { ok, type Result } from '../../util/units.ts';
 import type { GitHubClient, GitHubProblem } from '../client.ts';
 import { put } from '../comment.ts';
 import { commentFinder, type Found, type Place } from '../find-comments.ts';

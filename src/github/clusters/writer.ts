@@ -1,8 +1,8 @@
 import { markerText } from '../../report/escape.ts';
+import { createTrouble } from '../api-errors.ts';
 import type { GitHubClient } from '../client.ts';
 import { findPlace, NO_PULL_REQUEST } from '../comment.ts';
 import { type RunContext, resolveContext } from '../context.ts';
-import { createTrouble } from '../trouble.ts';
 import { publish, type Word } from './publish.ts';
 import type { Shared } from './rows.ts';
 import { sharedComment, type WriteShared } from './shared-comment.ts';

@@ -1,4 +1,4 @@
-import { ok, problem, type Result } from '../../core/units.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import type { Limits } from '../metrics/share.ts';
 
 // What conditions mean: argo-rollouts 9f8d111, utils/evaluate/evaluate.go.

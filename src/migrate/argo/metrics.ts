@@ -1,4 +1,4 @@
-import { ok, problem, type Result } from '../../core/units.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import {
   addressRow,
   headersRow,

@@ -1,5 +1,5 @@
 import { formatDuration } from '../../config/text/durations.ts';
-import { texts } from '../../workloads/read/shape.ts';
+import { texts } from '../../workloads/deployment/read/shape.ts';
 import { alertRow } from '../alerts.ts';
 import { APPROVAL, courseRows, MINUTE, timeoutRows } from '../course.ts';
 import type { Names } from '../metrics/arms.ts';

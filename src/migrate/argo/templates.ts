@@ -1,5 +1,5 @@
 import { isCredentialName } from '../../config/text/credentials.ts';
-import type { Ms, Result } from '../../core/units.ts';
+import type { Ms, Result } from '../../util/units.ts';
 import { CANARY_HASH, STABLE_HASH } from '../metrics/arms.ts';
 import { filled } from '../metrics/variables.ts';
 import {

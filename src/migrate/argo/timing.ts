@@ -2,7 +2,7 @@
 // argo-rollouts 9f8d111, analysis/analysis.go (`assessMetricStatus`).
 
 import { formatDuration } from '../../config/text/durations.ts';
-import { canonical } from '../../core/text/shape.ts';
+import { canonical } from '../../util/shape.ts';
 import { MINUTE } from '../course.ts';
 import { at, durationIn, type Field, itemsOf, keyOf, numberAt, numberIn, specOf } from '../read/field.ts';
 import { byHand, changed, fatesIn, type Keys, type Row, remark } from '../row.ts';

@@ -1,4 +1,4 @@
-import { ok, problem, type Result } from '../../core/units.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import type { Names } from '../metrics/arms.ts';
 import { accepted, dryKeys, type Judging, reachable, type Translated } from '../metrics/prometheus.ts';
 import { at, type Field, partsOf, textAt } from '../read/field.ts';

@@ -1,4 +1,4 @@
-import { problem } from '../../core/units.ts';
+import { problem } from '../../util/units.ts';
 import { accepted, type Judging, type Limited, type Translated } from '../metrics/prometheus.ts';
 import { changed } from '../row.ts';
 

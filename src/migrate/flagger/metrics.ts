@@ -1,5 +1,5 @@
 import { formatDuration } from '../../config/text/durations.ts';
-import { ok, problem, type Result } from '../../core/units.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import { MINUTE } from '../course.ts';
 import {
   addressRow,

@@ -1,4 +1,4 @@
-import { DEPLOYMENT } from '../../core/objects/objects.ts';
+import { DEPLOYMENT } from '../../kube/objects/objects.ts';
 import { byPodsRow } from '../course.ts';
 import { at, entryIn, type Field, isGiven, itemsOf, type Source, specOf, textAt, wholeOf } from '../read/field.ts';
 import { isA, isOwnedBy } from '../read/sources.ts';

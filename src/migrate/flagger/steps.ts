@@ -1,4 +1,4 @@
-import type { Ms } from '../../core/units.ts';
+import type { Ms } from '../../util/units.ts';
 import { cohortIn, courseRows, type Held, LOW_WEIGHT, MINUTE, ONE_COHORT } from '../course.ts';
 import { at, durationAt, type Field, isGiven, isOn, itemsOf, keyOf, numberAt, partsOf, textAt } from '../read/field.ts';
 import { byHand, carried, changed, fatesIn, lost, type Row } from '../row.ts';

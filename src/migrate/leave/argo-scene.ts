@@ -1,6 +1,6 @@
-import { DEPLOYMENT, POD, SERVICE } from '../../core/objects/objects.ts';
-import { matches } from '../../workloads/read/selectors.ts';
-import { texts } from '../../workloads/read/shape.ts';
+import { DEPLOYMENT, POD, SERVICE } from '../../kube/objects/objects.ts';
+import { matches } from '../../workloads/deployment/read/selectors.ts';
+import { texts } from '../../workloads/deployment/read/shape.ts';
 import { deploymentNameOf, strategyOf } from '../argo/rollout.ts';
 import {
   at,

@@ -1,6 +1,6 @@
-import { addAt, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import { DEPLOYMENT } from '../../core/objects/objects.ts';
-import { ok, problem } from '../../core/units.ts';
+import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { DEPLOYMENT } from '../../kube/objects/objects.ts';
+import { ok, problem } from '../../util/units.ts';
 import { at, type Field, isGiven, itemsOf, keyOf, type Source, specOf, textAt, titleOf } from '../read/field.ts';
 import { isOwnedBy } from '../read/sources.ts';
 import type { World } from '../release.ts';

@@ -1,6 +1,6 @@
-import { DEPLOYMENT, SERVICE } from '../../core/objects/objects.ts';
-import { canonical } from '../../core/text/shape.ts';
-import { ok, problem } from '../../core/units.ts';
+import { DEPLOYMENT, SERVICE } from '../../kube/objects/objects.ts';
+import { canonical } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
 import { apexOf, stableServiceOf } from '../flagger/provider.ts';
 import { at, itemsOf, keyOf, numberAt, partsOf, type Source, specOf, textAt, titleOf, wholeOf } from '../read/field.ts';
 import { CANARY, DESTINATION_RULE } from '../read/kinds.ts';

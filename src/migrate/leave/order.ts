@@ -1,6 +1,6 @@
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../core/objects/objects.ts';
-import { ownerOf, ownerText } from '../../core/objects/owner.ts';
-import type { Result } from '../../core/units.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../kube/objects/objects.ts';
+import { ownerOf, ownerText } from '../../kube/objects/owner.ts';
+import type { Result } from '../../util/units.ts';
 import { numberAt, type Source, specOf, textAt, titleOf, wholeOf } from '../read/field.ts';
 import { isA } from '../read/sources.ts';
 

@@ -1,6 +1,6 @@
-import { addAt, applied, type Operation, pointerPart, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import { hostForService, serviceOfHost } from '../../core/objects/service-host.ts';
-import type { Json } from '../../core/units.ts';
+import { addAt, applied, type Operation, pointerPart, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { hostForService, serviceOfHost } from '../../kube/objects/service-host.ts';
+import type { Json } from '../../util/units.ts';
 import {
   at,
   type Field,

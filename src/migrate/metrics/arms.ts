@@ -1,5 +1,5 @@
-import { nodesOf, readable, tellsArmsApart } from '../../config/metrics/promql.ts';
-import { ok, problem, type Result } from '../../core/units.ts';
+import { nodesOf, readable, tellsArmsApart } from '../../config/metrics/syntax.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 
 /** Stand for the hashes of the pod templates, which an engine knows only during a release. */
 export const CANARY_HASH = 'HASH_OF_CANARY';

@@ -1,5 +1,5 @@
 import { listed } from '../../config/text/words.ts';
-import { ok, problem, type Result } from '../../core/units.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import { check } from '../print/check.ts';
 import { keysOf } from '../print/settle.ts';
 import { type Field, textAt } from '../read/field.ts';

@@ -1,4 +1,4 @@
-import { expressionOf, readable } from '../../config/metrics/promql.ts';
+import { expressionOf, readable } from '../../config/metrics/syntax.ts';
 import { numberIn } from '../read/field.ts';
 import type { Keys } from '../row.ts';
 import { type Matcher, matcherNodes, matcherOf, matcherText, type Node, sliceOf } from './arms.ts';

@@ -1,7 +1,7 @@
-import { tellsArmsApart } from '../../config/metrics/promql.ts';
+import { tellsArmsApart } from '../../config/metrics/syntax.ts';
 import { isDnsSubdomain } from '../../config/text/names.ts';
 import { listed } from '../../config/text/words.ts';
-import { problem } from '../../core/units.ts';
+import { problem } from '../../util/units.ts';
 import { entryIn, type Field } from '../read/field.ts';
 import { byHand, changed, expression, type Inputs, remark } from '../row.ts';
 import { CANARY_HASH, CANNOT_TELL, type Names, READS_STABLE, STABLE_HASH } from './arms.ts';

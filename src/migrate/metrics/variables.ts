@@ -1,5 +1,5 @@
 import { quote } from '../../config/text/words.ts';
-import { ok, problem, type Result } from '../../core/units.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 
 /** A text with each `{{ name }}` put in. `find` gives null for what has no value that may be printed. */
 export const filled = (text: string, find: (name: string) => string | null): Result<string, string> => {

@@ -1,7 +1,7 @@
 import { Document, isSeq, visit } from 'yaml';
 import { readSpec } from '../../config/read.ts';
 import type { Catalogue } from '../../config/release/routes.ts';
-import type { Issue } from '../../core/outcome.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
 import type { Inputs, Keys } from '../row.ts';
 
 export const CONFIG_PATH = '.github/canary.yml';

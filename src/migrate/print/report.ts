@@ -1,9 +1,9 @@
 import { markdownTable } from 'markdown-table';
 import { credentialsIn } from '../../config/text/credentials.ts';
-import { pieceRedactor } from '../../core/text/redact.ts';
 import { SUMMARY_LIMIT } from '../../report/document.ts';
 import { markdownCode, markdownFence } from '../../report/escape.ts';
 import { prose, toMarkdown } from '../../report/inline.ts';
+import { pieceRedactor } from '../../util/redact.ts';
 import { scriptOf } from '../leave/order.ts';
 import { pathText, placeOf } from '../read/field.ts';
 import type { Fate, Row } from '../row.ts';

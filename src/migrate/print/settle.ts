@@ -1,9 +1,9 @@
 import { INPUTS } from '../../config/inputs/inputs.ts';
 import type { Catalogue } from '../../config/release/routes.ts';
 import { listed } from '../../config/text/words.ts';
-import type { Issue } from '../../core/outcome.ts';
-import { canonical, fieldsOf, textOf } from '../../core/text/shape.ts';
-import type { Json } from '../../core/units.ts';
+import type { Issue } from '../../rollout/model/outcome.ts';
+import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
 import { byHand, type Inputs, type Keys, type Row } from '../row.ts';
 import { CONFIG_PATH, check } from './check.ts';
 

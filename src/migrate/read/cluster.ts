@@ -7,7 +7,7 @@ import {
   type ResourceKind,
   SCALED_OBJECT,
   SERVICE,
-} from '../../core/objects/objects.ts';
+} from '../../kube/objects/objects.ts';
 import type { CallProblem, CallResult, Cluster } from '../../ports/cluster.ts';
 import { analysisOf } from '../flagger/canary.ts';
 import type { Found } from '../translate.ts';

@@ -1,7 +1,7 @@
 import { parseDuration } from '../../config/text/durations.ts';
 import { below } from '../../config/text/words.ts';
-import { fieldsOf, isFields, listOf } from '../../core/text/shape.ts';
-import type { Ms } from '../../core/units.ts';
+import { fieldsOf, isFields, listOf } from '../../util/shape.ts';
+import type { Ms } from '../../util/units.ts';
 
 export type Path = readonly (string | number)[];
 

@@ -1,4 +1,4 @@
-import { groupOf, type ResourceKind } from '../../core/objects/objects.ts';
+import { groupOf, type ResourceKind } from '../../kube/objects/objects.ts';
 
 const flagger = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'flagger.app/v1beta1', kind, plural });
 const argo = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'argoproj.io/v1alpha1', kind, plural });

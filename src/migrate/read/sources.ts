@@ -1,8 +1,8 @@
 import type { ConfigFile } from '../../config/file.ts';
 import { parseYaml } from '../../config/text/document.ts';
 import { entryOf, plain, type Tree } from '../../config/text/tree.ts';
-import type { ResourceKind } from '../../core/objects/objects.ts';
-import { fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
+import type { ResourceKind } from '../../kube/objects/objects.ts';
+import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { at, itemsOf, type Path, type Source, textAt, wholeOf } from './field.ts';
 import { typeOf, WORKFLOW } from './kinds.ts';
 

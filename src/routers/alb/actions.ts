@@ -1,10 +1,10 @@
-import { pointerPart } from '../../core/objects/json-patch.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
-import { type Json, ok, problem, type Result } from '../../core/units.ts';
-import { DECODED, decodedFrom } from '../weighted/annotation.ts';
-import type { Backend, Rule, Sides } from '../weighted/dialect.ts';
-import { type Described, NONE_IF_ABSENT, readEntries, roleOf } from '../weighted/entries.ts';
+import { pointerPart } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import { DECODED, decodedFrom } from '../base/weighted/annotation.ts';
+import type { Backend, Rule, Sides } from '../base/weighted/dialect.ts';
+import { type Described, NONE_IF_ABSENT, readEntries, roleOf } from '../base/weighted/entries.ts';
 
 /**
  * Annotations of the AWS Load Balancer Controller. Go reads their JSON with members in any case.

@@ -1,4 +1,4 @@
-import { addAt, type Operation, removeAt } from '../../core/objects/json-patch.ts';
+import { addAt, type Operation, removeAt } from '../../kube/objects/json-patch.ts';
 import {
   type KubeObject,
   objectIn,
@@ -7,18 +7,18 @@ import {
   refText,
   SERVICE,
   type Seen,
-} from '../../core/objects/objects.ts';
-import type { Target } from '../../core/plan.ts';
-import type { Finding } from '../../core/reason.ts';
-import { fieldsOf } from '../../core/text/shape.ts';
-import { ok, problem, type Result } from '../../core/units.ts';
+} from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import { withPreviewRules } from '../preview/within.ts';
-import { isClaimed } from '../shared/findings.ts';
-import { DECODED, encodeAnnotation, textBack, weightBack } from '../weighted/annotation.ts';
-import type { Dialect, Route, Rule, Sides } from '../weighted/dialect.ts';
-import { addAfter, copyOf, removeEntry } from '../weighted/entries.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf } from '../../util/shape.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import { isClaimed } from '../base/findings.ts';
+import { withPreviewRules } from '../base/preview/within.ts';
+import { DECODED, encodeAnnotation, textBack, weightBack } from '../base/weighted/annotation.ts';
+import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import { addAfter, copyOf, removeEntry } from '../base/weighted/entries.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { ACTIONS, actionRule, formOf, pointerOf, spellingOf, type Use, usesOf } from './actions.ts';
 import { carriedBy, carry, putDown } from './carried.ts';
 import { checkActions, portFindings, targetTypeFindings } from './check.ts';

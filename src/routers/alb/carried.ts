@@ -1,10 +1,10 @@
-import { addAt, annotationPath, type Operation, removeAt } from '../../core/objects/json-patch.ts';
-import { MARK_PREFIX } from '../../core/objects/marks.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { canonical, fieldsOf, textOf } from '../../core/text/shape.ts';
-import { decodedFrom } from '../weighted/annotation.ts';
-import type { Route, Sides } from '../weighted/dialect.ts';
-import { ofRole } from '../weighted/rules.ts';
+import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
+import { addAt, annotationPath, type Operation, removeAt } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
+import { decodedFrom } from '../base/weighted/annotation.ts';
+import type { Route, Sides } from '../base/weighted/dialect.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { ACTIONS, actionRule, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
 
 /**

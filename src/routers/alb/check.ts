@@ -1,12 +1,12 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import type { Finding } from '../../core/reason.ts';
-import { someOf } from '../../core/text/nearest.ts';
-import { countOf, fieldsOf, listOf } from '../../core/text/shape.ts';
-import { routeFinding } from '../shared/findings.ts';
-import { shortened } from '../shared/status.ts';
-import { decodedFrom } from '../weighted/annotation.ts';
-import type { Dialect, Route, Rule, Sides } from '../weighted/dialect.ts';
-import { ofRole } from '../weighted/rules.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { someOf } from '../../util/nearest.ts';
+import { countOf, fieldsOf, listOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import { shortened } from '../base/status.ts';
+import { decodedFrom } from '../base/weighted/annotation.ts';
+import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { ACTIONS, formOf, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
 
 const TARGET_TYPE = `${PREFIX}target-type`;

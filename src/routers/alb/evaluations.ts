@@ -1,4 +1,4 @@
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
+import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 
 /**
  * Texts that a rule may compare a request with, and signs `*` and `?` in them. One more, and the controller changes nothing for

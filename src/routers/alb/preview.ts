@@ -1,14 +1,14 @@
-import { addAt, annotationPath, type Operation, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import { fitName } from '../../core/objects/marks.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Cohort } from '../../core/traffic.ts';
-import { type Json, ok, problem, type Result } from '../../core/units.ts';
-import { publicAddress } from '../preview/address.ts';
-import type { PreviewRule, PreviewRules } from '../preview/dialect.ts';
-import { previewSides } from '../preview/sides.ts';
-import { decodedFrom, listFrom } from '../weighted/annotation.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { fitName } from '../../kube/objects/fencing-tokens.ts';
+import { addAt, annotationPath, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import { publicAddress } from '../base/preview/address.ts';
+import type { PreviewRule, PreviewRules } from '../base/preview/dialect.ts';
+import { previewSides } from '../base/preview/sides.ts';
+import { decodedFrom, listFrom } from '../base/weighted/annotation.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { ACTIONS, actionRule, memberOf, PREFIX, PREVIEW, type Use, usesOf } from './actions.ts';
 import { evaluationsOf, LIMIT } from './evaluations.ts';
 

@@ -1,9 +1,9 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import type { Finding } from '../../core/reason.ts';
-import { fieldsOf } from '../../core/text/shape.ts';
-import { routeFinding } from '../shared/findings.ts';
-import { decodedFrom } from '../weighted/annotation.ts';
-import type { Route, Rule, Sides } from '../weighted/dialect.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import { decodedFrom } from '../base/weighted/annotation.ts';
+import type { Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { actionRule, formOf, memberOf, PREFIX, usesOf } from './actions.ts';
 import { annotationsOf, carriedLogin, loginBy } from './carried.ts';
 

@@ -6,20 +6,20 @@ import {
   type ResourceKind,
   refKey,
   refText,
-} from '../../core/objects/objects.ts';
-import type { Target } from '../../core/plan.ts';
-import type { Finding } from '../../core/reason.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
-import { type Json, ok, problem } from '../../core/units.ts';
+} from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import { withPreview } from '../preview/beside.ts';
-import { routeFinding } from '../shared/findings.ts';
-import { complaint } from '../shared/status.ts';
-import { stickyFinding } from '../shared/sticky.ts';
-import type { Dialect, Route, Rule, Sides } from '../weighted/dialect.ts';
-import { type Described, namedEntries, readEntries, roleOf } from '../weighted/entries.ts';
-import { type WeightedRouter, weightedRouter } from '../weighted/router.ts';
-import { ofRole } from '../weighted/rules.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { type Json, ok, problem } from '../../util/units.ts';
+import { routeFinding } from '../base/findings.ts';
+import { withPreview } from '../base/preview/sibling.ts';
+import { complaint } from '../base/status.ts';
+import { stickyFinding } from '../base/sticky.ts';
+import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import { type Described, namedEntries, readEntries, roleOf } from '../base/weighted/entries.ts';
+import { type WeightedRouter, weightedRouter } from '../base/weighted/router.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { previewRoute } from './preview.ts';
 import { acceptedOf, status } from './status.ts';
 

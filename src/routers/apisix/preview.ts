@@ -1,11 +1,11 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { copiedLabels } from '../../core/objects/tracking.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Cohort } from '../../core/traffic.ts';
-import { ok, problem } from '../../core/units.ts';
-import { publicAddress } from '../preview/address.ts';
-import type { PreviewRoute } from '../preview/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { copiedLabels } from '../../kube/objects/tracking.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import { publicAddress } from '../base/preview/address.ts';
+import type { PreviewRoute } from '../base/preview/dialect.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { status } from './status.ts';
 
 const httpOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);

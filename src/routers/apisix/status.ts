@@ -1,8 +1,8 @@
-import { conditionOf } from '../../core/objects/conditions.ts';
-import { type KubeObject, type ObjectRef, refText } from '../../core/objects/objects.ts';
-import { countOf, type Fields } from '../../core/text/shape.ts';
-import type { Verification } from '../../core/traffic.ts';
-import { complaint } from '../shared/status.ts';
+import { conditionOf } from '../../kube/objects/conditions.ts';
+import { type KubeObject, type ObjectRef, refText } from '../../kube/objects/objects.ts';
+import type { Verification } from '../../rollout/model/traffic.ts';
+import { countOf, type Fields } from '../../util/shape.ts';
+import { complaint } from '../base/status.ts';
 
 /** `Accepted` since version 2 of the controller, `ResourcesAvailable` before. */
 export const acceptedOf = ({ object }: { readonly object: KubeObject }): Fields | null =>

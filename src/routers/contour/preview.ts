@@ -1,12 +1,12 @@
-import { addAt, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { cookiePattern } from '../../core/text/cohort.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Cohort } from '../../core/traffic.ts';
-import { type Json, ok, problem } from '../../core/units.ts';
-import { firstText, publicAddress } from '../preview/address.ts';
-import type { PreviewRules } from '../preview/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { type Json, ok, problem } from '../../util/units.ts';
+import { firstText, publicAddress } from '../base/preview/address.ts';
+import type { PreviewRules } from '../base/preview/dialect.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { servedAs } from './services.ts';
 
 const routesOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['routes']).map(fieldsOf);

@@ -1,4 +1,4 @@
-import { type Fields, fieldsOf } from '../../core/text/shape.ts';
+import { type Fields, fieldsOf } from '../../util/shape.ts';
 
 /**
  * An entry that can name another Service. Headers may hold the name of the Service that they are for

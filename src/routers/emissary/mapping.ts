@@ -1,6 +1,6 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { hostForService } from '../../core/objects/service-host.ts';
-import { type Fields, fieldsOf, textOf } from '../../core/text/shape.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { hostForService } from '../../kube/objects/service-host.ts';
+import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 
 export const specOf = (object: KubeObject): Fields => fieldsOf(object['spec']);
 

@@ -1,11 +1,11 @@
-import { copiedLabels } from '../../core/objects/tracking.ts';
-import { cookiePattern } from '../../core/text/cohort.ts';
-import { countOf, type Fields, fieldsOf, textOf } from '../../core/text/shape.ts';
-import type { Cohort } from '../../core/traffic.ts';
-import { ok, problem } from '../../core/units.ts';
-import { publicAddress } from '../preview/address.ts';
-import type { PreviewRoute } from '../preview/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { copiedLabels } from '../../kube/objects/tracking.ts';
+import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { countOf, type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import { publicAddress } from '../base/preview/address.ts';
+import type { PreviewRoute } from '../base/preview/dialect.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { addressFor, addressOf, specOf } from './mapping.ts';
 
 /** An expression has to match the whole value: Envoy's safe_regex. */

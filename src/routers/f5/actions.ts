@@ -1,6 +1,6 @@
-import { type Fields, fieldsOf, textOf } from '../../core/text/shape.ts';
-import type { Json } from '../../core/units.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 
 /** Where an action names its upstream; null: it leads to none (a redirect, an answer). */
 export const upstreamAt = (action: Fields): { readonly at: string; readonly name: string } | null => {

@@ -1,7 +1,7 @@
-import type { Finding } from '../../core/reason.ts';
-import { fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import { routeFinding } from '../shared/findings.ts';
-import type { Route, Rule } from '../weighted/dialect.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import type { Route, Rule } from '../base/weighted/dialect.ts';
 import { type Opened, openedRules } from './opened.ts';
 import { taken } from './order.ts';
 import { rewriting } from './rewriting.ts';

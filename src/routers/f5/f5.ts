@@ -1,9 +1,9 @@
-import { fieldsOf } from '../../core/text/shape.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import { withPreviewRules } from '../preview/within.ts';
-import type { Unsplit } from '../shared/kinds.ts';
-import { sidesOf } from '../weighted/leads.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import { fieldsOf } from '../../util/shape.ts';
+import type { Unsplit } from '../base/kinds.ts';
+import { withPreviewRules } from '../base/preview/within.ts';
+import { sidesOf } from '../base/weighted/leads.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { previewRules } from './preview.ts';
 import { splitsDialect } from './splits.ts';
 import { sorting } from './upstreams.ts';

@@ -1,6 +1,6 @@
-import { type Fields, listOf, textOf } from '../../core/text/shape.ts';
-import type { Route, Rule } from '../weighted/dialect.ts';
-import { ofRole } from '../weighted/rules.ts';
+import { type Fields, listOf, textOf } from '../../util/shape.ts';
+import type { Route, Rule } from '../base/weighted/dialect.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { upstreamsOf } from './upstreams.ts';
 
 /**

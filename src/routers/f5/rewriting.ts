@@ -1,8 +1,8 @@
-import type { Finding } from '../../core/reason.ts';
-import { type Fields, fieldsOf, textOf } from '../../core/text/shape.ts';
-import { routeFinding } from '../shared/findings.ts';
-import type { Route, Rule } from '../weighted/dialect.ts';
-import { ofRole } from '../weighted/rules.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import type { Route, Rule } from '../base/weighted/dialect.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import type { Opened } from './opened.ts';
 
 const rewritePathOf = (action: unknown): string | null => textOf(fieldsOf(fieldsOf(action)['proxy'])['rewritePath']);

@@ -1,11 +1,11 @@
-import { addAt, removeAt } from '../../core/objects/json-patch.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../core/text/shape.ts';
-import { ok, problem, type Result } from '../../core/units.ts';
+import { addAt, removeAt } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { RouteKind } from '../../ports/traffic-router.ts';
-import type { Backend, Dialect, Rule, Sides } from '../weighted/dialect.ts';
-import { addAfter, copyOf, type Described, identityTests, readEntries } from '../weighted/entries.ts';
-import { ofRole } from '../weighted/rules.ts';
+import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
+import { addAfter, copyOf, type Described, identityTests, readEntries } from '../base/weighted/entries.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { upstreamAt, withUpstream } from './actions.ts';
 import { check, status } from './check.ts';
 import { isPreviewMatch } from './preview.ts';

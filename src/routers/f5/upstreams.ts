@@ -1,11 +1,11 @@
-import { addAt, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import { fitName } from '../../core/objects/marks.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Json } from '../../core/units.ts';
-import type { Dialect, Role, Route, Sides } from '../weighted/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
-import { ofRole } from '../weighted/rules.ts';
+import { fitName } from '../../kube/objects/fencing-tokens.ts';
+import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
+import type { Dialect, Role, Route, Sides } from '../base/weighted/dialect.ts';
+import { copyOf } from '../base/weighted/entries.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 
 /** An upstream's name is a DNS label; https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#upstream */
 const NAME_LIMIT = 63;

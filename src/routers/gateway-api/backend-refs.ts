@@ -1,9 +1,9 @@
-import type { ServiceHost } from '../../core/objects/service-host.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../../core/text/shape.ts';
-import { ok, problem } from '../../core/units.ts';
+import type { ServiceHost } from '../../kube/objects/service-host.ts';
 import type { RouteKind } from '../../ports/traffic-router.ts';
-import type { Dialect, Rule, Sides } from '../weighted/dialect.ts';
-import { type Described, namedEntries, readEntries, roleOf } from '../weighted/entries.ts';
+import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
+import { type Described, namedEntries, readEntries, roleOf } from '../base/weighted/entries.ts';
 import { checkRoute } from './check.ts';
 import { API_LIMITS, limitsOf } from './profiles.ts';
 import { acceptance } from './status.ts';

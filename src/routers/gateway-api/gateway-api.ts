@@ -1,9 +1,9 @@
-import { fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
 import type { RouteKind, TrafficRouter, UnsplitKind } from '../../ports/traffic-router.ts';
-import { withMirror } from '../mirror/router.ts';
-import { withPreview } from '../preview/beside.ts';
-import { leadsBy } from '../weighted/leads.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { withMirror } from '../base/mirror/router.ts';
+import { withPreview } from '../base/preview/sibling.ts';
+import { leadsBy } from '../base/weighted/leads.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { backendRefs, isService, rules } from './backend-refs.ts';
 import { mirrorRules } from './mirror.ts';
 import { previewRoute } from './preview.ts';

@@ -1,7 +1,7 @@
-import type { Finding } from '../../core/reason.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import { routeFinding } from '../shared/findings.ts';
-import type { Route } from '../weighted/dialect.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import type { Route } from '../base/weighted/dialect.ts';
 import { profilesOf } from './profiles.ts';
 
 /**

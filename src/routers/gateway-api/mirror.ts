@@ -1,8 +1,8 @@
-import { addAt, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import { groupOf } from '../../core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../core/text/shape.ts';
-import type { MirrorRules } from '../mirror/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { groupOf } from '../../kube/objects/objects.ts';
+import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
+import type { MirrorRules } from '../base/mirror/dialect.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { leadsTo, rulesOf } from './preview.ts';
 import { profileOf, statusesOf } from './profiles.ts';
 

@@ -1,12 +1,12 @@
-import { groupOf } from '../../core/objects/objects.ts';
-import { copiedLabels } from '../../core/objects/tracking.ts';
-import { cookiePattern } from '../../core/text/cohort.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Cohort } from '../../core/traffic.ts';
-import { ok, problem } from '../../core/units.ts';
-import type { PreviewRoute } from '../preview/dialect.ts';
-import { LOSES, matchesIn, wouldLose } from '../preview/precedence.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { groupOf } from '../../kube/objects/objects.ts';
+import { copiedLabels } from '../../kube/objects/tracking.ts';
+import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { PreviewRoute } from '../base/preview/dialect.ts';
+import { LOSES, matchesIn, wouldLose } from '../base/preview/precedence.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { isService } from './backend-refs.ts';
 import { acceptance } from './status.ts';
 

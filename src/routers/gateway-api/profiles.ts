@@ -1,7 +1,7 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Ms } from '../../core/units.ts';
-import type { RelativeLimits } from '../weighted/dialect.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import type { Ms } from '../../util/units.ts';
+import type { RelativeLimits } from '../base/weighted/dialect.ts';
 
 /** How one implementation of the Gateway API behaves where the specification leaves it open. */
 export interface Profile {

@@ -1,9 +1,9 @@
-import { conditionOf } from '../../core/objects/conditions.ts';
-import { refText } from '../../core/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Verification } from '../../core/traffic.ts';
-import { complaint } from '../shared/status.ts';
-import type { Route } from '../weighted/dialect.ts';
+import { conditionOf } from '../../kube/objects/conditions.ts';
+import { refText } from '../../kube/objects/objects.ts';
+import type { Verification } from '../../rollout/model/traffic.ts';
+import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { complaint } from '../base/status.ts';
+import type { Route } from '../base/weighted/dialect.ts';
 import { profileOf, statusesOf } from './profiles.ts';
 
 /** A parentRef with the API's defaults filled in: a status may name its parent more fully than the spec. */

@@ -1,11 +1,11 @@
-import { refText } from '../../core/objects/objects.ts';
-import type { Finding } from '../../core/reason.ts';
-import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
-import type { Verification } from '../../core/traffic.ts';
-import { routeFinding } from '../shared/findings.ts';
-import { shortened } from '../shared/status.ts';
-import { stickyFinding } from '../shared/sticky.ts';
-import type { Dialect, Route, Sides } from '../weighted/dialect.ts';
+import { refText } from '../../kube/objects/objects.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import type { Verification } from '../../rollout/model/traffic.ts';
+import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import { shortened } from '../base/status.ts';
+import { stickyFinding } from '../base/sticky.ts';
+import type { Dialect, Route, Sides } from '../base/weighted/dialect.ts';
 import { routesIn, type Shape } from './destinations.ts';
 
 /** In words, or as the numbers of older versions (projects/gloo/api/v1, Status.State). */

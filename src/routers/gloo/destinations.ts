@@ -1,9 +1,9 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, isFields, textOf } from '../../core/text/shape.ts';
-import type { Json } from '../../core/units.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { RouteKind } from '../../ports/traffic-router.ts';
-import type { Backend, Sides } from '../weighted/dialect.ts';
-import { copyOf, type Described, identityTests, type Listing, readEntries, roleOf } from '../weighted/entries.ts';
+import { canonical, type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
+import type { Backend, Sides } from '../base/weighted/dialect.ts';
+import { copyOf, type Described, identityTests, type Listing, readEntries, roleOf } from '../base/weighted/entries.ts';
 
 /** What a kind of object is told apart by. */
 export interface Shape {

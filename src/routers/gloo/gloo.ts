@@ -1,11 +1,11 @@
-import { addAt, removeAt } from '../../core/objects/json-patch.ts';
-import { canonical, fieldsOf, isFields } from '../../core/text/shape.ts';
-import { type Json, ok, problem } from '../../core/units.ts';
+import { addAt, removeAt } from '../../kube/objects/json-patch.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import { withPreviewRules } from '../preview/within.ts';
-import type { Dialect, Rule } from '../weighted/dialect.ts';
-import { addAfter, copyOf, removeEntry } from '../weighted/entries.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import { canonical, fieldsOf, isFields } from '../../util/shape.ts';
+import { type Json, ok, problem } from '../../util/units.ts';
+import { withPreviewRules } from '../base/preview/within.ts';
+import type { Dialect, Rule } from '../base/weighted/dialect.ts';
+import { addAfter, copyOf, removeEntry } from '../base/weighted/entries.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { checkOf, status } from './check.ts';
 import { backendsIn, namedBy, routesIn, type Shape, UNDER } from './destinations.ts';
 import { isPreviewRoute, previewRulesOf } from './preview.ts';

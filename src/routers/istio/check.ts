@@ -1,10 +1,10 @@
-import type { Finding } from '../../core/reason.ts';
-import { someOf } from '../../core/text/nearest.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
-import { routeFinding } from '../shared/findings.ts';
-import { shortened } from '../shared/status.ts';
-import type { Dialect, Route, Rule, Sides } from '../weighted/dialect.ts';
-import { ofRole } from '../weighted/rules.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { someOf } from '../../util/nearest.ts';
+import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import { shortened } from '../base/status.ts';
+import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { destinationOf, isOfOthers, mirrorsOf, roleOfHost } from './destinations.ts';
 import { analysisErrors, UNUSABLE } from './status.ts';
 

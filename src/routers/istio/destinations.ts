@@ -1,7 +1,7 @@
-import { hostForService, serviceOfHost } from '../../core/objects/service-host.ts';
-import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../core/text/shape.ts';
-import type { Role, Sides } from '../weighted/dialect.ts';
-import { roleOf } from '../weighted/entries.ts';
+import { hostForService, serviceOfHost } from '../../kube/objects/service-host.ts';
+import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import type { Role, Sides } from '../base/weighted/dialect.ts';
+import { roleOf } from '../base/weighted/entries.ts';
 
 /** https://istio.io/latest/docs/reference/config/networking/virtual-service/#Destination */
 export interface Destination {

@@ -1,11 +1,11 @@
-import { DEPLOYMENT, type KubeObject, objectIn, objectRef, refText, type Seen } from '../../core/objects/objects.ts';
-import type { Target } from '../../core/plan.ts';
-import type { Finding } from '../../core/reason.ts';
-import { fieldsOf, listOf } from '../../core/text/shape.ts';
+import { DEPLOYMENT, type KubeObject, objectIn, objectRef, refText, type Seen } from '../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import { withMirror } from '../mirror/router.ts';
-import { withPreviewRules } from '../preview/within.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf, listOf } from '../../util/shape.ts';
+import { withMirror } from '../base/mirror/router.ts';
+import { withPreviewRules } from '../base/preview/within.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { mirrorRules } from './mirror.ts';
 import { previewRules } from './preview.ts';
 import { virtualService } from './virtual-service.ts';

@@ -1,8 +1,8 @@
-import { addAt, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import { hostForService } from '../../core/objects/service-host.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { MirrorRules } from '../mirror/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { hostForService } from '../../kube/objects/service-host.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import type { MirrorRules } from '../base/mirror/dialect.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { destinationOf } from './destinations.ts';
 import { httpOf, isPreviewRule, stableIn } from './preview.ts';
 

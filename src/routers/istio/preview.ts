@@ -1,12 +1,12 @@
-import { addAt, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { hostForService, serviceOfHost } from '../../core/objects/service-host.ts';
-import { cookiePattern } from '../../core/text/cohort.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Cohort } from '../../core/traffic.ts';
-import { ok, problem } from '../../core/units.ts';
-import type { PreviewRules } from '../preview/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { hostForService, serviceOfHost } from '../../kube/objects/service-host.ts';
+import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { PreviewRules } from '../base/preview/dialect.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { destinationOf } from './destinations.ts';
 
 /** Of the names of our rules: the Service follows, for routes that several rollouts share. */

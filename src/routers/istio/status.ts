@@ -1,7 +1,7 @@
-import { refText } from '../../core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Verification } from '../../core/traffic.ts';
-import type { Route } from '../weighted/dialect.ts';
+import { refText } from '../../kube/objects/objects.ts';
+import type { Verification } from '../../rollout/model/traffic.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import type { Route } from '../base/weighted/dialect.ts';
 
 /** `observedGeneration` is a number for Kubernetes, and a 64-bit one, which is a string, in Istio's JSON. */
 const observedIn = (status: Fields): number => Number(status['observedGeneration'] ?? Number.NaN);

@@ -1,10 +1,17 @@
-import { addAt } from '../../core/objects/json-patch.ts';
-import { hostForService, serviceOfHost } from '../../core/objects/service-host.ts';
-import { canonical, type Fields, fieldsOf, isFields } from '../../core/text/shape.ts';
-import { ok, problem } from '../../core/units.ts';
-import type { Backend, Dialect, Rule, Sides } from '../weighted/dialect.ts';
-import { addAfter, copyOf, type Described, NONE_IF_ABSENT, readEntries, removeEntry } from '../weighted/entries.ts';
-import { ofRole } from '../weighted/rules.ts';
+import { addAt } from '../../kube/objects/json-patch.ts';
+import { hostForService, serviceOfHost } from '../../kube/objects/service-host.ts';
+import { canonical, type Fields, fieldsOf, isFields } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
+import {
+  addAfter,
+  copyOf,
+  type Described,
+  NONE_IF_ABSENT,
+  readEntries,
+  removeEntry,
+} from '../base/weighted/entries.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { checkVirtualService } from './check.ts';
 import { destinationOf, forCanary, roleOfHost, stableSubsets } from './destinations.ts';
 import { isPreviewRule } from './preview.ts';

@@ -1,14 +1,14 @@
-import { addAt } from '../../core/objects/json-patch.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import type { Finding } from '../../core/reason.ts';
-import { canonical, countOf, type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import { ok, problem } from '../../core/units.ts';
+import { addAt } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import { withPreview } from '../preview/beside.ts';
-import { routeFinding, splitsConnections } from '../shared/findings.ts';
-import type { Dialect, Route, Rule, Sides } from '../weighted/dialect.ts';
-import { addAfter, copyOf, type Described, readEntries, removeEntry, roleOf } from '../weighted/entries.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { canonical, countOf, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import { routeFinding, splitsConnections } from '../base/findings.ts';
+import { withPreview } from '../base/preview/sibling.ts';
+import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import { addAfter, copyOf, type Described, readEntries, removeEntry, roleOf } from '../base/weighted/entries.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { NAME, namedBy, TAG } from './names.ts';
 import { previewRoute } from './preview.ts';
 

@@ -1,7 +1,7 @@
-import type { ServiceHost } from '../../core/objects/service-host.ts';
-import { type Fields, isFields, textOf } from '../../core/text/shape.ts';
-import type { Json } from '../../core/units.ts';
-import { copyOf, type Described } from '../weighted/entries.ts';
+import type { ServiceHost } from '../../kube/objects/service-host.ts';
+import { type Fields, isFields, textOf } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
+import { copyOf, type Described } from '../base/weighted/entries.ts';
 
 /** Labels of the MeshService that Kuma makes of a Service. https://kuma.io/docs/latest/networking/meshservice/ */
 export const NAME = 'kuma.io/display-name';

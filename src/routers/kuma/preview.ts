@@ -1,12 +1,12 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { copiedLabels } from '../../core/objects/tracking.ts';
-import { cookiePattern } from '../../core/text/cohort.ts';
-import { type Fields, fieldsOf, listOf } from '../../core/text/shape.ts';
-import type { Cohort } from '../../core/traffic.ts';
-import { ok, problem } from '../../core/units.ts';
-import type { PreviewRoute, ServiceName } from '../preview/dialect.ts';
-import { LOSES, matchesIn, wouldLose } from '../preview/precedence.ts';
-import { copyOf } from '../weighted/entries.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { copiedLabels } from '../../kube/objects/tracking.ts';
+import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { PreviewRoute, ServiceName } from '../base/preview/dialect.ts';
+import { LOSES, matchesIn, wouldLose } from '../base/preview/precedence.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { namedBy } from './names.ts';
 
 /** Names are in lower case: api/common/v1alpha1/header.go, HeaderName. */

@@ -1,9 +1,9 @@
-import { annotationsOf, classOf, isCanary, isOn, PREFIX } from '../../core/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import type { Finding } from '../../core/reason.ts';
-import { cameLater } from '../beside/check.ts';
-import type { BesideDialect, Main, Named } from '../beside/dialect.ts';
-import { routeFinding } from '../shared/findings.ts';
+import { annotationsOf, classOf, isCanary, isOn, PREFIX } from '../../kube/objects/nginx-ingress.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { routeFinding } from '../base/findings.ts';
+import { cameLater } from '../base/sibling/check.ts';
+import type { BesideDialect, Main, Named } from '../base/sibling/dialect.ts';
 import { defaultService, locationOf, type Path, pathsTo, pathText, quoted, rulesOf } from './ingress.ts';
 import { secondBackend } from './second-backend.ts';
 import { isOfIngressNginx, isOfTraefik } from './version.ts';

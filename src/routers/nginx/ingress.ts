@@ -1,10 +1,10 @@
-import { annotationPath } from '../../core/objects/json-patch.ts';
-import { annotationsOf, CLASS } from '../../core/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, isFields, textOf } from '../../core/text/shape.ts';
-import { type Json, ok, problem, type Result } from '../../core/units.ts';
-import type { Place, Tie } from '../beside/dialect.ts';
-import { shortened } from '../shared/status.ts';
+import { annotationPath } from '../../kube/objects/json-patch.ts';
+import { annotationsOf, CLASS } from '../../kube/objects/nginx-ingress.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { canonical, type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
+import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import type { Place, Tie } from '../base/sibling/dialect.ts';
+import { shortened } from '../base/status.ts';
 
 /** Paths and classes come from users, and messages are read by people. */
 const LONGEST_TEXT = 80;

@@ -1,6 +1,6 @@
-import { annotationPath } from '../../core/objects/json-patch.ts';
-import { PREFIX } from '../../core/objects/nginx-ingress.ts';
-import type { PreviewFields } from '../preview/fields.ts';
+import { annotationPath } from '../../kube/objects/json-patch.ts';
+import { PREFIX } from '../../kube/objects/nginx-ingress.ts';
+import type { PreviewFields } from '../base/preview/fields.ts';
 import { pathsTo } from './ingress.ts';
 
 const at = (key: string): string => annotationPath(`${PREFIX}${key}`);

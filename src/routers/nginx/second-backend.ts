@@ -1,9 +1,9 @@
-import { classOf, isCanary, isOn, nginxValue } from '../../core/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import type { Finding } from '../../core/reason.ts';
-import { canonical } from '../../core/text/shape.ts';
-import type { Main, Named } from '../beside/dialect.ts';
-import { routeFinding } from '../shared/findings.ts';
+import { classOf, isCanary, isOn, nginxValue } from '../../kube/objects/nginx-ingress.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { canonical } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import type { Main, Named } from '../base/sibling/dialect.ts';
 import { type Path, pathsTo, pathText, rulesOf } from './ingress.ts';
 import { isOfTraefik } from './version.ts';
 

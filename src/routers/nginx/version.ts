@@ -1,5 +1,5 @@
-import { entriesOf } from '../../core/objects/field-managers.ts';
-import { classOf } from '../../core/objects/nginx-ingress.ts';
+import { entriesOf } from '../../kube/objects/field-managers.ts';
+import { classOf } from '../../kube/objects/nginx-ingress.ts';
 import {
   type KubeObject,
   type ObjectRef,
@@ -7,9 +7,9 @@ import {
   objectRef,
   type ResourceKind,
   refText,
-} from '../../core/objects/objects.ts';
-import { fieldsOf, textOf } from '../../core/text/shape.ts';
+} from '../../kube/objects/objects.ts';
 import type { Coarser, TrafficRouter } from '../../ports/traffic-router.ts';
+import { fieldsOf, textOf } from '../../util/shape.ts';
 import { quoted } from './ingress.ts';
 
 const INGRESS_CLASS: ResourceKind = {

@@ -1,10 +1,10 @@
-import { conditionOf } from '../../core/objects/conditions.ts';
-import { refText } from '../../core/objects/objects.ts';
-import type { Finding } from '../../core/reason.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import { routeFinding } from '../shared/findings.ts';
-import { complaint, shortened } from '../shared/status.ts';
-import type { Dialect, Route, Sides } from '../weighted/dialect.ts';
+import { conditionOf } from '../../kube/objects/conditions.ts';
+import { refText } from '../../kube/objects/objects.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import { complaint, shortened } from '../base/status.ts';
+import type { Dialect, Route, Sides } from '../base/weighted/dialect.ts';
 
 const COOKIES_OFF = 'haproxy.router.openshift.io/disable_cookies';
 const BALANCE = 'haproxy.router.openshift.io/balance';

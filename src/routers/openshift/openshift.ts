@@ -1,11 +1,11 @@
-import { addAt, type Operation, removeAt, testOf } from '../../core/objects/json-patch.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import { ok, problem } from '../../core/units.ts';
+import { addAt, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Backend, Dialect, Rule, Sides } from '../weighted/dialect.ts';
-import { copyOf, type Described, type Listing, readEntries, roleOf } from '../weighted/entries.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
+import { copyOf, type Described, type Listing, readEntries, roleOf } from '../base/weighted/entries.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { check, status } from './check.ts';
 
 /** `route` alone is the name of the input, and Knative has a Route too. */

@@ -1,7 +1,7 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Role, Sides } from '../weighted/dialect.ts';
-import { roleOf } from '../weighted/entries.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import type { Role, Sides } from '../base/weighted/dialect.ts';
+import { roleOf } from '../base/weighted/entries.ts';
 
 export const backendsOf = (object: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(object['spec'])['backends']).map(fieldsOf);

@@ -1,7 +1,7 @@
-import { annotationPath, type Operation } from '../../core/objects/json-patch.ts';
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { canonical } from '../../core/text/shape.ts';
-import { DECODED, encodeAnnotation } from '../weighted/annotation.ts';
+import { annotationPath, type Operation } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { canonical } from '../../util/shape.ts';
+import { DECODED, encodeAnnotation } from '../base/weighted/annotation.ts';
 
 const ENTRY = /^\/spec\/rules\/(\d+)\/http\/paths\/(\d+)$/;
 

@@ -1,6 +1,6 @@
-import { addAt, type Operation } from '../../core/objects/json-patch.ts';
-import type { Json } from '../../core/units.ts';
-import type { Backend } from '../weighted/dialect.ts';
+import { addAt, type Operation } from '../../kube/objects/json-patch.ts';
+import type { Json } from '../../util/units.ts';
+import type { Backend } from '../base/weighted/dialect.ts';
 
 /**
  * Puts a value at the begin of the list that an entry is in. Skipper gives a route more predicates the more backends come after

@@ -1,5 +1,5 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 
 /** One path of a rule, with every backend that is written for it. */
 export interface Group {

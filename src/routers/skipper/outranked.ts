@@ -1,9 +1,9 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import type { Finding } from '../../core/reason.ts';
-import { fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import { routeFinding } from '../shared/findings.ts';
-import type { Route, Rule } from '../weighted/dialect.ts';
-import { ofRole } from '../weighted/rules.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { routeFinding } from '../base/findings.ts';
+import type { Route, Rule } from '../base/weighted/dialect.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { countPredicates, withoutTexts } from './predicates.ts';
 
 export const EXTRA = 'zalando.org/skipper-routes';

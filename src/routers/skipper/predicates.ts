@@ -1,4 +1,4 @@
-import type { Cohort } from '../../core/traffic.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
 
 /**
  * Whether requests are split by a predicate. Each route of a split by weights is tried with it on its own, so that both

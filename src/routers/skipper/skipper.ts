@@ -1,9 +1,9 @@
-import type { Target } from '../../core/plan.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import { withPreview } from '../preview/beside.ts';
-import { cannotPreview } from '../preview/findings.ts';
-import { withPreviewRules } from '../preview/within.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import { cannotPreview } from '../base/preview/findings.ts';
+import { withPreview } from '../base/preview/sibling.ts';
+import { withPreviewRules } from '../base/preview/within.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { skipperIngress } from './ingress.ts';
 import { previewGroup } from './preview-group.ts';
 import { previewIngress } from './preview-ingress.ts';

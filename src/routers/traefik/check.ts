@@ -1,9 +1,9 @@
-import { APART, differingSettings, isSamePort } from '../../core/objects/traefik-balancers.ts';
-import type { Finding } from '../../core/reason.ts';
-import { type Fields, fieldsOf } from '../../core/text/shape.ts';
-import { routeFinding, splitsConnections } from '../shared/findings.ts';
-import type { Backend, Dialect, Route, Rule } from '../weighted/dialect.ts';
-import { ofRole } from '../weighted/rules.ts';
+import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf } from '../../util/shape.ts';
+import { routeFinding, splitsConnections } from '../base/findings.ts';
+import type { Backend, Dialect, Route, Rule } from '../base/weighted/dialect.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 
 // Facts without a link are from github.com/traefik/traefik at v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go.
 

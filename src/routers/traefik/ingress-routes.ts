@@ -1,9 +1,9 @@
-import { addAt, removeAt } from '../../core/objects/json-patch.ts';
-import { canonical, fieldsOf, isFields, listOf } from '../../core/text/shape.ts';
-import { ok, problem } from '../../core/units.ts';
-import type { Backend, Dialect, Rule } from '../weighted/dialect.ts';
-import { readEntries } from '../weighted/entries.ts';
-import { ofRole } from '../weighted/rules.ts';
+import { addAt, removeAt } from '../../kube/objects/json-patch.ts';
+import { canonical, fieldsOf, isFields, listOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { Backend, Dialect, Rule } from '../base/weighted/dialect.ts';
+import { readEntries } from '../base/weighted/entries.ts';
+import { ofRole } from '../base/weighted/rules.ts';
 import { checkIngressRoute, checkIngressRouteTcp } from './check.ts';
 import { describe, kindOf, leadsIn, NO_LIST, shared } from './services.ts';
 

@@ -1,10 +1,10 @@
-import { copiedLabels } from '../../core/objects/tracking.ts';
-import { cookiePattern } from '../../core/text/cohort.ts';
-import { countOf, type Fields, fieldsOf, listOf, textOf } from '../../core/text/shape.ts';
-import type { Cohort } from '../../core/traffic.ts';
-import { ok, problem } from '../../core/units.ts';
-import type { PreviewRoute } from '../preview/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
+import { copiedLabels } from '../../kube/objects/tracking.ts';
+import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { countOf, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { PreviewRoute } from '../base/preview/dialect.ts';
+import { copyOf } from '../base/weighted/entries.ts';
 import { isService } from './services.ts';
 
 /** Rules of version 2 have other names for the same: https://doc.traefik.io/traefik/v3.6/migrate/v2-to-v3-details/ */

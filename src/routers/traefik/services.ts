@@ -1,10 +1,10 @@
-import type { KubeObject } from '../../core/objects/objects.ts';
-import type { ServiceHost } from '../../core/objects/service-host.ts';
-import { canonical, countOf, type Fields, fieldsOf, textOf } from '../../core/text/shape.ts';
-import type { Json } from '../../core/units.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { ServiceHost } from '../../kube/objects/service-host.ts';
 import type { RouteKind } from '../../ports/traffic-router.ts';
-import type { Dialect, Sides } from '../weighted/dialect.ts';
-import { type Described, namedEntries, roleOf } from '../weighted/entries.ts';
+import { canonical, countOf, type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
+import type { Dialect, Sides } from '../base/weighted/dialect.ts';
+import { type Described, namedEntries, roleOf } from '../base/weighted/entries.ts';
 
 // https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/traefikservice/
 

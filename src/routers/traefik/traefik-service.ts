@@ -1,8 +1,8 @@
-import { fieldsOf, isFields, listOf } from '../../core/text/shape.ts';
-import { ok, problem } from '../../core/units.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Dialect } from '../weighted/dialect.ts';
-import { readEntries } from '../weighted/entries.ts';
+import { fieldsOf, isFields, listOf } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { Dialect } from '../base/weighted/dialect.ts';
+import { readEntries } from '../base/weighted/entries.ts';
 import { checkTraefikService } from './check.ts';
 import { describe, kindOf, leadsIn, NO_LIST, shared } from './services.ts';
 

@@ -1,8 +1,8 @@
 import type { TrafficRouter, UnsplitKind } from '../../ports/traffic-router.ts';
-import { withPreview } from '../preview/beside.ts';
-import type { Unsplit } from '../shared/kinds.ts';
-import { sidesOf } from '../weighted/leads.ts';
-import { weightedRouter } from '../weighted/router.ts';
+import type { Unsplit } from '../base/kinds.ts';
+import { withPreview } from '../base/preview/sibling.ts';
+import { sidesOf } from '../base/weighted/leads.ts';
+import { weightedRouter } from '../base/weighted/router.ts';
 import { ingressRoute, ingressRouteTcp, leadsByRoutes } from './ingress-routes.ts';
 import { previewRoute } from './preview.ts';
 import { kindOf } from './services.ts';

@@ -1,10 +1,10 @@
-import { knativeRef } from '../../core/objects/knative.ts';
-import { fitName } from '../../core/objects/marks.ts';
-import { objectRef, type Permission, POD, type Request } from '../../core/objects/objects.ts';
-import type { Target } from '../../core/plan.ts';
-import { fieldsOf } from '../../core/text/shape.ts';
+import { fitName } from '../../kube/objects/fencing-tokens.ts';
+import { knativeRef } from '../../kube/objects/knative.ts';
+import { objectRef, type Permission, POD, type Request } from '../../kube/objects/objects.ts';
 import type { Workload } from '../../ports/workload.ts';
-import { texts, toJson, without } from '../read/shape.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import { fieldsOf } from '../../util/shape.ts';
+import { texts, toJson, without } from '../deployment/read/shape.ts';
 import { observe, progress } from './observe.ts';
 import { plan } from './plan.ts';
 import { isAsleep, podsExpression, podsIn, podsOf, reads, revisionRef } from './read.ts';

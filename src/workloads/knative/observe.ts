@@ -1,4 +1,4 @@
-import { isTrue } from '../../core/objects/conditions.ts';
+import { isTrue } from '../../kube/objects/conditions.ts';
 import {
   conditionNow,
   isSameTemplate,
@@ -6,16 +6,16 @@ import {
   latestCreated,
   latestReady,
   templateOf,
-} from '../../core/objects/knative.ts';
-import { type KubeObject, objectIn, refKey, refText, type Seen } from '../../core/objects/objects.ts';
-import type { Target } from '../../core/plan.ts';
-import type { ArmSeen, Progress, WorkloadStage } from '../../core/rollout.ts';
-import { fieldsOf, textOf } from '../../core/text/shape.ts';
-import type { Arm } from '../../core/units.ts';
-import { livesOf } from '../read/lives.ts';
-import { worstPod } from '../read/pod-problem.ts';
-import { containersOf, items, plain } from '../read/shape.ts';
-import { templateHash } from '../read/template.ts';
+} from '../../kube/objects/knative.ts';
+import { type KubeObject, objectIn, refKey, refText, type Seen } from '../../kube/objects/objects.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { ArmSeen, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
+import { fieldsOf, textOf } from '../../util/shape.ts';
+import type { Arm } from '../../util/units.ts';
+import { worstPod } from '../deployment/read/pod-problem.ts';
+import { livesOf } from '../deployment/read/restarts.ts';
+import { containersOf, items, plain } from '../deployment/read/shape.ts';
+import { templateHash } from '../deployment/read/template.ts';
 import { complaintOf, isPinned, isPinnedByStatus, podsIn, podsOf, revisionRef } from './read.ts';
 
 /**

@@ -1,11 +1,11 @@
-import { addAt, jsonPatch, type Operation, testOf } from '../../core/objects/json-patch.ts';
-import { isSameTemplate, knativeRef, pinned, placesIn, templateOf, trafficOf } from '../../core/objects/knative.ts';
-import { type Guard, markOn, markPath } from '../../core/objects/marks.ts';
-import { type KubeObject, objectIn, type Request, refText, type Seen } from '../../core/objects/objects.ts';
-import type { Target } from '../../core/plan.ts';
-import type { WorkloadStage } from '../../core/rollout.ts';
-import { type Json, ok, problem, type Result } from '../../core/units.ts';
-import { toJson } from '../read/shape.ts';
+import { type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
+import { addAt, jsonPatch, type Operation, testOf } from '../../kube/objects/json-patch.ts';
+import { isSameTemplate, knativeRef, pinned, placesIn, templateOf, trafficOf } from '../../kube/objects/knative.ts';
+import { type KubeObject, objectIn, type Request, refText, type Seen } from '../../kube/objects/objects.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { WorkloadStage } from '../../rollout/model/rollout.ts';
+import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import { toJson } from '../deployment/read/shape.ts';
 import { isPinned } from './read.ts';
 
 type Requests = Result<readonly Request[], string>;

@@ -1,5 +1,5 @@
-import { isTrue } from '../../core/objects/conditions.ts';
-import { conditionNow, knativeRef, latestReady, placesIn, REVISION, trafficOf } from '../../core/objects/knative.ts';
+import { isTrue } from '../../kube/objects/conditions.ts';
+import { conditionNow, knativeRef, latestReady, placesIn, REVISION, trafficOf } from '../../kube/objects/knative.ts';
 import {
   type KubeObject,
   type ListRef,
@@ -11,10 +11,10 @@ import {
   POD,
   type ReadRef,
   type Seen,
-} from '../../core/objects/objects.ts';
-import type { Target } from '../../core/plan.ts';
-import { fieldsOf, textOf } from '../../core/text/shape.ts';
-import type { Arm } from '../../core/units.ts';
+} from '../../kube/objects/objects.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import { fieldsOf, textOf } from '../../util/shape.ts';
+import type { Arm } from '../../util/units.ts';
 
 /** On revisions, and on all that Knative makes for them (pkg/reconciler/revision/resources/meta.go). */
 export const SERVICE_LABEL = 'serving.knative.dev/service';

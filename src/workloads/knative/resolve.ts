@@ -1,13 +1,13 @@
-import { isTrue } from '../../core/objects/conditions.ts';
-import { isSameImage } from '../../core/objects/image-name.ts';
-import { conditionNow, KNATIVE, latestCreated, latestReady, REVISION, templateOf } from '../../core/objects/knative.ts';
-import { type KubeObject, listRef, objectIn, objectRef, type ReadRef, type Seen } from '../../core/objects/objects.ts';
-import type { ContainerImage, Target } from '../../core/plan.ts';
-import type { Finding, ReasonCode } from '../../core/reason.ts';
-import { type Fields, fieldsOf, textOf } from '../../core/text/shape.ts';
+import { isTrue } from '../../kube/objects/conditions.ts';
+import { isSameImage } from '../../kube/objects/image-name.ts';
+import { conditionNow, KNATIVE, latestCreated, latestReady, REVISION, templateOf } from '../../kube/objects/knative.ts';
+import { type KubeObject, listRef, objectIn, objectRef, type ReadRef, type Seen } from '../../kube/objects/objects.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
-import { containersOf, items, texts, toJson } from '../read/shape.ts';
-import { chooseImages } from '../version/images.ts';
+import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
+import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { containersOf, items, texts, toJson } from '../deployment/read/shape.ts';
+import { chooseImages } from '../deployment/version/images.ts';
 import { complaintOf, SERVICE_LABEL, servingRevision } from './read.ts';
 
 export const TITLE = 'Knative Service';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { kubeconfigSecrets } from '../../../src/config/secrets/kubeconfig-secrets.ts';
 import { inPieces, secretsOf } from '../../../src/config/secrets/secrets.ts';
-import { pieceRedactor } from '../../../src/core/text/redact.ts';
+import { pieceRedactor } from '../../../src/util/redact.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const masked = (kubeconfig: string): readonly string[] => secretsOf({ kubeconfig });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../../src/core/objects/marks.ts';
-import { type KubeObject, listRef, refKey, type Seen } from '../../../src/core/objects/objects.ts';
-import type { WorkloadStage } from '../../../src/core/rollout.ts';
+import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, listRef, refKey, type Seen } from '../../../src/kube/objects/objects.ts';
 import type { WorkloadRequest } from '../../../src/ports/workload.ts';
+import type { WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { knativeWorkload } from '../../../src/workloads/knative/knative.ts';
 import { objectAt, sendAll, worldOf } from '../../conformance/world.ts';
 import {

@@ -1,0 +1,219 @@
+import { randomBytes } from 'node:crypto';
+import { readWorkflowFile } from '../config/release/workflow-file.ts';
+import { hiderOf } from '../config/secrets/without-credentials.ts';
+import type { Settings } from '../config/settings.ts';
+import { isDnsSubdomain } from '../config/text/names.ts';
+import { createClient, type GitHubClient } from '../github/client.ts';
+import { runOf } from '../github/context.ts';
+import { createOutbox, type Outbox, saveUnsent } from '../github/outbox.ts';
+import { buildReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
+import { createWaits, type Waits } from '../github/time-budget.ts';
+import { ownRef } from '../github/workflow-files.ts';
+import { createWorkflows } from '../github/workflows.ts';
+import { connect } from '../kube/client/cluster.ts';
+import { shortHash } from '../kube/objects/fencing-tokens.ts';
+import { openReceivers } from '../notifiers/notify.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { OpenRollout, Store } from '../ports/state-store.ts';
+import { createLogins } from '../providers/auth/index.ts';
+import { createSources } from '../providers/index.ts';
+import { PRESETS } from '../providers/presets/index.ts';
+import { readingAhead } from '../providers/scrape/direct/index.ts';
+import { withEndpoints } from '../providers/web/index.ts';
+import { createJournal, type Journal } from '../rollout/model/journal.ts';
+import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
+import { type ClusterMark, createClusterMark } from '../rollout/reconciler/cluster-id.ts';
+import type { Means } from '../rollout/reconciler/context.ts';
+import { type FanOut, fanOut } from '../rollout/reconciler/reporting.ts';
+import { createStore } from '../rollout/state/state-store.ts';
+import { jobWatchdog } from '../rollout/watchdog/index.ts';
+import { routers } from '../routers/index.ts';
+import { REFUSED_ROUTES } from '../routers/refused.ts';
+import { CHECKS } from '../rules/index.ts';
+import { systemClock } from '../util/clock.ts';
+import { createHttp } from '../util/http/http.ts';
+import { proxyFor } from '../util/http/proxy.ts';
+import { problem } from '../util/units.ts';
+import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
+import { createFleet, type Fleet } from './fleet.ts';
+import { readJobFile } from './runner/job-file.ts';
+import { saveRun } from './runner/state.ts';
+import { mask } from './runner/toolkit.ts';
+import type { Process } from './start.ts';
+
+interface Named {
+  readonly cluster?: string;
+}
+
+export interface Shell {
+  readonly journal: Journal;
+  readonly reporters: Reporters;
+  readonly reports: FanOut;
+  readonly outbox: Outbox;
+  /** null: nobody outside of GitHub is told. */
+  readonly witness: ReturnType<typeof receiversOf>;
+  readonly github: GitHubClient | null;
+  /** Whoever makes the job wait for GitHub says so here. */
+  readonly waits: Waits;
+  readonly clusterMark: ClusterMark;
+  readonly fleet: Fleet;
+  /** The name of the cluster in reports; nothing where it has none. */
+  readonly named: Named;
+}
+
+/** What releases and commands have in common. */
+type Asked = Pick<Spec | ControlSpec, 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
+  Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs'>>;
+
+const reportSettingsOf = (run: Process, settings: Settings, asked: Asked | null, named: Named): ReportSettings => {
+  // What was refused as a name is still in the inputs as it was written.
+  const written = (name: string): string | null => {
+    const value = run.inputs.values[name];
+    return value === undefined || isDnsSubdomain(value) ? (value ?? null) : hideWritten(run)(value);
+  };
+  return {
+    target: {
+      namespace: asked?.namespace ?? written('namespace'),
+      deployment: asked?.deployment ?? written('deployment') ?? '',
+      ...named,
+    },
+    clusters: settings.clusters,
+    comment: settings.comment,
+    commitStatus: settings.commitStatus,
+    podLogs: asked?.podLogs ?? 'off',
+    steers: asked !== null && !('images' in asked),
+  };
+};
+
+export const shellOf = (run: Process, settings: Settings, asked: Asked | null): Shell => {
+  const { context, log } = run;
+  const waits = createWaits();
+  const github =
+    settings.githubToken === null ? null : createClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits });
+  const warn = (text: string): void => log.warning(text);
+  const clusterMark = createClusterMark();
+  const named: Named = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
+  const reportSettings = reportSettingsOf(run, settings, asked, named);
+  const outbox = createOutbox({
+    client: github,
+    settings: reportSettings,
+    clusterMark: clusterMark.of,
+    sending: (unsent) => saveUnsent(unsent, context.temporary),
+  });
+  const reporters = buildReporters({
+    client: outbox.client,
+    context,
+    settings: reportSettings,
+    now: systemClock.now,
+    warn,
+    clusterMark: outbox.clusterMark,
+  });
+  const fleet = createFleet({ ...run, client: github, settings, workload: asked?.workload, now: systemClock.now });
+  const witness = receiversOf(run, settings, fleet.kept);
+  const all = [outbox.reporter, ...reporters.all, fleet.records, ...(witness === null ? [] : [witness])];
+  const reports = fanOut(all, warn);
+  return { journal: createJournal(), reporters, reports, outbox, witness, github, waits, clusterMark, named, fleet };
+};
+
+const receiversOf = ({ environment, context, cancelled, log }: Process, { receivers }: Settings, named: Named) =>
+  openReceivers({
+    ...(receivers ?? { values: {}, headers: {} }),
+    environment,
+    cancelled,
+    run: { ...runOf(context), ...named },
+    http: createHttp({ environment }),
+    clock: systemClock,
+    warn: (text) => log.warning(text),
+  });
+
+export const token = (): string => randomBytes(12).toString('hex');
+
+const hideWritten = ({ inputs }: Process) =>
+  hiderOf({ inputs: inputs.values, unknownInputs: inputs.unknown, file: null });
+
+export const connectTo = (run: Process, settings: Settings, holder: string): ReturnType<typeof connect> => {
+  const { environment, log } = run;
+  const connected = connect({
+    kubeconfig: settings.kubeconfig,
+    context: settings.context,
+    environment,
+    // Tells runs apart in audit logs without giving away the holder, which proves to the lock who we are.
+    userAgent: `canary-rollout/${shortHash(holder)}`,
+    proxyFor: (url) => proxyFor(url, environment),
+  });
+  // It names the context that was asked for, whatever that is.
+  if (!connected.ok) return problem({ ...connected.problem, message: hideWritten(run)(connected.problem.message) });
+  log.headline(`canary-rollout: ${connected.value.chosenBy}`);
+  for (const warning of connected.value.warnings) log.warning(warning);
+  return connected;
+};
+
+/** All that a job works with: everything in the world that it can reach. */
+export const meansOf = (
+  run: Process,
+  shell: Shell,
+  asked: Asked,
+  cluster: Cluster,
+  ids: { readonly holder: string; readonly rolloutId: string },
+): Means => {
+  shell.clusterMark.connected(cluster);
+  shell.fleet.connected(cluster);
+  return {
+    holder: { id: ids.holder, runUrl: run.context.runUrl },
+    cluster,
+    routers,
+    refused: REFUSED_ROUTES,
+    checks: CHECKS,
+    workload: WORKLOADS.find(({ name }) => name === asked.workload) ?? deploymentWorkload,
+    workloads: WORKLOADS,
+    // From the inputs, never from the saved state: more people may be able to write that.
+    watchdog: jobWatchdog(asked.watchdog ?? null),
+    jobs: asked.jobs ?? [],
+    source: sourceOf(run, asked, cluster),
+    readsLogs: asked.podLogs !== 'off',
+    presets: PRESETS,
+    ...workflowsOf(run, shell),
+    clock: systemClock,
+    cancelled: run.cancelled,
+    log: (entry) => {
+      shell.journal.add(entry);
+      run.log.entry(entry);
+    },
+    locked: (target) => saveRun({ target, ...ids, finished: false }),
+    witness: shell.witness,
+    progress: (rollout) => shell.reports.report(rollout, shell.journal.entries()),
+  };
+};
+
+const workflowsOf = ({ context, environment }: Process, { github }: Shell): Pick<Means, 'workflows'> => {
+  const { apiUrl, repository } = context;
+  if (github === null || repository === null) return {};
+  const serverUrl = environment['GITHUB_SERVER_URL'] ?? 'https://github.com';
+  const ref = ownRef(environment);
+  return {
+    workflows: createWorkflows({ client: github, apiUrl, serverUrl, repository, ref, parse: readWorkflowFile }),
+  };
+};
+
+const sourceOf = ({ environment }: Process, { sources }: Asked, cluster: Cluster): Means['source'] => {
+  const { credentialEnds, ...ways } = createLogins({
+    http: createHttp({ environment }),
+    clock: systemClock,
+    environment,
+    readFile: readJobFile,
+    mask,
+  });
+  const source = createSources(sources, { ...ways, cluster, clock: systemClock });
+  const rest = source && readingAhead(source, sources, { cluster, clock: systemClock });
+  return { ...withEndpoints(rest, { ...ways, web: sources.web, cluster, clock: systemClock }), credentialEnds };
+};
+
+export const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): Store =>
+  createStore({
+    cluster,
+    namespace,
+    deployment,
+    clock: systemClock,
+    randomToken: token,
+    routeKinds: routers.flatMap(({ kinds }) => kinds),
+  });

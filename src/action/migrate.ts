@@ -1,0 +1,145 @@
+import { posix } from 'node:path';
+import { readSpec } from '../config/read.ts';
+import type { Settings } from '../config/settings.ts';
+import { pathProblem } from '../config/text/path.ts';
+import { inputTree, piecesOf } from '../config/text/tree.ts';
+import { quote } from '../config/text/words.ts';
+import { createSummaryFile } from '../github/summary.ts';
+import { headlineOf, logOf, summaryOf } from '../migrate/print/report.ts';
+import { readCluster } from '../migrate/read/cluster.ts';
+import { type Read, readSources, together } from '../migrate/read/sources.ts';
+import { type Found, type Translation, translate } from '../migrate/translate.ts';
+import { renderSummary } from '../report/comment.ts';
+import { plainText } from '../report/plain-text.ts';
+import { outputsOf } from '../report/result.ts';
+import type { Issue, Outcome } from '../rollout/model/outcome.ts';
+import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
+import { routeKinds } from '../routers/index.ts';
+import { systemClock } from '../util/clock.ts';
+import { ok, problem, type Result } from '../util/units.ts';
+import { connectTo, token } from './compose.ts';
+import { CATALOGUE, withinWorkspace } from './configure.ts';
+import { annotate } from './runner/annotations.ts';
+import { attempt, printLine } from './runner/log.ts';
+import { writeOutputs } from './runner/outputs.ts';
+import { readWorkspaceFile } from './runner/workspace-file.ts';
+import { yamlFilesIn } from './runner/workspace-folder.ts';
+import type { Process } from './start.ts';
+
+const CLUSTER = 'cluster';
+/** What `helm template` prints of a whole platform. */
+const LARGEST_KIB = 16_384;
+
+const mistake = (message: string): Issue => ({ file: 'from', line: null, column: null, path: '', message });
+
+const filesAt = (workspace: string, given: string): Result<readonly string[], string> => {
+  const written = given === workspace ? '.' : withinWorkspace(given, workspace) || '.';
+  if (written === CLUSTER) return problem('`cluster` stands alone; a folder of that name is `./cluster`');
+  const wrong = pathProblem(written, 'what is read');
+  if (wrong !== null) return problem(wrong);
+  const path = posix.normalize(written.replaceAll('\\', '/'));
+  const all = path.includes('*')
+    ? yamlFilesIn(workspace, '.')?.filter((one) => posix.matchesGlob(one, path))
+    : yamlFilesIn(workspace, path);
+  if (all?.length) return ok(all);
+  const read = all === null ? readWorkspaceFile(workspace, path, LARGEST_KIB) : null;
+  if (read?.kind === 'read') return ok([path]);
+  return problem(
+    read?.kind === 'refused'
+      ? read.why
+      : `there is no YAML file at ${quote(path)} in the workspace; is there a checkout step before this one?`,
+  );
+};
+
+const fromFiles = ({ context }: Process, paths: readonly string[]): Result<Found, Outcome> => {
+  const workspace = context.workspace ?? process.cwd();
+  const all = paths.map((path) => filesAt(workspace, path));
+  const issues = all.flatMap((one) => (one.ok ? [] : [mistake(one.problem)]));
+  if (issues.length > 0) return problem(misconfigured(issues));
+  const readOne = (path: string): Read => {
+    const read = readWorkspaceFile(workspace, path, LARGEST_KIB);
+    if (read.kind === 'read') return readSources({ path, text: read.text });
+    return { sources: [], skipped: read.kind === 'refused' ? [{ place: path, why: read.why }] : [] };
+  };
+  return ok(together([...new Set(all.flatMap((one) => (one.ok ? one.value : [])))].map(readOne)));
+};
+
+const fromCluster = async (
+  run: Process,
+  settings: Settings,
+  namespace: string | null,
+): Promise<Result<Found, Outcome>> => {
+  const cluster = connectTo(run, settings, token());
+  if (!cluster.ok) return problem(unconnected(cluster.problem));
+  const where = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
+  const found = await readCluster(
+    cluster.value,
+    where,
+    routeKinds.map(({ kind }) => kind),
+    run.cancelled,
+  );
+  if (found.kind === 'ok') return ok(found.value);
+  return problem(
+    found.kind === 'forbidden'
+      ? rejection('forbidden', `${found.message}; \`migrate\` needs the right to \`list\` them`)
+      : rejection('cluster-unreachable', found.message),
+  );
+};
+
+/** As the workflow that runs it names this action. */
+const actionOf = ({ environment }: Process): string => {
+  const own = `${environment['GITHUB_ACTION_REPOSITORY'] ?? ''}@${environment['GITHUB_ACTION_REF'] ?? ''}`;
+  return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(own) ? own : 'acme/canary-rollout@v1';
+};
+
+const translated = async (run: Process): Promise<Result<Translation, Outcome>> => {
+  const { values, unknown } = run.inputs;
+  // A config file is of a release that has come over already: its `deployment` would hide the others.
+  const read = readSpec({ inputs: values, unknownInputs: unknown, file: null }, CATALOGUE);
+  for (const warning of read.warnings) run.log.warning(warning);
+  if (!('control' in read)) return problem(misconfigured('issues' in read ? read.issues : []));
+  const { namespace, deployment } = read.control;
+  const paths = piecesOf(inputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);
+  const isLive = paths.join().toLowerCase() === CLUSTER;
+  const found = isLive ? await fromCluster(run, read.settings, namespace) : fromFiles(run, paths);
+  if (!found.ok) return found;
+  const asked = {
+    deployment,
+    namespace: namespace === '*' ? null : namespace,
+    action: actionOf(run),
+    catalogue: CATALOGUE,
+  };
+  const translation = translate(found.value, asked);
+  if (translation.migrations.length > 0) return ok(translation);
+  const which = `${deployment === null ? '' : ` for ${quote(deployment)}`}${asked.namespace === null ? '' : ` in ${quote(asked.namespace)}`}`;
+  const next = isLive ? "`namespace: '*'` looks in all namespaces" : 'name other files, or `cluster`';
+  const nothing = mistake(`no Canary, Rollout or step of k8s-deploy was found${which}; ${next}`);
+  return problem(
+    misconfigured([nothing, ...translation.skipped.map(({ place, why }) => mistake(`\`${place}\`: ${why}`))]),
+  );
+};
+
+/** `command: migrate`, to its exit code. It is no release: neither pull request nor commit hears of it. */
+export const migrate = async (run: Process): Promise<number> => {
+  const { log, context } = run;
+  const made = await translated(run);
+  const now = systemClock.now();
+  const outcome: Outcome = made.ok
+    ? {
+        kind: 'accepted',
+        reason: { code: 'translated', text: headlineOf(made.value), metric: null },
+        rollouts: [],
+        failed: false,
+      }
+    : made.problem;
+  const summary = createSummaryFile({ context, warn: log.warning });
+  await summary.write(
+    made.ok ? summaryOf(made.value) : renderSummary(outcome, { now, journal: [], pods: [], podLines: false }),
+  );
+  if (made.ok) log.block('the way over', plainText(logOf(made.value)));
+  else annotate(outcome, { now, fails: true }, printLine);
+  const outputs = outputsOf(outcome, { commentUrl: null, reportPath: summary.path() });
+  attempt(log, 'outputs', () => writeOutputs(outputs));
+  log.headline(outputs.reason);
+  return made.ok ? 0 : 1;
+};

@@ -1,0 +1,271 @@
+import type { Release } from '../commands/release.ts';
+import type { Control } from '../commands/steer.ts';
+import { NO_METRICS } from '../config/release/followed.ts';
+import type { Settings } from '../config/settings.ts';
+import { type Asker, findAsker, mayNotRelease } from '../github/actor.ts';
+import { fitsRollout } from '../github/chatops.ts';
+import { openThread, type Thread } from '../github/command-reply.ts';
+import { resolveContext, runOf } from '../github/context.ts';
+import { loadUnsent, saveUnsent, type Unsent } from '../github/outbox.ts';
+import { withPullRequest } from '../github/pull-request.ts';
+import { resend } from '../github/resend.ts';
+import { patient } from '../github/retrying-client.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import { sourceNotices, sourcePermissions } from '../providers/index.ts';
+import { endpointPermissions } from '../providers/web/index.ts';
+import { renderSummary } from '../report/comment.ts';
+import { statusDescription } from '../report/headline.ts';
+import { plainText } from '../report/plain-text.ts';
+import { exitCode, outputsOf } from '../report/result.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
+import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
+import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
+import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { listOpen } from '../rollout/state/open-rollouts.ts';
+import { systemClock } from '../util/clock.ts';
+import { connectTo, meansOf, type Shell, shellOf, storeOf, token } from './compose.ts';
+import { askedIn, configure, configureAgain, isMigration, withInputs } from './configure.ts';
+import { control, finisherOf, releaseOrFollow } from './dispatch.ts';
+import { annotate } from './runner/annotations.ts';
+import { attempt, printLine } from './runner/log.ts';
+import { writeOutputs } from './runner/outputs.ts';
+import { loadRun, saveRun } from './runner/state.ts';
+import type { Process } from './start.ts';
+
+interface Ids {
+  readonly holder: string;
+  readonly rolloutId: string;
+}
+
+const newIds = (): Ids => ({ holder: token(), rolloutId: token() });
+
+// --- main ---------------------------------------------------------------------
+
+const runMain = async (run: Process): Promise<number> => {
+  // Loaded only here: a release does not wait for it.
+  if (isMigration(run)) return (await import('./migrate.ts')).migrate(run);
+  const read = configure(run);
+  const asked = askedIn(read);
+  const shell = shellOf(run, read.settings, asked);
+  // That one is true only once it is known that no engine judges the canary.
+  for (const warning of read.warnings) if (warning !== NO_METRICS) run.log.warning(warning);
+  if ('control' in read)
+    return conclude(run, shell, await command(run, shell, read.control, read.settings), read.control);
+  const ended =
+    'spec' in read
+      ? await releaseOrReject(run, shell, read.spec, read.settings)
+      : await answered(run, shell, run.inputs.values['command'] ?? 'run', misconfigured(read.issues));
+  return conclude(run, shell, ended, asked);
+};
+
+const releaseOrReject = async (run: Process, shell: Shell, spec: Spec, settings: Settings): Promise<Released> => {
+  const { github, waits } = shell;
+  if (spec.command === 'rollback') {
+    const asker = await findAsker(run.context, github, spec.command);
+    if (!('ok' in asker)) return answered(run, shell, spec.command, rejection(asker.refused.code, asker.refused.text));
+  }
+  const context = await waits.during(async () => withPullRequest(github, await resolveContext(github, run.context)));
+  const stranger = spec.command === 'run' ? await mayNotRelease(context, github) : null;
+  if (stranger !== null) return released(rejection(stranger.code, stranger.text));
+  const ids = newIds();
+  const cluster = connectTo(run, settings, ids.holder);
+  if (!cluster.ok && spec.followed?.isKindNamed === false) return released(misconfigured(spec.followed.otherwise));
+  if (!cluster.ok) return released(unconnected(cluster.problem));
+  return releaseOrFollow(run, settings, releaseOf({ ...run, context }, shell, spec, cluster.value, ids));
+};
+
+const threadOf = (run: Process, shell: Shell, word: string): Thread => {
+  const warn = (text: string): void => run.log.warning(text);
+  return openThread({
+    ...shell.named,
+    client: shell.outbox.replyClient,
+    context: run.context,
+    command: word,
+    now: systemClock.now,
+    warn,
+  });
+};
+
+/** What was refused before anything was proven is answered too, where a comment asked for it. */
+const answered = async (run: Process, shell: Shell, word: string, outcome: Outcome): Promise<Released> => {
+  if (word !== 'run' && word !== 'plan') await shell.waits.during(() => threadOf(run, shell, word).conclude(outcome));
+  return released(outcome);
+};
+
+const releaseOf = (run: Process, shell: Shell, spec: Spec, cluster: Cluster, ids: Ids): Release => {
+  const target = { namespace: spec.namespace ?? cluster.defaultNamespace, deployment: spec.deployment };
+  return {
+    ...meansOf(run, shell, spec, cluster, ids),
+    spec,
+    run: { ...runOf(run.context), ...shell.fleet.kept },
+    rolloutId: ids.rolloutId,
+    sourcePermissions: [...sourcePermissions(spec.sources), ...endpointPermissions(spec, target.namespace)],
+    sourceNotices: sourceNotices(spec.sources, target.namespace),
+    store: storeOf(cluster, target),
+  };
+};
+
+// --- commands -----------------------------------------------------------------
+
+/** A command on open rollouts: proven first, when it came by a comment, and answered there. */
+const command = async (run: Process, shell: Shell, spec: ControlSpec, settings: Settings): Promise<Released> => {
+  const thread = threadOf(run, shell, spec.command);
+  const ended = await commanded(run, shell, spec, settings, () => thread.seen());
+  await shell.waits.during(() => thread.conclude(ended.outcome));
+  return { ...ended, outcome: await shell.fleet.page(spec, ended.outcome) };
+};
+
+const commanded = async (
+  run: Process,
+  shell: Shell,
+  spec: ControlSpec,
+  settings: Settings,
+  proven: () => void,
+): Promise<Released> => {
+  const github = shell.github && patient(shell.github, run.cancelled, run.log.headline);
+  const asker = await findAsker(run.context, github, spec.command);
+  if (!('ok' in asker)) return released(rejection(asker.refused.code, asker.refused.text));
+  proven();
+  const ids = newIds();
+  const cluster = connectTo(run, settings, ids.holder);
+  if (!cluster.ok) return released(unconnected(cluster.problem));
+  const input = controlOf(run, shell, spec, cluster.value, ids, asker.ok);
+  return control(run, settings, input);
+};
+
+const controlOf = (
+  run: Process,
+  shell: Shell,
+  spec: ControlSpec,
+  cluster: Cluster,
+  ids: Ids,
+  { by, comment }: Asker,
+): Control => ({
+  ...meansOf(run, shell, spec, cluster, ids),
+  spec,
+  by,
+  commandId: comment?.id ?? ids.rolloutId,
+  rolloutId: comment?.rolloutId ?? null,
+  mayNotSteer: (rollout) => (comment === null ? null : fitsRollout(comment, rollout)),
+  storeOf: (target) => storeOf(cluster, target),
+  listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
+});
+
+// --- the end ------------------------------------------------------------------
+
+const WORTH_TELLING_MS = 1_000;
+
+/** Reports, outputs and exit code. Nothing here can change what happened. */
+const conclude = async (
+  run: Process,
+  shell: Shell,
+  { outcome, pods }: Released,
+  asked: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
+): Promise<number> => {
+  const code = exitCode(outcome, asked?.failOnRollback ?? true);
+  annotate(outcome, { ...shell.named, now: systemClock.now(), fails: code !== 0 }, printLine);
+  showText(run, outcome, shell);
+  await shell.waits.during(() => shell.reports.conclude(outcome, shell.journal.entries(), pods));
+  const waitedMs = shell.waits.silentMs();
+  if (waitedMs >= WORTH_TELLING_MS)
+    run.log.headline(`waited ${(waitedMs / 1000).toFixed(1)} s for GitHub, without an answer`);
+  const { commentUrl, reportPath } = shell.reporters;
+  const places = { ...shell.named, commentUrl: commentUrl(), reportPath: reportPath() };
+  attempt(run.log, 'outputs', () => writeOutputs(outputsOf(outcome, places)));
+  run.log.headline(statusDescription(outcome, systemClock.now(), shell.named.cluster));
+  const left = loadRunOfThis(outcome);
+  if (left !== null) attempt(run.log, 'state for the post step', () => saveRun(left));
+  const { unsent } = shell.outbox;
+  if (run.isPost) await retryReports(run, unsent);
+  else attempt(run.log, 'state for the post step', () => saveUnsent(unsent(), run.context.temporary));
+  return code;
+};
+
+/** What has no story to tell line by line is on the console as a whole: the plan, and why a rollout was refused. */
+const showText = ({ log }: Process, outcome: Outcome, { named }: Shell): void => {
+  if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.length === 0)) return;
+  log.block(
+    outcome.kind === 'planned' ? 'the plan' : 'what was found',
+    plainText(renderSummary(outcome, { ...named, now: systemClock.now(), journal: [], pods: [], podLines: false })),
+  );
+};
+
+/** A rollout that ended leaves nothing for the post step. */
+const loadRunOfThis = (outcome: Outcome): Parameters<typeof saveRun>[0] | null => {
+  if (outcome.kind === 'first-release' && outcome.times !== null) {
+    const { deployment } = outcome.subject;
+    const target = { namespace: outcome.subject.namespace ?? '', deployment };
+    return { target, rolloutId: outcome.rolloutId, holder: '', finished: true };
+  }
+  if (outcome.kind !== 'finished') return null;
+  const { namespace, deployment, rolloutId } = outcome.rollout.plan.target;
+  return { target: { namespace, deployment }, rolloutId, holder: '', finished: true };
+};
+
+// --- post ---------------------------------------------------------------------
+
+const POST_MS = 4 * 60_000;
+
+/** Never fails the job. */
+const retryReports = async (run: Process, unsent: () => Unsent | null): Promise<void> => {
+  try {
+    const reports = unsent();
+    const token = reports === null ? null : configureAgain(run).settings.githubToken;
+    if (reports !== null && token !== null) await resend(reports, { ...run, token });
+  } catch (error) {
+    run.log.warning(`The final report was not sent: ${error instanceof Error ? error.message : String(error)}`);
+  }
+};
+
+const runPost = async (run: Process): Promise<number> => {
+  const code = await finishRollout(run);
+  await retryReports(run, loadUnsent);
+  return code;
+};
+
+/** Finishes what main was not given the time for: same holder, the state from the cluster, driven to its end. */
+const finishRollout = async (run: Process): Promise<number> => {
+  const saved = loadRun();
+  if (saved === null || saved.finished) return 0;
+  run.log.headline('canary-rollout: main did not finish this rollout; finishing it now');
+  const read = configureAgain(run);
+  const asked = askedIn(read);
+  if (asked === null) return 1;
+  const shell = shellOf(run, read.settings, asked);
+  const cluster = connectTo(run, read.settings, saved.holder);
+  if (!cluster.ok) {
+    run.log.error(cluster.problem.message);
+    return 1;
+  }
+  const input = { ...meansOf(run, shell, asked, cluster.value, saved), store: storeOf(cluster.value, saved.target) };
+  const giveUpAt = systemClock.now() + POST_MS;
+  // A signal must not end it early: what is left to do here is what a cancel asks for.
+  const ended = await Promise.race([
+    finisherOf(run, read.settings, asked, saved)(input, giveUpAt),
+    systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => 'late' as const),
+  ]);
+  if (ended === 'late') {
+    run.log.error(
+      'the rollout could not be finished in 4 minutes; its state is kept in the cluster, and the next run of this Deployment finishes it',
+    );
+    return 1;
+  }
+  if ('outcome' in ended) return conclude(run, shell, ended, asked);
+  if (ended.kind === 'failed') run.log.error(`${ended.why}; the next run of this Deployment tries again`);
+  return ended.kind === 'failed' ? 1 : 0;
+};
+
+const crashed = (run: Process, error: unknown): number => {
+  run.log.error(`internal error: ${error instanceof Error ? error.message : String(error)}; please report it`);
+  run.log.debug(error instanceof Error ? (error.stack ?? '') : '');
+  return 1;
+};
+
+const step = async (run: Process): Promise<number> => (run.isPost ? runPost : runMain)(withInputs(run));
+
+/** All that a process does, to its exit. */
+export const program = async (run: Process): Promise<void> => {
+  const code = await step(run).catch((error: unknown) => crashed(run, error));
+  // Open keep-alive connections must not hold the step.
+  process.stdout.write('', () => process.exit(code));
+};

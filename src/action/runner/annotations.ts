@@ -1,0 +1,72 @@
+import { adviceLine, adviceOf, nextStep, nextStepAfter } from '../../findings/advice-by-reason.ts';
+import { plain } from '../../report/escape.ts';
+import { headline } from '../../report/headline.ts';
+import { toPlain } from '../../report/inline.ts';
+import { issuePlace } from '../../report/rejected.ts';
+import { reasonOf, statusOf } from '../../report/result.ts';
+import type { Outcome } from '../../rollout/model/outcome.ts';
+import type { ReasonCode } from '../../rollout/model/reason.ts';
+import type { Ms } from '../../util/units.ts';
+import { command, type Sink } from './workflow-commands.ts';
+
+/** GitHub shows ten errors and ten warnings of a step; the summary has them all. */
+const LIMIT = 10;
+const TEXT_LIMIT = 1_000;
+
+export interface Annotated {
+  readonly now: Ms;
+  readonly cluster?: string | undefined;
+  /** Whether the step of the workflow fails. */
+  readonly fails: boolean;
+}
+
+/** Why a run did not release, with the next step: many read nothing but the annotations of a run. */
+export const annotate = (outcome: Outcome, how: Annotated, print: Sink): void => {
+  if (outcome.kind === 'rejected') annotateRejected(outcome, print);
+  else if (outcome.kind === 'unchanged')
+    for (const { text, next } of outcome.doubts) print(command('warning', withNext(text, next)));
+  else if (['rolled-back', 'aborted', 'halted'].includes(statusOf(outcome))) annotateEnd(outcome, how, print);
+};
+
+const withNext = (message: string, next: string): string =>
+  plain(next === '' ? message : `${message.replace(/\.$/, '')} → ${next}`, TEXT_LIMIT);
+
+const after = (code: ReasonCode): string => nextStep(code) ?? '';
+
+/**
+ * Each mistake at its place in the config file where it has one. An input has no file that GitHub could show: its name is
+ * the title. The job log has the message alone, so the place stands in that too.
+ */
+const annotateRejected = (outcome: Outcome & { readonly kind: 'rejected' }, print: Sink): void => {
+  const configFile = outcome.issues.find(({ line }) => line !== null)?.file ?? null;
+  const issues = outcome.issues.map((issue) => {
+    const isInFile = configFile !== null && issue.file === configFile;
+    const place = isInFile ? { file: issue.file, line: issue.line, col: issue.column } : {};
+    const isNamed = issue.line === null && issue.message.startsWith(`\`${issue.file}\``);
+    const message = isNamed ? issue.message : `${issuePlace(issue)}: ${issue.message}`;
+    return command('error', plain(message, TEXT_LIMIT), { ...place, title: plain(issuePlace(issue)) });
+  });
+  const findings = (severity: 'error' | 'warning'): readonly string[] =>
+    outcome.findings
+      .filter((finding) => finding.severity === severity)
+      .map((finding) =>
+        command(severity, withNext(finding.message, adviceLine(adviceOf(finding))), { title: plain(finding.where) }),
+      );
+  for (const line of bounded([...issues, ...findings('error')], 'error')) print(line);
+  for (const line of bounded(findings('warning'), 'warning')) print(line);
+  if (issues.length === 0 && findings('error').length === 0) {
+    print(command('error', withNext(outcome.reason.text, after(outcome.reason.code))));
+  }
+};
+
+const annotateEnd = (outcome: Outcome, { now, cluster, fails }: Annotated, print: Sink): void => {
+  const next =
+    statusOf(outcome) === 'halted' ? 'What to do stands in the job summary' : (nextStepAfter(reasonOf(outcome)) ?? '');
+  const line = toPlain(headline(outcome, now, cluster ?? null));
+  print(command(fails ? 'error' : 'warning', withNext(line, next)));
+};
+
+const bounded = (lines: readonly string[], level: 'error' | 'warning'): readonly string[] =>
+  lines.length <= LIMIT
+    ? lines
+    : [...lines.slice(0, LIMIT - 1), command(level, `and ${lines.length - LIMIT + 1} more: see the job summary`)];

@@ -1,0 +1,39 @@
+import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
+import type { MetricSpec } from '../rollout/model/spec.ts';
+import { formatCount, formatRatio } from '../util/format.ts';
+
+/**
+ * Requests are looked at in blocks of so many, so that a failure in the last minute of an hour is not thinned out by the rest.
+ * A cohort of which every fifth request fails anyway has half of a block fail twice in a million.
+ */
+const BLOCK = 50;
+
+const ratioOf = ({ requests, failures }: Tally): number => (requests === 0 ? 0 : Math.min(1, failures / requests));
+
+const isTotalFailure = (cohort: Tally, others: Tally): boolean =>
+  cohort.failures >= BLOCK / 2 && ratioOf(cohort) >= 0.5 && ratioOf(others) < ratioOf(cohort) / 2;
+
+const tallyText = (tally: Tally): string =>
+  `${formatCount(tally.failures)} of ${formatCount(tally.requests)} requests (${formatRatio(ratioOf(tally))})`;
+
+const SHOWN: MetricVerdict = {
+  kind: 'ignored',
+  odds: null,
+  explanation: 'not judged: chosen users are no random sample',
+};
+
+const nextBlock = (stream: Stream): Stream => ({ ...stream, pending: { stable: null, canary: null } });
+
+/** Chosen users differ from the others whatever version they have: only what no choice of people explains is a verdict. */
+export const judgeCohort = (spec: MetricSpec | undefined, metric: MetricState): MetricState => {
+  const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
+  if (spec?.kind !== 'counted' || canary === null || stable === null) return { ...metric, verdict: SHOWN };
+  if (!isTotalFailure(canary, stable))
+    return {
+      ...metric,
+      verdict: SHOWN,
+      streams: canary.requests < BLOCK ? metric.streams : metric.streams.map(nextBlock),
+    };
+  const explanation = `the canary failed ${tallyText(canary)} of the cohort, stable ${tallyText(stable)} of all others: a total failure`;
+  return { ...metric, verdict: { kind: 'failed', odds: null, explanation } };
+};

@@ -1,0 +1,232 @@
+import { addCounts, type Reading } from '../rollout/model/readings.ts';
+import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
+import type { Sample } from '../rollout/model/sample.ts';
+import type { Arm, Ms } from '../util/units.ts';
+import { compare, type Scraped, settledOf } from './comparing.ts';
+import { type Counted, type CountingScope, countArm, tallyOf } from './counting.ts';
+import { scrapesIn } from './direct-scrape.ts';
+import { addTallies } from './evidence.ts';
+import type { Gap } from './increments.ts';
+import { lateScope } from './late-counts.ts';
+import { mayHaveNoRequest } from './low-traffic.ts';
+import { type Answers, noData, subjectOf, unusable, withoutEvidence } from './metric-state.ts';
+import { byAppPods, newSeriesScope, withoutEarlierCanary } from './new-series.ts';
+import { notCounted } from './no-counter.ts';
+import { updateOf } from './old-version.ts';
+import { type Counts, noClumps, withReference, withSubject } from './overdispersion.ts';
+import { withDegraded } from './overload.ts';
+import { withShare, withShared } from './step-share.ts';
+import { withTraffic } from './step-traffic.ts';
+import { calibrationOf, type EvidenceSpec } from './verdict.ts';
+
+const MOST_PODS = 50;
+/** Of a name, which comes from a label that anybody can write. */
+const LONGEST_POD = 253;
+
+export interface Folded {
+  readonly metric: MetricState;
+  /** Pods whose counters went down although they did not begin anew. */
+  readonly dropped: readonly string[];
+}
+
+/** Folds one tick of a metric that is judged on evidence: raw counters of both arms become tallies and evidence. */
+export const foldCounted = (
+  rollout: Rollout,
+  before: MetricState,
+  spec: EvidenceSpec,
+  of: Answers,
+  now: Ms,
+): Folded => {
+  const subject = subjectOf(rollout);
+  // A rollback keeps the provisional evidence that caused it, for the report.
+  const kept = rollout.phase === 'rolling-back' ? before : settledOf(before);
+  // Evidence about the canary says nothing about the updated stable.
+  const metric = before.subject === subject ? kept : { ...withoutEvidence(before), subject };
+  const poll = { spec, since: countsFrom(rollout, before), now, of: answersOf(rollout, before, spec, of) };
+  const canary = foldArm(rollout, metric, 'canary', poll);
+  const stable = foldArm(rollout, canary.metric, 'stable', poll);
+  const shared = withShare(stable.metric, [canary.gap, stable.gap]);
+  const compared = compare(rollout, spec, shared, { canary, stable }, now);
+  const counted = withDegraded(rollout, spec, withTraffic(rollout, spec, compared));
+  const why = subject === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
+  const dropped = [...canary.dropped, ...stable.dropped];
+  if (why !== null) return { metric: noData(rollout, counted, why, now), dropped };
+  return { metric: { ...counted, noDataSince: null, noDataWhy: null, sampledAt: now }, dropped };
+};
+
+interface Poll {
+  readonly spec: EvidenceSpec;
+  readonly of: Answers;
+  readonly since: Ms;
+  readonly now: Ms;
+}
+
+/** The answers with the series that are each arm's own. */
+const answersOf = (rollout: Rollout, metric: MetricState, spec: EvidenceSpec, of: Answers): Answers => {
+  const [canary, stable] = [of('canary'), of('stable')].map((sample) => sample && byAppPods(sample, spec.signals));
+  const { firstAt } = rollout.traffic;
+  const isRaw = canary === undefined || spec.store !== undefined || firstAt === null;
+  const own = isRaw ? canary : withoutEarlierCanary(canary, stable, firstAt, rollout.plan.timings.counterMs);
+  const isEmpty = own?.kind === 'no-data' && own.why === 'empty' && spec.onNoData !== 'fail';
+  const quiet = isEmpty && mayHaveNoRequest(rollout, metric);
+  return (arm) => (arm === 'stable' ? stable : quiet ? { ...NO_REQUESTS, metric: spec.name } : own);
+};
+
+const NO_REQUESTS = { arm: 'canary', kind: 'counters', requests: [], failures: [] } as const;
+const NOT_SCRAPED = { readings: [], targets: 0, dropped: [] } as const;
+
+/** A scrape that was stored just before a step began, and is fetched after, counts too. Copies and a cohort's requests do not. */
+const analysedSince = (rollout: Rollout, since: Ms): Ms => {
+  const first = subjectOf(rollout) === 'canary' ? rollout.steps.find(({ weight }) => weight > 0) : undefined;
+  return Math.min(since, first?.startedAt ?? since);
+};
+
+const scopeOf = (rollout: Rollout, metric: MetricState, arm: Arm, { spec, of, since, now }: Poll): CountingScope => {
+  const { plan, observation, smoked } = rollout;
+  const { signals } = spec;
+  const isOwn = arm === 'canary' && spec.store === undefined;
+  return {
+    arm,
+    bounds: metric.streams.map(({ bound }) => bound),
+    since,
+    scrapeMs: plan.timings.counterMs,
+    ignoreFirstMs: plan.judgement.ignoreFirstMs,
+    // What keeps its versions itself may scale them to nothing and back between two requests.
+    bornAfter: plan.target.succeeds === undefined ? undefined : (metric.sampledAt ?? undefined),
+    ...(isOwn && newSeriesScope(rollout, metric, { stable: of('stable'), since, signals })),
+    ...(spec.store === undefined && { analysedSince: analysedSince(rollout, since) }),
+    signals,
+    checks: isOwn && smoked !== undefined ? { at: smoked.at, requests: plan.smoke ?? [] } : undefined,
+    update: updateOf(rollout, arm),
+    seen: observation?.[arm] ?? null,
+    seenAt: observation?.at ?? 0,
+    ...lateScope(rollout, metric, arm),
+    now,
+  };
+};
+
+const foldArm = (
+  rollout: Rollout,
+  metric: MetricState,
+  arm: Arm,
+  poll: Poll,
+): Folded & Scraped & { readonly why: string | null; readonly gap: Gap } => {
+  const sample = poll.of(arm);
+  if (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)
+    return { ...NOT_SCRAPED, metric, why: null, gap: 'none' };
+  const why =
+    unusable(sample, arm) ?? missingCounters(poll.spec, arm, sample) ?? fallingCounters(rollout, metric, arm, sample);
+  if (why !== null || (sample?.kind !== 'counters' && sample?.kind !== 'buckets'))
+    return { ...NOT_SCRAPED, metric, why: why ?? '', gap: 'open' };
+  const counted = countArm(metric, sample, scopeOf(rollout, metric, arm, poll));
+  const { verifiedAt } = rollout.stage;
+  const shared = verifiedAt === null ? [] : counted.readings.filter(({ from }) => from >= verifiedAt);
+  const scrapes = scrapesIn(shared, sample.isAhead === true ? rollout.plan.timings.counterMs : null);
+  const next = added(taught(rollout, metric, arm, counted), arm, counted);
+  return {
+    why: null,
+    dropped: counted.dropped,
+    gap: counted.gap,
+    readings: counted.analysed,
+    targets: counted.pods,
+    metric: { ...next, ...withShared(next, arm, shared, counted.pods, scrapes) },
+  };
+};
+
+const taught = ({ plan }: Rollout, metric: MetricState, arm: Arm, { analysed }: Counted): MetricState => {
+  const calibration = calibrationOf(plan.judgement, metric.name);
+  if (calibration.learns !== true) return metric;
+  const learn = arm === metric.subject ? withSubject : withReference;
+  const countsOf = (index: number): readonly Counts[] =>
+    analysed.map(({ pod, to, requests, failures }) => ({
+      pod: pod ?? '',
+      at: to,
+      requests,
+      failures: Math.min(requests, failures[index] ?? 0),
+    }));
+  const streams = metric.streams.map((stream, index) => ({
+    ...stream,
+    clumps: learn(stream.clumps ?? noClumps(calibration), countsOf(index), plan.timings.counterMs),
+  }));
+  return { ...metric, streams };
+};
+
+/**
+ * Where stable's past was known, this was settled before the start: refused, or allowed. Later the pods of stable are
+ * replaced, and what is a sum over them falls with each.
+ */
+const fallingCounters = (
+  { phase, plan }: Rollout,
+  { name }: MetricState,
+  arm: Arm,
+  sample: Sample | undefined,
+): string | null => {
+  const isOpen = phase === 'progressing' && calibrationOf(plan.judgement, name).history === null;
+  const key = isOpen ? notCounted(sample) : null;
+  return key === null
+    ? null
+    : `\`${key}\` selects no counters: ${arm === 'stable' ? "stable's" : "the canary's"} fall again and again`;
+};
+
+/** A histogram without the user's bound says nothing about it. Other bounds may differ between the versions. */
+const missingCounters = (spec: EvidenceSpec, arm: Arm, sample: Sample | undefined): string | null => {
+  const isCounted = spec.kind === 'counted';
+  if (isCounted && sample?.kind === 'counters') return sample.requests.length === 0 ? `no data from the ${arm}` : null;
+  if (isCounted || sample?.kind !== 'buckets')
+    return `no ${isCounted ? 'counters' : 'buckets of a histogram'} from the ${arm}`;
+  const has = (bound: number): boolean => sample.buckets.some((one) => one.bound === bound);
+  const missing = [Number.POSITIVE_INFINITY, ...(spec.bound === null ? [] : [spec.bound])].find((bound) => !has(bound));
+  if (missing !== undefined) return `no bucket of ${Number.isFinite(missing) ? missing : '+Inf'} from the ${arm}`;
+  return sample.buckets.some(({ bound }) => Number.isFinite(bound)) ? null : `no bucket but +Inf from the ${arm}`;
+};
+
+const added = (metric: MetricState, arm: Arm, counted: Counted): MetricState => ({
+  ...metric,
+  cursors: counted.cursors,
+  doubts: counted.doubts,
+  lives: counted.lives,
+  routes: counted.routes,
+  streams: metric.streams.map((stream, index) => ({
+    ...stream,
+    total: { ...stream.total, [arm]: addTallies(stream.total[arm], tallyOf(counted.analysed, index)) },
+  })),
+  step: { ...metric.step, [arm]: addTallies(metric.step[arm], counted.step) },
+  total: { ...metric.total, [arm]: addTallies(metric.total[arm], counted.all) },
+  ...(metric.subject === 'canary' && withCounts(metric, arm, counted.readings)),
+  ...(counted.dropped.length > 0 && { isPartial: true }),
+  ...(arm === 'canary' && { failuresByPod: withPods(metric.failuresByPod, counted.failuresByPod) }),
+  ...(arm === 'canary' && counted.scrapedUntil !== null && { scrapedUntil: counted.scrapedUntil }),
+});
+
+const withCounts = ({ counts }: MetricState, arm: Arm, readings: readonly Reading[]): Pick<MetricState, 'counts'> => {
+  const before = counts ?? { stable: {}, canary: {} };
+  return { counts: { ...before, [arm]: addCounts([before[arm], ...readings.map((one) => one.counts)]) } };
+};
+
+const withPods = (
+  known: MetricState['failuresByPod'],
+  more: MetricState['failuresByPod'],
+): MetricState['failuresByPod'] => {
+  const all = new Map(Object.entries(known));
+  for (const [name, failures] of Object.entries(more)) {
+    const pod = name.slice(0, LONGEST_POD);
+    all.set(pod, (all.get(pod) ?? 0) + failures);
+  }
+  return Object.fromEntries([...all].slice(0, MOST_PODS));
+};
+
+/**
+ * A rollout that was taken up again counts from where it was last seen to: nothing twice, and nothing left out, while the
+ * weight stands as it did, whatever is done first.
+ */
+const countsFrom = (rollout: Rollout, { cursors, sampledAt }: MetricState): Ms => {
+  const isTakenUp = Object.keys(cursors).length === 0 && sampledAt !== null;
+  const isOfStep = rollout.stage.name === 'bake' || (isTakenUp && standsAsBefore(rollout));
+  const since = isOfStep ? stepStart(rollout) : rollout.stage.since;
+  return isTakenUp ? Math.max(since, sampledAt) : since;
+};
+
+const standsAsBefore = ({ phase, stage }: Rollout): boolean =>
+  phase === 'progressing' || stage.name === 'capacity' || stage.name === 'all-traffic';
+
+const stepStart = (rollout: Rollout): Ms => rollout.steps.at(-1)?.startedAt ?? rollout.stage.since;

@@ -1,0 +1,88 @@
+import { nodesOf, readable } from '../promql/tree.ts';
+import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import type { Plan } from '../rollout/model/plan.ts';
+import type { MetricSpec } from '../rollout/model/spec.ts';
+import type { Ms } from '../util/units.ts';
+import { toldAfter } from './providers/planned-buckets.ts';
+
+/** A point has the time at which its scrape began, and can be asked for when that is over. */
+const STORED_MS: Ms = 1_000;
+
+/** What a query reads beside the newest points: nothing, the window that it is given, or a range of its own. */
+type Reach = 'nothing' | 'window' | 'range';
+
+/** By the syntax tree, which has these nodes even where MetricsQL makes the query invalid as PromQL. */
+export const reachOf = (query: string): Reach => {
+  const windows = placeholdersIn(query).filter(({ name }) => name === 'window');
+  const reaches = nodesOf(readable(query).top).flatMap((node): readonly Reach[] => {
+    if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') return ['range'];
+    if (node.name !== 'MatrixSelector' && node.name !== 'SubqueryExpr') return [];
+    return [windows.some(({ from }) => from === node.getChild('DurationExpr')?.from) ? 'window' : 'range'];
+  });
+  return reaches.includes('range') ? 'range' : (reaches[0] ?? 'nothing');
+};
+
+/** Index of a step, or the return of the traffic to the updated stable. */
+export type Standing = number | 'return';
+
+const scrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>
+  Math.min(minWindowMs, (count * minWindowMs) / 4 + STORED_MS);
+
+/**
+ * How long a window has to be for a rate: two points of every pod, whenever in an interval it is scraped.
+ * https://prometheus.io/docs/prometheus/latest/querying/functions/#rate
+ */
+export const shortestWindow = (plan: Plan): Ms => scrapes(plan, 2);
+
+/**
+ * Whether a window may hold nothing older than the weight: before the first one the arm had no users, and what the last one
+ * shows decides about all of them. In between it may begin up to one scrape earlier, as the increments do that a counted
+ * metric counts for a step; not where the weight is new pods, of which there is no earlier point.
+ */
+const standsAlone = ({ steps, abilities }: Plan, standing: Standing): boolean =>
+  standing === 'return' || standing <= 0 || standing === steps.length - 1 || abilities.unit === 'pods';
+
+/**
+ * How long a weight has to stand before a query tells something of it: until each pod was scraped, or twice where a rate is
+ * taken over the window. Within the interval there is no hurry: the more a window holds, the less of it is chance.
+ */
+export const firstAsked = (plan: Plan, standing: Standing, query: string): Ms => {
+  const { minWindowMs } = plan.timings;
+  const reach = reachOf(query);
+  if (reach === 'range') return minWindowMs;
+  if (reach === 'nothing') return scrapes(plan, 1);
+  const interval = standing === 'return' ? 0 : (plan.steps[standing]?.intervalMs ?? 0);
+  return Math.max(scrapes(plan, standsAlone(plan, standing) ? 2 : 1), Math.min(interval, minWindowMs));
+};
+
+/** What has to be scraped of a new weight before a query tells something of it. */
+export interface Needed {
+  /** Points of each pod since the weight is in force. */
+  readonly points: 1 | 2;
+  /** How long it stands at least, whatever was scraped. */
+  readonly leastMs: Ms;
+  /** The window holds nothing older than the weight: what it is compared with needs as many points. */
+  readonly isAlone: boolean;
+}
+
+/** null: only time tells, as where the query has a range of its own. */
+export const neededOf = (plan: Plan, standing: Standing, query: string): Needed | null => {
+  const reach = reachOf(query);
+  if (reach === 'range') return null;
+  // A point that is as old as the weight shows nothing of it.
+  if (reach === 'nothing') return { points: 1, leastMs: STORED_MS, isAlone: false };
+  const isAlone = standsAlone(plan, standing);
+  const interval = standing === 'return' ? 0 : (plan.steps[standing]?.intervalMs ?? 0);
+  const leastMs = Math.max(STORED_MS, Math.min(interval, plan.timings.minWindowMs));
+  return { points: isAlone ? 2 : 1, leastMs, isAlone };
+};
+
+const tellsAfter = (plan: Plan, standing: Standing, metric: MetricSpec): Ms =>
+  metric.kind === 'measured' ? firstAsked(plan, standing, metric.query) : plan.timings.counterMs;
+
+/** How long a weight is held at least when all is well: until every metric that decides can say something of it. */
+export const heldAtLeast = (plan: Plan, standing: Standing): Ms => {
+  const least = standing === 'return' ? plan.timings.returnMs : (plan.steps[standing]?.intervalMs ?? 0);
+  const deciding = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
+  return Math.max(least, toldAfter(plan, standing), ...deciding.map((metric) => tellsAfter(plan, standing, metric)));
+};

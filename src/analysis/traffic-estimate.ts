@@ -1,0 +1,97 @@
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Sample } from '../rollout/model/sample.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { formatCount, formatDuration, formatNumber, formatWeight } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
+import { podTicks } from './history.ts';
+
+/** A shorter past says little about traffic. */
+const SHORTEST_MS: Ms = 2 * 60_000;
+const MINUTE: Ms = 60_000;
+/** Nobody holds a weight for longer because a table says so. */
+const LONGEST_MS: Ms = 2 * 60 * MINUTE;
+/** What the canary may have in its first step without being most of the service. */
+const MOST_FIRST = 5_000;
+
+type Asked = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs'>;
+
+/**
+ * A plan that cannot get its requests at the traffic that stable has: the rollout would wait for them, and be rolled back for
+ * lack of data. `past`: of stable's last minutes; null where nothing can be said of them.
+ */
+export const thinTraffic = (where: string, past: Sample | null, asked: Asked): Finding | null => {
+  const rate = requestsPerMs(past);
+  if (rate === null) return null;
+  const found = asked.judgement.isPerStep === true ? thinStep(rate, asked) : thinRollout(rate, asked);
+  return found === null ? null : { severity: 'warning', code: 'metric-no-data', where, ...found, cannotSucceed: true };
+};
+
+type Words = Pick<Finding, 'message' | 'advice'>;
+
+const WITHOUT_USERS =
+  'To release without analysis while there are no users, as on a staging cluster, add `on-no-data: ignore` to the metric';
+
+const thinRollout = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: Asked): Words | null => {
+  const planned = steps.reduce((sum, { weight, intervalMs }) => sum + dueIn(rate, weight, intervalMs), 0);
+  const due = Math.floor(planned + dueIn(rate, steps.at(-1)?.weight ?? 0, noDataTimeoutMs));
+  if (due >= minRequests) return null;
+  const outcome = 'The rollout would end as `metric-no-data`.';
+  if (rate === 0)
+    return {
+      message: `Stable gets no user requests, so the canary cannot be analysed. ${outcome}`,
+      advice: WITHOUT_USERS,
+    };
+  const longest = Math.max(...steps.map(({ intervalMs }) => intervalMs));
+  const interval = Math.ceil((longest * minRequests) / planned / MINUTE) * MINUTE;
+  const longer = interval * steps.length <= LONGEST_MS ? `, or set \`interval: ${interval / MINUTE}m\`` : '';
+  return {
+    message: `Stable gets ${formatNumber(rate * MINUTE, '')} user requests a minute. The canary can expect ${due} in the whole rollout, and the analysis needs ${minRequests}. ${outcome}`,
+    advice: `Release when there is more traffic${longer}. ${WITHOUT_USERS}`,
+  };
+};
+
+const thinStep = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: Asked): Words | null => {
+  const thin = steps.find(({ weight, intervalMs }) => dueIn(rate, weight, intervalMs + noDataTimeoutMs) < minRequests);
+  if (thin === undefined) return null;
+  const due = Math.floor(dueIn(rate, thin.weight, thin.intervalMs + noDataTimeoutMs));
+  const whole = formatDuration(thin.intervalMs + noDataTimeoutMs);
+  const traffic = `Stable gets ${rate === 0 ? 'no requests' : `${formatCount(rate * MINUTE)} requests a minute`}`;
+  return {
+    message: `${traffic}: at ${formatWeight(thin.weight)} that makes ${due} of the ${minRequests} requests that a step needs, in its interval and \`no-data-timeout\` together (${whole}). The canary would be rolled back as not judged.`,
+    advice: adviceFor(rate, thin, { minRequests, noDataTimeoutMs, due }),
+  };
+};
+
+const dueIn = (rate: number, weight: number, ms: Ms): number => (rate * weight * ms) / 10_000;
+
+/** null: there is no time to speak of between its points. */
+export const requestsPerMs = (past: Sample | null): number | null => {
+  const ticks = past === null ? [] : podTicks(past, null);
+  const from = ticks.reduce((least, tick) => Math.min(least, tick.from), Number.POSITIVE_INFINITY);
+  const to = ticks.reduce((most, tick) => Math.max(most, tick.to), 0);
+  return to - from < SHORTEST_MS ? null : ticks.reduce((sum, { requests }) => sum + requests, 0) / (to - from);
+};
+
+interface Needed {
+  readonly minRequests: number;
+  readonly noDataTimeoutMs: Ms;
+  readonly due: number;
+}
+
+/** Each by itself would do. */
+const adviceFor = (
+  rate: number,
+  { weight, intervalMs }: Spec['steps'][number],
+  { minRequests, noDataTimeoutMs, due }: Needed,
+): string => {
+  const enough = Math.ceil((minRequests * 100) / (rate * (intervalMs + noDataTimeoutMs))) * 100;
+  const interval = Math.ceil((minRequests * 10_000) / (rate * weight) / MINUTE) * MINUTE;
+  const ways = [
+    ...(rate > 0 && enough <= MOST_FIRST ? [`begin with the weight ${enough / 100}`] : []),
+    ...(rate > 0 && interval <= LONGEST_MS ? [`hold it for ${interval / MINUTE}m (\`interval\`)`] : []),
+    due > 0
+      ? `set \`min-requests: ${due}\`, which shows large faults only`
+      : 'set `on-no-data: ignore` for this metric: then readiness alone decides while nobody calls',
+  ];
+  return `Release when there is more traffic, or ${ways.join(', or ')}`;
+};

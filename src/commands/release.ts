@@ -1,0 +1,229 @@
+import { problemFinding, warningText } from '../findings/cluster-errors.ts';
+import { isMoving } from '../kube/objects/image-name.ts';
+import type { LastRelease } from '../kube/objects/last-release.ts';
+import { imagesAsked } from '../kube/objects/manifest.ts';
+import type { Permission } from '../kube/objects/objects.ts';
+import { storeName } from '../kube/objects/state-name.ts';
+import type { Store } from '../ports/state-store.ts';
+import { plannedFirst } from '../preflight/first-release.ts';
+import { withJobs } from '../preflight/jobs.ts';
+import { planDetails } from '../preflight/plan-details.ts';
+import { type Preflight, preflight } from '../preflight/preflight.ts';
+import { withWorkflows } from '../preflight/workflows.ts';
+import { requestOf } from '../preflight/workload-request.ts';
+import { isTerminal } from '../rollout/machine/stage.ts';
+import { startRollout } from '../rollout/machine/start.ts';
+import type { Doubt, Outcome, Subject } from '../rollout/model/outcome.ts';
+import type { Run } from '../rollout/model/plan.ts';
+import type { Finding, Reason, ReasonCode } from '../rollout/model/reason.ts';
+import { refused, rejection } from '../rollout/model/rejection.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { contextOf, type Means } from '../rollout/reconciler/context.ts';
+import { readLastRelease } from '../rollout/reconciler/last-release.ts';
+import { driveToEnd, type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
+import type { Ms } from '../util/units.ts';
+import { type FirstReady, firstRelease } from './first-release/create.ts';
+import { settleFirst } from './first-release/resume.ts';
+import { olderRunWarning, overtaken, repeatedRollback } from './overtaken.ts';
+import { lockHeld, settleEarlier } from './recovery.ts';
+
+/** Everything one release works with. */
+export interface Release extends Means {
+  readonly spec: Spec;
+  readonly run: Run;
+  readonly rolloutId: string;
+  /** Rights in the cluster that the source needs. */
+  readonly sourcePermissions: readonly Permission[];
+  /** What a plan tells of the sources. */
+  readonly sourceNotices: readonly Finding[];
+  readonly store: Store;
+}
+
+/** As long as a rollout under way bears with an API server: it is restarted, or sheds load. */
+const PATIENCE_MS: Ms = 30_000;
+const AGAIN_MS: Ms = 3_000;
+
+/** What kept a release from its start and may be over soon; null: something else did, or nothing. */
+const passingTrouble = ({ outcome }: Released): Finding | null =>
+  (outcome.kind === 'rejected' ? outcome.findings : []).find(
+    ({ severity, code, passes }) => severity === 'error' && code === 'cluster-unreachable' && passes !== undefined,
+  ) ?? null;
+
+/**
+ * Reads and checks, locks, drives to the end, and cleans up. Expected trouble is an outcome, not a throw. A plan does not wait
+ * for the API server: somebody is trying an address out.
+ */
+export const release = async (input: Release): Promise<Released> => {
+  const { clock, cancelled, spec } = input;
+  let until: Ms | null = null;
+  for (;;) {
+    const ended = await attempt(input);
+    const trouble = spec.command === 'plan' ? null : passingTrouble(ended);
+    if (trouble === null || cancelled.aborted || clock.now() >= (until ?? Number.POSITIVE_INFINITY)) return ended;
+    const text = `${trouble.message}; asking again, for at most ${PATIENCE_MS / 1000} s`;
+    if (until === null) input.log({ at: clock.now(), group: 'prepare', level: 'info', text });
+    until ??= clock.now() + PATIENCE_MS;
+    await clock.sleepUntil(clock.now() + AGAIN_MS, cancelled).catch(() => undefined);
+  }
+};
+
+const attempt = async (input: Release): Promise<Released> => {
+  const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
+  const settled = await settleEarlier({ ...input, commandId: input.rolloutId }, subjectOf(input, namespace));
+  if (settled.kind === 'ended') return settled.released;
+  const last = await lastRelease(input, namespace);
+  const needless =
+    overtaken(input, last, subjectOf(input, namespace)) ?? repeatedRollback(input, last, subjectOf(input, namespace));
+  if (needless !== null) return released(needless);
+  const first =
+    input.spec.command === 'run'
+      ? await settleFirst(input, requestOf({ ...input, namespace }), subjectOf(input, namespace))
+      : null;
+  if (first !== null) return first;
+  const signal = input.cancelled;
+  const found = await withWorkflows(input, preflight({ ...input, namespace, now: input.clock.now(), signal }));
+  const checked = await withJobs(input, found);
+  // First: checks that were given up would look like a cluster that cannot be reached.
+  if (signal.aborted)
+    return released(
+      rejected(input, namespace, 'cancelled', 'the workflow run was cancelled before anything was written'),
+    );
+  // What another run has made since is no reason to refuse this one: that run is.
+  if (checked.kind !== 'ready' && checked.kind !== 'first' && (await hasBegun(input))) return attempt(input);
+  if (checked.kind === 'rejected') return released(refused(checked.findings, subjectOf(input, namespace)));
+  if (checked.kind === 'unchanged') return released(unchanged(input, namespace, checked.left));
+  if (checked.kind === 'first') return createFirst(input, checked, namespace);
+  if (input.spec.command === 'plan') {
+    const reason: Reason = { code: 'planned', text: 'the plan was made and nothing was written', metric: null };
+    const details = await planDetails(checked, { ...input, now: input.clock.now(), signal });
+    return released({ kind: 'planned', reason, details });
+  }
+  return roll(input, checked, namespace, settled.warning ?? olderRunWarning(input, last));
+};
+
+const lastRelease = async ({ cluster, workload, spec, run }: Release, namespace: string): Promise<LastRelease> =>
+  spec.command === 'plan' || run.order === undefined
+    ? {}
+    : readLastRelease(cluster, workload.stable(namespace, spec.deployment));
+
+/** Whether a rollout is open that was not when this run began. Reading it takes as long as the checks at most. */
+const hasBegun = async ({ store }: Release): Promise<boolean> => {
+  const found = await store.load(AbortSignal.timeout(10_000));
+  return found.kind === 'open';
+};
+
+type Ready = Extract<Preflight, { kind: 'ready' }>;
+
+/** The token of the lock, as it was taken; or how this run ends without it. */
+const lock = async (
+  input: Release,
+  namespace: string,
+): Promise<{ readonly token: string } | { readonly ended: Released }> => {
+  const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
+  if (acquired.kind === 'held' && input.spec.lockWaitMs > 0 && !input.cancelled.aborted)
+    return { ended: await attempt(input) };
+  if (acquired.kind === 'held') return { ended: released(lockHeld(acquired, subjectOf(input, namespace))) };
+  if (acquired.kind === 'failed') {
+    const finding = problemFinding(
+      acquired.problem,
+      `Lease ${namespace}/${storeName(input.spec.deployment)}`,
+      input.cluster.server,
+    );
+    return { ended: released(refused([finding], subjectOf(input, namespace))) };
+  }
+  if (acquired.rollout !== null) {
+    // Another run began one and died or halted while this one was checking: its plan and marks are not this run's.
+    await input.store.release(true, AbortSignal.timeout(20_000));
+    const text = 'another rollout began meanwhile and was not finished; run again to finish it first';
+    return { ended: released(rejected(input, namespace, 'lock-held', text)) };
+  }
+  input.locked({ namespace, deployment: input.spec.deployment });
+  return { token: acquired.token };
+};
+
+const roll = async (input: Release, ready: Ready, namespace: string, warning: string | null): Promise<Released> => {
+  const locked = await lock(input, namespace);
+  if ('ended' in locked) return locked.ended;
+  const now = input.clock.now();
+  const start = startRollout(ready.plan, now);
+  const found = ready.findings.filter(({ severity }) => severity === 'warning').map(warningText);
+  const warnings = warning === null ? found : [warning, ...found];
+  for (const text of warnings) input.log({ at: now, group: 'prepare', level: 'warning', text });
+  const context = contextOf(input, input.store, ready.plan, ready.router, locked.token);
+  return driveToEnd(input, context, { ...start, warnings });
+};
+
+/** There is no such Deployment yet: there is nothing to roll out beside. */
+const createFirst = async (input: Release, ready: FirstReady, namespace: string): Promise<Released> => {
+  const subject = subjectOf(input, namespace);
+  if (input.spec.command === 'plan') return released(plannedFirst(ready, subject, input.rolloutId));
+  const locked = await lock(input, namespace);
+  return 'ended' in locked ? locked.ended : firstRelease(input, ready, subject);
+};
+
+const FINISH_PAUSE_MS = 3_000;
+
+/**
+ * For the post step: finishes what main could not. The traffic may still be split, so a takeover that fails is tried again
+ * until `giveUpAt`. `nothing`: there was nothing left to do, or another run is at it.
+ */
+export const finish = async (
+  input: Means & { readonly store: Store },
+  giveUpAt: Ms,
+): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
+  for (;;) {
+    const taken = await takeOver(input, openingOfPost, reconnect);
+    if (taken.kind === 'taken') {
+      const { rollout, context, first } = taken;
+      const now = input.clock.now();
+      const cancel = isKept(rollout) ? [{ kind: 'cancel-requested', now, wayBackSent: false } as const] : [];
+      return driveToEnd(input, context, rollout, [...first, ...cancel]);
+    }
+    if (taken.kind !== 'failed') return { kind: 'nothing' };
+    if (!taken.canRetry || input.clock.now() >= giveUpAt) return { kind: 'failed', why: taken.why };
+    await input.clock.sleepUntil(input.clock.now() + FINISH_PAUSE_MS, new AbortController().signal);
+  }
+};
+
+/** `on-cancel: keep` holds for what main could not finish too. */
+const isKept = ({ plan, phase, committedAt }: Rollout): boolean =>
+  plan.conduct.onCancel === 'keep' && committedAt === null && phase !== 'rolling-back';
+
+const openingOfPost = (saved: Rollout): Opening | Declined => {
+  if (isTerminal(saved.phase)) return { declined: 'main left it on purpose, or called for a person' };
+  const why: Reason = { code: 'cancelled', text: 'the workflow run ended before the rollout did', metric: null };
+  return { why: isKept(saved) ? null : why };
+};
+
+// --- outcomes -----------------------------------------------------------------
+
+const subjectOf = ({ spec }: Pick<Release, 'spec'>, namespace: string): Subject => ({
+  namespace,
+  deployment: spec.deployment,
+  images: imagesAsked(spec),
+});
+
+const rejected = (input: Release, namespace: string, code: ReasonCode, text: string): Outcome =>
+  rejection(code, text, subjectOf(input, namespace));
+
+/** The cluster knows an image by its name: another one under the same name changes nothing that could be rolled out. */
+const pushedAgain = (spec: Spec): readonly Doubt[] => {
+  const image = imagesAsked(spec).find(isMoving);
+  if (image === undefined) return [];
+  const text = `if ${image} was pushed again, that build was NOT released`;
+  const next = 'give each build a tag of its own, such as the commit, or name its digest';
+  return [{ text, next }];
+};
+
+export const unchanged = (input: Pick<Release, 'spec'>, namespace: string, left: readonly Finding[]): Outcome => ({
+  kind: 'unchanged',
+  reason: {
+    code: 'already-running',
+    text: `stable already runs this ${input.spec.manifest === null ? 'image' : 'version'} and is ready`,
+    metric: null,
+  },
+  subject: subjectOf(input, namespace),
+  doubts: [...pushedAgain(input.spec), ...left.map(({ message, advice }) => ({ text: message, next: advice ?? '' }))],
+});

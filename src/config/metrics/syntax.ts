@@ -1,0 +1,213 @@
+import type { SyntaxNode } from '@lezer/common';
+import { parseQuery, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
+import { childrenOf, nodesOf, readable } from '../../promql/tree.ts';
+import { isPlaceholder, placeholdersIn, unclosedPlaceholders } from '../../rollout/model/placeholders.ts';
+import { PLACEHOLDERS } from '../../rollout/model/spec.ts';
+import { syntaxHint } from '../hints/promql.ts';
+import { nearest, quote } from '../text/words.ts';
+
+export { nodesOf, readable };
+
+export interface PromqlProblem {
+  /** Offset in the text as the user wrote it. */
+  readonly offset: number;
+  readonly message: string;
+}
+
+const KNOWN = PLACEHOLDERS.map((name) => `\`{{${name}}}\``).join(' ');
+export const LONGEST_QUERY = 10_000;
+/** Of a selector in a message. */
+const LONGEST_SHOWN = 200;
+
+/** What is counted is read by a selector; a measured metric takes any expression that gives one number. */
+export type PromqlUse = 'counter' | 'histogram' | 'expression';
+
+/** All that can be said against a query without a metrics store: placeholders, syntax, the kind of its value. */
+export const promqlProblems = (query: string, use: PromqlUse): readonly PromqlProblem[] => {
+  if (query.trim() === '') return [{ offset: 0, message: 'the query is empty' }];
+  if (query.length > LONGEST_QUERY)
+    return [{ offset: 0, message: `the query is longer than ${LONGEST_QUERY} characters` }];
+  const { top, text: bound } = readable(query);
+  const isInQuery = ({ offset }: PromqlProblem): boolean => !isInComment(top, offset);
+  const wrong = placeholderProblems(query).filter(isInQuery);
+  if (wrong.length > 0) return wrong;
+  const syntax = syntaxProblem(top, query, bound);
+  if (syntax !== null) return use === 'expression' && isForTheStore(syntax, bound) ? [] : [syntax];
+  return [
+    ...placementProblems(top, query).filter(isInQuery),
+    ...kindProblems(top, use, query),
+    ...(use === 'histogram' ? bucketProblems(top, bound) : []),
+  ];
+};
+
+const isInComment = (top: SyntaxNode, offset: number): boolean => top.resolveInner(offset, 1).name === 'LineComment';
+
+/** What Flagger calls them: https://docs.flagger.app/usage/metrics#custom-metrics */
+const ELSEWHERE: Readonly<Record<string, string>> = { interval: 'window', target: 'deployment', ingress: 'route' };
+
+/** `args.service-name` of Argo Rollouts: https://argo-rollouts.readthedocs.io/en/stable/features/analysis/ */
+const ARGUMENT = /^args\.(.+?)(?:-name)?$/;
+
+/** How a chart keeps Helm from filling it in: https://github.com/prometheus-community/helm-charts/issues/2450 */
+const KEPT_FROM_HELM = /^\{\{-?\s*(?:printf\s+)?["`](\{\{[^{}]*\}\})/;
+
+const unclosed = (rest: string): string => {
+  const kept = KEPT_FROM_HELM.exec(rest)?.[1];
+  return kept === undefined
+    ? 'the placeholder that starts here is not closed: `}}` is missing'
+    : `no chart is rendered here, so a placeholder needs no escape; write ${quote(kept)} alone`;
+};
+
+/** Of `.Release.Namespace` in a chart and `.Interval` in another template of Go, the last word. */
+const FIELD = /^\$?(?:\.\w+)*\.(\w+)$/;
+
+const placeholderProblems = (query: string): readonly PromqlProblem[] => [
+  ...unclosedPlaceholders(query).map((offset) => ({ offset, message: unclosed(query.slice(offset)) })),
+  ...placeholdersIn(query)
+    .filter((use) => !isPlaceholder(use.name))
+    .map((use) => {
+      const name = FIELD.exec(use.name)?.[1]?.toLowerCase() ?? use.name.replace(ARGUMENT, '$1');
+      if (/hash$/i.test(name))
+        return {
+          offset: use.from,
+          message: `unknown placeholder ${quote(`{{${use.name}}}`)}; the pods of each version are \`pod=~"{{pods}}"\` here`,
+        };
+      const best = (Object.hasOwn(ELSEWHERE, name) ? ELSEWHERE[name] : null) ?? nearest(name, PLACEHOLDERS);
+      const known = best === null ? `; known: ${KNOWN}` : `; did you mean \`{{${best}}}\`? Known: ${KNOWN}`;
+      return { offset: use.from, message: `unknown placeholder ${quote(`{{${use.name}}}`)}${known}` };
+    }),
+];
+
+/** Words of MetricsQL where PromQL has none; `or` stands between matchers, `5i` is a number of steps. */
+const METRICSQL = /^\s*(?:(?:default|if|ifnot|keep_metric_names|limit|or)\b|i\s*[\]:])/;
+
+/**
+ * What VictoriaMetrics has beyond PromQL, other stores refuse in words of their own before anything is written:
+ * https://docs.victoriametrics.com/victoriametrics/metricsql/. So are functions that this parser does not know yet.
+ */
+const isForTheStore = ({ offset, message }: PromqlProblem, query: string): boolean =>
+  message.startsWith(UNKNOWN_FUNCTION) || METRICSQL.test(query.slice(offset));
+
+const UNKNOWN_FUNCTION = 'invalid PromQL: unknown function';
+
+/** https://prometheus.io/docs/guides/utf8/#querying */
+const dotted = (name: string, isLabel: boolean): string => {
+  const form = isLabel ? `"${name}"` : `{"${name}", …}`;
+  return `write the name as the store has it, mostly with \`_\` for each \`.\`; where Prometheus 3 keeps the dots, as ${quote(form)}; or set \`store\` for a query in another language`;
+};
+
+/** As an offset it moves the points of a panel, and the window in its place would read another time than the step's. */
+const ofGrafana = (before: string): string =>
+  `a variable of Grafana has no value here; ${/\boffset\s*-?\s*$/i.test(before) ? 'leave this `offset` out' : 'for the time to look at write `{{window}}`'}`;
+
+const syntaxProblem = (top: SyntaxNode, query: string, bound: string): PromqlProblem | null => {
+  const broken = nodesOf(top).find((node) => node.type.isError);
+  if (broken === undefined) return null;
+  const offset = broken.from;
+  const rest = bound.slice(offset);
+  if (rest.trim() === '') return { offset, message: 'invalid PromQL: the expression ends too early' };
+  const call = /([A-Za-z_][A-Za-z0-9_]*)\s*$/.exec(bound.slice(0, offset));
+  if (call !== null && rest.trimStart().startsWith('(')) {
+    return { offset: call.index, message: `${UNKNOWN_FUNCTION} ${quote(call[1] ?? '')}` };
+  }
+  if (/^\$(?:__|\{__)/.test(rest)) return { offset, message: ofGrafana(bound.slice(0, offset)) };
+  const inserted = placeholdersIn(query).find((use) => use.from <= offset && offset < use.to);
+  const found = inserted === undefined ? (/^\s*([A-Za-z0-9_:.]+|.)/su.exec(rest)?.[1] ?? '') : `{{${inserted.name}}}`;
+  const start = bound.slice(0, offset).search(/\b\w+$/);
+  if (/^\.[A-Za-z_]/.test(rest) && start >= 0) {
+    const isLabel = /(?:\{[^}]*|\b(?:by|without|on|ignoring)\s*\([^)]*)$/.test(bound.slice(0, start));
+    const advice = dotted(bound.slice(start, offset) + found, isLabel);
+    return { offset, message: `invalid PromQL: unexpected ${quote(found)}; ${advice}` };
+  }
+  const hint =
+    inserted === undefined || inserted.name === 'window' ? syntaxHint(query, bound) : '; put the placeholder in quotes';
+  return { offset, message: `invalid PromQL: unexpected ${quote(found)}${hint}` };
+};
+
+/** A name outside of quotes would be syntax, and the pods' expression matches nothing when compared by `=`. */
+const placementProblems = (top: SyntaxNode, query: string): readonly PromqlProblem[] =>
+  placeholdersIn(query).flatMap((use) => {
+    const node = top.resolveInner(use.from + 1, 0);
+    const quoted = node.name === 'StringLiteral';
+    const shown = `\`{{${use.name}}}\``;
+    if (use.name === 'window') {
+      return quoted
+        ? [{ offset: use.from, message: `${shown} is a duration; it belongs in \`[…]\`, not in quotes` }]
+        : [];
+    }
+    if (!quoted) return [{ offset: use.from, message: `${shown} must stand inside the quotes of a label's value` }];
+    const operator = node.parent?.getChild('MatchOp')?.firstChild?.name;
+    const exact = operator === 'EqlSingle' || operator === 'Neq';
+    if (use.name !== 'pods' || !exact) return [];
+    return [{ offset: use.from, message: `${shown} is a regular expression; compare it with \`=~\` (or \`!~\`)` }];
+  });
+
+/** A comment may come first. */
+export const expressionOf = (top: SyntaxNode): SyntaxNode | null => childrenOf(top)[0] ?? null;
+
+const WRAPPERS = ['ParenExpr', 'OffsetExpr', 'StepInvariantExpr', 'UnaryExpr'];
+
+/** The expression within its parentheses. */
+const innermost = (node: SyntaxNode | null): SyntaxNode | null => {
+  if (node === null || !WRAPPERS.includes(node.name)) return node;
+  const inner = node.name === 'UnaryExpr' ? node.lastChild : node.firstChild;
+  return innermost(inner);
+};
+
+/** The one selector that an expression is made of, as the user wrote it. */
+export const onlySelector = (whole: SyntaxNode, query: string): string | null => {
+  const [selector, ...others] = nodesOf(whole).filter((node) => node.name === 'VectorSelector');
+  const text = selector === undefined || others.length > 0 ? '' : query.slice(selector.from, selector.to);
+  return text === '' || text.length > LONGEST_SHOWN || /[`\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(text) ? null : text;
+};
+
+const kindProblems = (top: SyntaxNode, use: PromqlUse, query: string): readonly PromqlProblem[] => {
+  const whole = expressionOf(top);
+  if (whole === null) return [];
+  if (use !== 'expression') {
+    if (whole.name === 'VectorSelector') return [];
+    const example = use === 'counter' ? 'http_requests_total' : 'http_request_duration_seconds_bucket';
+    const meant = onlySelector(whole, query);
+    const instead = meant === null ? '' : `; write \`${meant}\``;
+    const message = `must be a plain selector such as \`${example}{…}\`: the raw counters are read and their increase is taken here, so no function, operator, range or offset${instead}`;
+    return [{ offset: whole.from, message }];
+  }
+  const kind = innermost(whole)?.name;
+  if (kind === 'MatrixSelector' || kind === 'SubqueryExpr') {
+    return [
+      {
+        offset: whole.from,
+        message: 'must give one number; this is a range of samples: wrap it in a function such as `rate(…)`',
+      },
+    ];
+  }
+  return kind === 'StringLiteral' ? [{ offset: whole.from, message: 'must give one number; this is a text' }] : [];
+};
+
+const LABEL_NAMES = ['LabelName', 'QuotedLabelName'];
+
+/** The matchers of a selector by their label's name, which may be in quotes of any kind. */
+const matchersOf = (top: SyntaxNode, text: string): readonly { readonly label: string; readonly node: SyntaxNode }[] =>
+  nodesOf(top)
+    .filter((node) => LABEL_NAMES.includes(node.name) && node.nextSibling?.name === 'MatchOp')
+    .map((node) => ({ label: unquoted(text.slice(node.from, node.to)), node }));
+
+const unquoted = (text: string): string => text.replace(/^(["'`])(.*)\1$/s, '$2');
+
+const bucketProblems = (top: SyntaxNode, text: string): readonly PromqlProblem[] =>
+  matchersOf(top, text)
+    .filter(({ label }) => label === 'le')
+    .map(({ node }) => ({
+      offset: node.from,
+      message: 'no matcher on `le`: all buckets are read, and `bound` names the one that is judged',
+    }));
+
+/** The name of the metric that a sound selector reads; null where an expression or nothing names it. */
+export const metricNameOf = (selector: string): string | null => {
+  const expression = parseQuery(selector);
+  return expression?.kind === 'selector' ? expression.metric : null;
+};
+
+/** Whether a query can tell the arms apart: one of its placeholders has another value for each. */
+export const tellsArmsApart = (query: string): boolean =>
+  placeholdersIn(query).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));

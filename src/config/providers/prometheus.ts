@@ -1,0 +1,91 @@
+import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
+import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
+import type { Report, ScalarTree } from '../text/tree.ts';
+import { readLogin } from './auth.ts';
+import { goesInClear, readAddress } from './prometheus-address.ts';
+import { readHeaders } from './prometheus-headers.ts';
+
+export const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
+
+/**
+ * What the API server reads itself: kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/endpoints/filters/authentication.go
+ * and impersonation. The rest is copied to the Service: apimachinery/pkg/util/proxy/upgradeaware.go.
+ */
+export const KEPT = /^(?:authorization$|impersonate-|x-remote-)/i;
+
+/** As a kubeconfig and many a secret have it. */
+const decoded = (text: string): string => {
+  const inner = /^[A-Za-z0-9+/=\s]+$/.test(text) ? Buffer.from(text, 'base64').toString('latin1').trim() : '';
+  return inner.startsWith('-----BEGIN') ? inner : text;
+};
+
+/** One or more certificates. Whether they are valid is for the client that uses them. */
+export const readCertificates = (tree: ScalarTree, report: Report): string | null => {
+  const text = decoded(tree.text.trim());
+  if (text.includes('PRIVATE KEY')) {
+    report(tree.place, 'there is a private key in it; only certificates belong here');
+    return null;
+  }
+  const rest = text.replace(CERTIFICATE, '').replace(/^\s*#.*$/gm, '');
+  if (text !== '' && text !== rest.trim() && !rest.includes('-----')) return `${text}\n`;
+  report(tree.place, 'not PEM; `-----BEGIN CERTIFICATE-----`, base64 and `-----END CERTIFICATE-----` are expected');
+  return null;
+};
+
+const LOGIN = 'prometheus-login';
+
+const withLogin = (reading: Reading, spec: PrometheusSpec): PrometheusSpec => {
+  const { address, headers } = spec;
+  if (address.kind === 'url') {
+    const login = readLogin(reading, LOGIN, { input: 'prometheus', url: address.url, headers });
+    return login === null ? spec : { ...spec, login };
+  }
+  const tree = scalarOf(reading, LOGIN);
+  if (tree !== null)
+    reading.report(
+      tree.place,
+      'not with `service://`: a login ends at the API server. Give the address of the store itself, as `https://…`',
+    );
+  return spec;
+};
+
+/** The source that is given, or null; every mistake is reported. */
+export const prometheusOf = (reading: Reading): PrometheusSpec | null => {
+  const { report } = reading;
+  const given = reading.given('prometheus');
+  const addressTree = scalarOf(reading, 'prometheus');
+  const headersTree = soundOf(reading, 'prometheus-headers');
+  const caTree = scalarOf(reading, 'prometheus-ca');
+  const read = given === null || addressTree === null ? null : readAddress(addressTree, report);
+  const headers = headersTree === null ? [] : (readHeaders(headersTree, report) ?? []);
+  const ca = caTree === null ? null : readCertificates(caTree, report);
+  if (read === null) {
+    const lonely = [headersTree, caTree, scalarOf(reading, LOGIN)].filter((tree) => tree !== null);
+    if (given === null && !reading.unread('prometheus'))
+      for (const tree of lonely) report(tree.place, 'there is no `prometheus` that this would be for');
+    return null;
+  }
+  const { address, authorization } = read;
+  if (address.kind === 'service') {
+    if (caTree !== null)
+      report(caTree.place, 'not with `service://`: the API server makes that request, with its own trust');
+    if (headersTree !== null && headers.some(([name]) => KEPT.test(name)))
+      report(
+        headersTree.place,
+        '`Authorization` and headers that name a user end at the API server, which makes the request of `service://`; other headers, such as `X-Scope-OrgID`, are passed on. Give the address of the store itself, as `https://…`',
+      );
+  }
+  const twice = authorization !== null && headers.some(([name]) => name.toLowerCase() === 'authorization');
+  if (twice && headersTree !== null)
+    report(headersTree.place, 'the URL of `prometheus` and the headers both hold credentials; give one');
+  const sent = authorization === null ? headers : [...headers, authorization];
+  if (address.kind === 'url' && goesInClear(address.url, sent)) {
+    reading.warn('credentials go to `prometheus` over plain `http://`, readable on the way');
+  }
+  // No mistake, as it is for other stores: workflows of the first release do so.
+  if (address.kind === 'url' && given?.source === 'file' && headers.length > 0)
+    reading.warn(
+      '`prometheus-headers` go to the address in the config file, which a pull request can change; give `prometheus` in the workflow',
+    );
+  return withLogin(reading, { address, headers: sent, ca });
+};

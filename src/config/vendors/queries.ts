@@ -1,0 +1,132 @@
+import { placeholdersIn } from '../../rollout/model/placeholders.ts';
+import { inRequests, type StoreKind, type StoreQuery } from '../../rollout/model/provider-kind.ts';
+import type { StoreSpec } from '../../rollout/model/providers-spec.ts';
+import {
+  misplaced,
+  placeholdersOf,
+  placeholderWarning,
+  TARGET_GROUP,
+  unclosedOf,
+} from '../../rollout/model/query-language.ts';
+import { type AskedMetric, PLACEHOLDERS } from '../../rollout/model/spec.ts';
+import type { MetricFields } from '../metrics/metric-fields.ts';
+import { tellsArmsApart } from '../metrics/syntax.ts';
+import { entryOf, type MapTree } from '../text/tree.ts';
+import { quote, suggestion } from '../text/words.ts';
+import type { StoreRead } from './vendor.ts';
+
+const LONGEST_QUERY = 10_000;
+
+/** Whether a metric is written in the language of the store, where there is one. */
+export const isForStore = (tree: MapTree): boolean => {
+  const has = (key: string): boolean => entryOf(tree, key) !== null;
+  return ['requests', 'failures', 'query'].some(has) && !['language', 'url', 'external'].some(has);
+};
+
+const hasTargetGroup = (text: string): boolean => placeholdersIn(text).some(({ name }) => name === TARGET_GROUP);
+
+type Problem = readonly [offset: number, message: string | null];
+
+const LOOKS_LIKE_PROMQL = /^\s*\w+\{\s*\w+\s*(?:=~?|!=)\s*"/;
+const AS_PROMQL = 'for `prometheus` or `scrape` to answer it, add `language: promql` to the metric';
+
+const problemsOf = (kind: StoreKind, query: StoreQuery): readonly Problem[] => {
+  const { text, use } = query;
+  if (text.trim() === '') return [[0, 'the query is empty']];
+  if (text.length > LONGEST_QUERY) return [[0, `the query is longer than ${LONGEST_QUERY} characters`]];
+  const known: readonly string[] = [...PLACEHOLDERS, ...(kind.language.hasTargetGroups ? [TARGET_GROUP] : [])];
+  const uses = placeholdersOf(kind.language, text);
+  const isBlind =
+    use === 'count' && uses.every(({ name }) => known.includes(name)) && !tellsArmsApart(text) && !hasTargetGroup(text);
+  const problems: readonly Problem[] = [
+    ...unclosedOf(kind.language, text).map(
+      (offset): Problem => [offset, 'the placeholder that starts here is not closed: `}}` is missing'],
+    ),
+    ...uses.map(
+      (one): Problem => [
+        one.from,
+        known.includes(one.name)
+          ? misplaced(kind.language, text, one)
+          : `unknown placeholder ${quote(one.name)}${suggestion(one.name, known)}`,
+      ],
+    ),
+    [0, kind.problemOf?.({ ...query, text: text.trim() }) ?? null],
+    [
+      0,
+      isBlind
+        ? 'counts the same for canary and stable, so that no release could fail; select by a placeholder such as `{{deployment}}`'
+        : null,
+    ],
+  ];
+  return LOOKS_LIKE_PROMQL.test(text) && problems.some(([, message]) => message !== null)
+    ? [[0, `this is PromQL, and \`store\` is ${kind.title}; ${AS_PROMQL}`]]
+    : problems;
+};
+
+const queryOf = (key: string, text: string): StoreQuery => ({
+  text,
+  use: key === 'query' ? 'value' : 'count',
+  isFailures: key === 'failures',
+});
+
+/** A query in the store's language, as it was written; what is wrong in it is reported. */
+export const readStoreQuery = ({ scalar, report, tree }: MetricFields, key: string, kind: StoreKind): string => {
+  const given = scalar(key);
+  if (given === null) return '';
+  for (const [offset, message] of problemsOf(kind, queryOf(key, given.text)))
+    if (message !== null) report(given.at(offset), message);
+  const every = key === 'query' ? entryOf(tree, 'every') : null;
+  if (every !== null)
+    report(
+      every.place,
+      'a store is measured once for each bucket; leave `every` out, or set `bucket` in `store-settings`',
+    );
+  return given.text.trim();
+};
+
+const queriesOf = (metric: AskedMetric): readonly StoreQuery[] => {
+  if (metric.store === undefined) return [];
+  if (metric.kind === 'measured') return [queryOf('query', metric.query)];
+  return metric.kind === 'counted' ? [queryOf('requests', metric.requests), queryOf('failures', metric.failures)] : [];
+};
+
+/** Guesses about valid queries. Each metric gets each warning once. */
+export const queryWarnings = (metrics: readonly AskedMetric[], kind: StoreKind): readonly string[] => {
+  const all = metrics.flatMap(queriesOf);
+  const warningsOf = (query: StoreQuery): readonly (string | null)[] => [
+    LOOKS_LIKE_PROMQL.test(query.text) ? `this looks like PromQL; ${AS_PROMQL}` : null,
+    ...placeholdersOf(kind.language, query.text).map((use) => placeholderWarning(kind.language, query.text, use)),
+    kind.warningOf?.(query, all) ?? null,
+  ];
+  return metrics.flatMap((metric) =>
+    [...new Set(queriesOf(metric).flatMap(warningsOf))].flatMap((text) =>
+      text === null ? [] : `metric ${quote(metric.name)}: ${text}`,
+    ),
+  );
+};
+
+/** A metric as one of the store. Its cost is known only with all others: `withCost`. */
+export const asStored = (
+  metric: AskedMetric,
+  { kind, spec }: StoreRead,
+  warn: (message: string) => void,
+): AskedMetric => {
+  if (metric.kind === 'measured' && !tellsArmsApart(metric.query) && !hasTargetGroup(metric.query))
+    warn(
+      `metric ${quote(metric.name)} reads the same for canary and stable: select by a placeholder such as \`{{deployment}}\``,
+    );
+  const { name, bucketMs, delayMs } = spec ?? kind;
+  return { ...metric, store: { name, bucketMs, delayMs, requests: 0 } };
+};
+
+/** Each query is asked for both versions. */
+export const withCost = (metrics: readonly AskedMetric[], { kind }: StoreRead): readonly AskedMetric[] => {
+  const requests = inRequests(kind, [...metrics, ...metrics].flatMap(queriesOf)).length;
+  return metrics.map((metric) =>
+    metric.store === undefined ? metric : { ...metric, store: { ...metric.store, requests } },
+  );
+};
+
+/** With what its queries need in the cluster. */
+export const withNeeds = (spec: StoreSpec, metrics: readonly AskedMetric[]): StoreSpec =>
+  metrics.flatMap(queriesOf).some(({ text }) => hasTargetGroup(text)) ? { ...spec, readsTargetGroups: true } : spec;

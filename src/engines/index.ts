@@ -1,7 +1,0 @@
-import type { Engine } from '../ports/engine.ts';
-import { argo } from './argo/argo.ts';
-import { devtron } from './argo/devtron.ts';
-import { flagger } from './flagger/flagger.ts';
-
-/** The first that owns an object has it: a fork stands before its origin. */
-export const ENGINES: readonly Engine[] = [flagger, devtron, argo];

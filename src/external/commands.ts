@@ -1,0 +1,177 @@
+import type { Control } from '../commands/steer.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { refText } from '../kube/objects/objects.ts';
+import { checkRights } from '../preflight/rbac.ts';
+import { standingText } from '../report/external/describe.ts';
+import type { CommandName } from '../rollout/model/command.ts';
+import { isOver } from '../rollout/model/external.ts';
+import type { Outcome, RolloutEntry, Subject } from '../rollout/model/outcome.ts';
+import { refused, rejection } from '../rollout/model/rejection.ts';
+import { isOfAnotherRun } from '../rollout/model/run-order.ts';
+import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { lackingInputs } from '../rollout/reconciler/sampling.ts';
+import type { Ms } from '../util/units.ts';
+import { deadline, type Following, type Look, type Track } from './context.ts';
+import { reasonOf } from './controllers/shared.ts';
+import { part } from './notifier-state.ts';
+import { listEngines, lookAgain, meantAmong, outdated } from './observe.ts';
+import { permissionsOf, unreachedUntil } from './prepare.ts';
+import { follow } from './reconcile.ts';
+import { foreignText, isAtOwnGate, notedIn, wasPromoted } from './run-order.ts';
+import { advanced, bareNote, requestsFor, standingIn, trackOf } from './track.ts';
+import { obey, saveNote } from './write.ts';
+
+export type FollowedControl = Following & Pick<Control, 'spec' | 'by' | 'commandId' | 'rolloutId' | 'mayNotSteer'>;
+
+/** The release that the engine has now, whoever began it; null: none is open. */
+export const openIn = (input: Following, look: Look): Track | null => {
+  const ours = notedIn(input, look);
+  if (ours !== null && !isOver(standingIn(ours))) return ours;
+  const other = advanced(input, trackOf(input, look, bareNote(look, look.engine.holder(look).name)));
+  return isOver(standingIn(other)) || standingIn(other).phase === 'unnoticed' ? null : other;
+};
+
+export const entryOf = ({ look, note, rollout }: Track, text: string | null = null): RolloutEntry => ({
+  namespace: look.ref.namespace,
+  deployment: note.deployment,
+  rollout,
+  // The engine drives it, whatever becomes of a job.
+  lock: 'held',
+  runUrl: note.run.url,
+  note: text,
+  failed: false,
+});
+
+/** Everything that can be told before anything is written. */
+const whyNot = (input: FollowedControl, track: Track, name: CommandName): string | null => {
+  const requests = requestsFor(track, standingIn(track), name);
+  const mayNot =
+    foreignText(input, track) ?? input.mayNotSteer(track.rollout) ?? unreachedUntil(track.look, input.spec.until);
+  if (mayNot !== null) return mayNot;
+  const isUnwatched = name === 'resume' && track.note.leftAt !== null;
+  if (isUnwatched && lackingInputs(input.source, track.note.metrics) !== null)
+    return 'no job follows this release, so this one has to, and its metrics need their source, such as `prometheus`';
+  // Of a release that goes on by itself, `resume` resumes the following.
+  return requests.ok || (isUnwatched && standingIn(track).wait === null) ? null : requests.problem;
+};
+
+const handed = (track: Track, name: CommandName, failed = false): Outcome => ({
+  kind: 'accepted',
+  reason: reasonOf('handed-over', `\`${name}\` was given: ${standingText(track.rollout)}`),
+  rollouts: [entryOf(track)],
+  failed,
+});
+
+/**
+ * With no other job at it, this one follows and reports. Beside another it stays only for an abort, which has to be
+ * pressed, and a promotion, which has to be taken back: that job may be lost.
+ */
+const afterCommand = async (input: FollowedControl, track: Track, name: CommandName): Promise<Released> => {
+  const { note } = track;
+  const endsAt = input.clock.now() + (input.spec.followed ?? note.timings).timeoutMs;
+  const stays = name === 'abort' || name === 'promote';
+  if (note.leftAt !== null && name !== 'pause') {
+    const taken = { ...track, note: { ...note, leftAt: null } };
+    await saveNote(input, taken);
+    input.began(track.look.ref.namespace, note);
+    return follow(input, taken, { ...note.conduct, until: input.spec.until, endsAt });
+  }
+  const reach = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
+  if (stays) {
+    const { outcome } = await follow({ ...input, source: null, progress: () => undefined }, track, reach);
+    const rollout = outcome.kind === 'finished' ? outcome.rollout : track.rollout;
+    return released(
+      handed({ ...track, rollout }, name, rollout.phase !== (name === 'abort' ? 'rolled-back' : 'promoted')),
+    );
+  }
+  const looked = await lookAgain(input, outdated(track.look));
+  const seen = looked.kind === 'ok' ? advanced(input, track, looked.value) : track;
+  if (note.leftAt !== null) await Promise.all([input.tell(seen.rollout), part(input, seen)]);
+  return released(handed(seen, name));
+};
+
+/** A command for which there is no rollout of our own goes to the engine that has the workload. */
+export const orSteered = async (input: FollowedControl, own: Released, name: CommandName): Promise<Released> => {
+  const { spec, cluster } = input;
+  const { outcome } = own;
+  if (outcome.kind !== 'rejected' || !['no-rollout', 'forbidden'].includes(outcome.reason.code)) return own;
+  const subject = {
+    namespace: spec.namespace ?? cluster.defaultNamespace,
+    deployment: spec.deployment ?? '',
+    images: [],
+  };
+  const found = await meantAmong(
+    input,
+    (await listEngines(input, subject.namespace)).looks,
+    subject.deployment,
+    spec.followed?.isKindNamed,
+  );
+  if (found === null) return own;
+  const rights = await checkRights(
+    cluster,
+    permissionsOf(found, { starts: false, steers: true }),
+    subject.namespace,
+    deadline(),
+  );
+  if (rights.length > 0) return released(refused(rights, subject));
+  const looked = await lookAgain(input, found);
+  if (looked.kind !== 'ok')
+    return released(refused([problemFinding(looked, refText(found.ref), cluster.server)], subject));
+  return steer(input, looked.value, name, subject);
+};
+
+const steer = async (input: FollowedControl, look: Look, name: CommandName, subject: Subject): Promise<Released> => {
+  const track = openIn(input, look);
+  const ended = track === null ? endedBefore(input, look, name) : null;
+  if (ended !== null) return ended;
+  const isOwnOver = track === null || foreignText(input, track) !== null;
+  if (isOwnOver && (name === 'resume' || name === 'promote') && wasPromoted(input, look)) {
+    const reason = reasonOf('already-running', 'the release of this run was promoted already');
+    return released({ kind: 'unchanged', reason, subject, doubts: [] });
+  }
+  if (track === null)
+    return released(
+      rejection('no-rollout', `${look.engine.title} has no release of ${refText(look.ref)} under way`, subject),
+    );
+  const wrong = whyNot(input, track, name);
+  if (wrong !== null) return released(rejection('command-refused', wrong, subject));
+  const { by, commandId: id, rolloutId, spec } = input;
+  const isRepeat = name === 'resume' && isAtOwnGate(input, track, spec.until);
+  const isNeeded = !isRepeat && requestsFor(track, standingIn(track), name).ok;
+  const done = isNeeded ? await obey(input, track, { name, by, id, rolloutId, raw: name }) : track;
+  const failed = done.note.asked.find((one) => one.id === id)?.refused ?? null;
+  return failed === null ? afterCommand(input, done, name) : released(rejection('command-refused', failed, subject));
+};
+
+/** The job after one that ended with `until` wants the outcome, also where the engine was quicker. */
+const endedBefore = (input: FollowedControl, look: Look, name: CommandName): Promise<Released> | null => {
+  const note = input.notes.read(look.object);
+  if (name !== 'resume' || note === null || isOfAnotherRun(input.run, note.run)) return null;
+  const track = trackOf(input, look, note);
+  return input.mayNotSteer(track.rollout) === null
+    ? follow(input, track, { until: null, onCancel: 'keep', endsAt: 0 })
+    : null;
+};
+
+/** What the report needs of the post step's time. */
+const REPORT_MS: Ms = 45_000;
+
+/** For the post step: does what the cancel asked for, where main was not given the time. */
+export const finishFollowed = async (
+  input: Following,
+  saved: { readonly target: { readonly namespace: string }; readonly rolloutId: string },
+  giveUpAt: Ms,
+): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
+  const { looks, unread } = await listEngines(input, saved.target.namespace);
+  const look = looks.find(({ object }) => input.notes.read(object)?.id === saved.rolloutId);
+  const note = look === undefined ? null : input.notes.read(look.object);
+  const away = unread.find(({ problem }) => problem.kind !== 'forbidden');
+  if (look === undefined || note === null)
+    return away === undefined ? { kind: 'nothing' } : { kind: 'failed', why: away.problem.message };
+  const track = trackOf(input, look, note);
+  return follow({ ...input, cancelled: AbortSignal.abort() }, track, {
+    ...note.conduct,
+    until: null,
+    endsAt: giveUpAt - REPORT_MS,
+  });
+};

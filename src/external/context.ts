@@ -1,0 +1,65 @@
+import type { KubeObject, ObjectRef, Request } from '../kube/objects/objects.ts';
+import type { Engine, EngineLook } from '../ports/external-controller.ts';
+import type { Command } from '../rollout/model/command.ts';
+import type { Note } from '../rollout/model/external-note.ts';
+import type { Run } from '../rollout/model/plan.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Means } from '../rollout/reconciler/context.ts';
+import type { Ms } from '../util/units.ts';
+
+/** Our annotations on the object of an engine; each write is refused where they have changed since it was read. */
+export interface Notes {
+  read(object: KubeObject): Note | null;
+  /** null removes it. */
+  write(ref: ObjectRef, object: KubeObject, note: Note | null): Request;
+  /** Records the run whose release was promoted; [] where the runner does not number its runs. */
+  promoted(ref: ObjectRef, object: KubeObject, run: Run): readonly Request[];
+  /** What somebody left with kubectl. */
+  command(object: KubeObject): Command | null;
+  takeCommand(ref: ObjectRef, object: KubeObject): Request;
+}
+
+/** What a job needs to follow releases that a controller carries out. */
+export interface Following
+  extends Pick<
+    Means,
+    'cluster' | 'source' | 'workload' | 'presets' | 'clock' | 'cancelled' | 'log' | 'progress' | 'witness' | 'readsLogs'
+  > {
+  readonly engines: readonly Engine[];
+  readonly notes: Notes;
+  /** This job's own. */
+  readonly run: Run;
+  /** From here on a post step has something to do. */
+  readonly began: (namespace: string, note: Note) => void;
+  /** Reports on a release that another job began, where that one would have. false: not all of it arrived. */
+  readonly tell: (rollout: Rollout) => Promise<boolean>;
+}
+
+export interface Look extends EngineLook {
+  readonly engine: Engine;
+  /** When all of it was read. */
+  readonly at: Ms;
+}
+
+/** One release, as far as this job knows it. */
+export interface Track {
+  readonly look: Look;
+  readonly note: Note;
+  readonly rollout: Rollout;
+  /** Why this job will never get its abort through. */
+  readonly denied?: string;
+}
+
+const CALL_MS: Ms = 15_000;
+
+export const deadline = (): AbortSignal => AbortSignal.timeout(CALL_MS);
+
+/** A cancel ends what is under way when it comes, and nothing that it asks for. */
+export const untilCancel = ({ cancelled }: Pick<Following, 'cancelled'>): AbortSignal =>
+  cancelled.aborted ? deadline() : AbortSignal.any([cancelled, deadline()]);
+
+export const rest = (input: Following, ms: Ms): Promise<void> =>
+  input.clock.sleepUntil(input.clock.now() + ms, untilCancel(input)).catch(() => undefined);
+
+export const say = ({ log, clock }: Following, text: string, level: 'info' | 'warning' = 'info'): void =>
+  log({ at: clock.now(), group: 'follow', level, text });

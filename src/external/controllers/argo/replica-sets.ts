@@ -1,0 +1,74 @@
+// Facts: argoproj/argo-rollouts 1.10.0-rc1, rollout/sync.go (`isRollbackWithinWindow`) and rollout/canary.go.
+
+import { valueAt } from '../../../kube/objects/json-patch.ts';
+import {
+  DEPLOYMENT,
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  type ObjectRef,
+  objectIn,
+  objectRef,
+  REPLICA_SET,
+} from '../../../kube/objects/objects.ts';
+import type { EngineLook } from '../../../ports/external-controller.ts';
+import type { Revision } from '../../../rollout/model/external-note.ts';
+import { isFields } from '../../../util/shape.ts';
+import { controllerUid } from '../../../workloads/deployment/read/discovery.ts';
+import { selectorText } from '../../../workloads/deployment/read/selectors.ts';
+import { selectorOf } from '../../../workloads/deployment/read/shape.ts';
+import { carries, countAt, markIn, textAt } from '../shared.ts';
+import { HASH } from './analysis.ts';
+
+export const currentHash = (rollout: KubeObject): string => textAt(rollout, '/status/currentPodHash');
+
+export const holderOf = ({ ref, object }: EngineLook): ObjectRef => {
+  const name = textAt(object, '/spec/workloadRef/name');
+  return name === '' ? ref : objectRef(DEPLOYMENT, ref.namespace, name);
+};
+
+/** With `workloadRef` the selector may be the Deployment's; [] until that was read. */
+export const replicaSetsOf = (look: EngineLook): readonly ListRef[] => {
+  const selector =
+    valueAt(look.object, '/spec/selector') ?? valueAt(objectIn(look.seen, holderOf(look)) ?? {}, '/spec/selector');
+  return isFields(selector) ? [listRef(REPLICA_SET, look.ref.namespace, selectorText(selectorOf(selector)))] : [];
+};
+
+const hashOf = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[HASH];
+const createdAt = (replicaSet: KubeObject | null): number => Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
+
+const ownedBy = (look: EngineLook): readonly KubeObject[] =>
+  replicaSetsOf(look)
+    .flatMap((list) => listIn(look.seen, list))
+    .filter((one) => controllerUid(one) === look.object.metadata.uid);
+
+export const replicaSetOf = (look: EngineLook, hash: string): KubeObject | null =>
+  ownedBy(look).find((one) => hashOf(one) === hash) ?? null;
+
+/** Within `rollbackWindow` the controller skips all steps and analyses, and clears `status.abort`. */
+export const isWithinWindow = (look: EngineLook, stableHash: string): boolean => {
+  const [from, to] = [replicaSetOf(look, currentHash(look.object)), replicaSetOf(look, stableHash)];
+  const between = ownedBy(look).filter((one) => createdAt(from) < createdAt(one) && createdAt(one) < createdAt(to));
+  return createdAt(from) < createdAt(to) && between.length < countAt(look.object, '/spec/rollbackWindow/revisions');
+};
+
+/**
+ * A fast rollback needs the earlier ReplicaSet, and so its annotation. The controller would fast-track one that failed
+ * just the same, and does not record which ones were stable: each new annotation ends in the hash of the one it replaces.
+ */
+export const markFor = (
+  look: EngineLook,
+  stableHash: string,
+  images: Revision['images'],
+  id: string,
+): string | null => {
+  const all = ownedBy(look);
+  const live = [replicaSetOf(look, stableHash), objectIn(look.seen, holderOf(look))];
+  const [earlier] = all
+    .filter((one) => all.some((later) => markIn(later)?.endsWith(`.${hashOf(one)}`)))
+    .filter((one) => carries(one, { images, mark: null }))
+    .filter((one) => !live.some((now) => carries(now, { images, mark: markIn(one) })))
+    .sort((one, other) => createdAt(other) - createdAt(one));
+  return earlier === undefined ? `${id}.${stableHash}` : markIn(earlier);
+};

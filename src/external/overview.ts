@@ -1,0 +1,114 @@
+import { isOver } from '../rollout/model/external.ts';
+import type { Note } from '../rollout/model/external-note.ts';
+import type { RolloutEntry } from '../rollout/model/outcome.ts';
+import type { Reason } from '../rollout/model/reason.ts';
+import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { entryOf, type FollowedControl, openIn } from './commands.ts';
+import { type Following, type Look, say, type Track } from './context.ts';
+import { reasonOf } from './controllers/shared.ts';
+import { turnOf } from './machine/fold.ts';
+import { part } from './notifier-state.ts';
+import { listEngines, lookAgain, meantAmong } from './observe.ts';
+import { troubleOf, unfinished, withDoubts } from './reconcile.ts';
+import { advanced, standingIn, trackOf } from './track.ts';
+import { heedAnnotation, pressStop, saveNote, tidy } from './write.ts';
+
+/** Sweeps that try to report an end. What fails so often, such as a missing permission, fails for ever. */
+const MOST_TRIES = 5;
+const AT_ONCE = 8;
+
+const isOfThisRepository = ({ run }: Following, note: Note): boolean =>
+  note.run.repository === null || note.run.repository.toLowerCase() === run.repository?.toLowerCase();
+
+const sweepEnded = async (input: Following, track: Track): Promise<RolloutEntry> => {
+  const { note } = track;
+  if (!isOfThisRepository(input, note))
+    return entryOf(await tidy(input, track, true), 'its end is left to a sweep of its own repository');
+  await part(input, track);
+  const isTold = await input.tell(track.rollout);
+  const isKept = !isTold && note.tries + 1 < MOST_TRIES;
+  if (isKept) await saveNote(input, { ...track, note: { ...note, tries: note.tries + 1 } });
+  const tidied = await tidy(input, track, isKept);
+  const text = isTold
+    ? 'its end was reported'
+    : `its end could not be reported${isKept ? '; the next sweep tries again' : ''}`;
+  const isTidy = tidied === track;
+  return {
+    ...entryOf(tidied, isTidy ? text : `${text}; ${tidied.rollout.warnings.at(-1)}`),
+    failed: !isTidy || track.rollout.phase === 'halted',
+  };
+};
+
+const sweepOne = async (input: Following, look: Look, note: Note): Promise<RolloutEntry> => {
+  const seen = advanced(input, trackOf(input, look, note));
+  if (isOver(standingIn(seen))) return sweepEnded(input, withDoubts(seen));
+  const track = await pressStop(input, await heedAnnotation(input, seen));
+  const now = input.clock.now();
+  const trouble = troubleOf(track, now - note.startedAt);
+  const goesOn = reasonOf('paused', `no job follows it; the release stays with ${look.engine.title}`);
+  const rollout =
+    trouble === null && track.rollout.phase === 'rolling-back'
+      ? track.rollout
+      : unfinished(track, trouble ?? goesOn, now);
+  const told = turnOf(rollout);
+  // A job that follows it knows more.
+  if (note.leftAt !== null && isOfThisRepository(input, note)) await part(input, { ...track, rollout });
+  if (note.leftAt !== null && told !== note.told && isOfThisRepository(input, note) && (await input.tell(rollout)))
+    await saveNote(input, { look, note: { ...track.note, told, steps: rollout.steps } });
+  return trouble === null ? entryOf(track) : { ...entryOf({ ...track, rollout }, 'it needs a person'), failed: true };
+};
+
+const visit = async (input: FollowedControl, found: Look): Promise<readonly RolloutEntry[]> => {
+  const isSweep = input.spec.command === 'sweep';
+  if (isSweep && input.notes.read(found.object) === null) return [];
+  const looked = await lookAgain(input, found);
+  if (looked.kind === 'missing') return [];
+  if (looked.kind !== 'ok') return [unreadEntry(found.ref.namespace, found.ref.name, looked.message)];
+  const note = input.notes.read(looked.value.object);
+  if (isSweep) return note === null ? [] : [await sweepOne(input, looked.value, note)];
+  const open = openIn(input, looked.value);
+  return open === null ? [] : [entryOf(open)];
+};
+
+const unreadEntry = (namespace: string, deployment: string, note: string): RolloutEntry => ({
+  ...{ namespace, deployment, note },
+  ...{ rollout: null, lock: 'free', runUrl: null, failed: true },
+});
+
+const reasonFor = (isSweep: boolean, entries: readonly RolloutEntry[]): Reason => {
+  const { length } = entries;
+  const unsafe = entries.filter(({ failed }) => failed).length;
+  if (isSweep && unsafe > 0) return reasonOf('sweep-failed', `${unsafe} of ${length} could not be made safe`);
+  const some = length === 0 ? 'no rollout' : length === 1 ? '1 rollout' : `${length} rollouts`;
+  return isSweep
+    ? reasonOf('swept', `${some} ${length > 1 ? 'were' : 'was'} looked at`)
+    : reasonOf('listed', `${some} ${length > 1 ? 'are' : 'is'} open`);
+};
+
+/** `status` and `sweep`, with the releases of engines beside our own. */
+export const withFollowed = async (input: FollowedControl, own: Released): Promise<Released> => {
+  const { spec, cluster } = input;
+  const { outcome } = own;
+  // An account that only follows has no right to our own state.
+  if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden')) return own;
+  const namespace = spec.namespace ?? cluster.defaultNamespace;
+  const { looks, unread } = await listEngines(input, namespace === '*' ? '' : namespace);
+  for (const { engine, problem } of unread)
+    say(
+      input,
+      `releases of ${engine.title} are not seen: ${problem.message}`,
+      problem.kind === 'forbidden' ? 'info' : 'warning',
+    );
+  const meant =
+    spec.deployment === null
+      ? looks
+      : [await meantAmong(input, looks, spec.deployment, spec.followed?.isKindNamed)].filter((one) => one !== null);
+  if (meant.length === 0) return own;
+  if (outcome.kind === 'rejected') say(input, `only releases of engines are seen: ${outcome.reason.text}`, 'warning');
+  const ours = outcome.kind === 'accepted' ? outcome.rollouts : [];
+  const rollouts = ours.filter(({ rollout }) => spec.deployment === null || rollout !== null);
+  for (let from = 0; from < meant.length; from += AT_ONCE)
+    rollouts.push(...(await Promise.all(meant.slice(from, from + AT_ONCE).map((look) => visit(input, look)))).flat());
+  const reason = reasonFor(spec.command === 'sweep', rollouts);
+  return released({ kind: 'accepted', reason, rollouts, failed: reason.code === 'sweep-failed' });
+};

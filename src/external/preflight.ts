@@ -1,0 +1,175 @@
+import { allowing } from '../findings/allow.ts';
+import { errorFinding, hasErrors, problemFinding } from '../findings/cluster-errors.ts';
+import { type Permission, refText } from '../kube/objects/objects.ts';
+import { ownerText } from '../kube/objects/owner.ts';
+import { roleYaml } from '../kube/objects/rbac.ts';
+import { writtenPaths } from '../kube/objects/written-paths.ts';
+import { checkComparable } from '../preflight/other-resources.ts';
+import { checkRights } from '../preflight/rbac.ts';
+import { checkTemplate } from '../preflight/validate-template.ts';
+import { NOTE, type Note, REVISION } from '../rollout/model/external-note.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { ok, problem, type Result } from '../util/units.ts';
+import { deploymentOf, toJson } from '../workloads/deployment/read/shape.ts';
+import { isSameVersion } from '../workloads/deployment/read/template.ts';
+import { ownerIn } from './arms.ts';
+import { deadline, type Look } from './context.ts';
+import { carries, markIn, obstacle, reasonOf } from './controllers/shared.ts';
+import { holderIn, lookAgain } from './observe.ts';
+import { type FollowedRelease, permissionsOf, unreachedUntil, withJudge } from './prepare.ts';
+import { bareNote, planOf, revisionIn } from './track.ts';
+import { templateWrite, type Version, versionOf } from './version.ts';
+import { standingCommands } from './write.ts';
+
+/** Everything that is known before the first write. */
+export interface Checked {
+  readonly look: Look;
+  readonly version: Version;
+  /** The template is the one that is asked for already. */
+  readonly isThere: boolean;
+  readonly note: Note;
+  readonly permissions: readonly Permission[];
+  readonly findings: readonly Finding[];
+}
+
+const conductFindings = (
+  { spec, notes }: FollowedRelease,
+  look: Look,
+  { holder, images }: Version,
+): readonly Finding[] => {
+  const until = unreachedUntil(look, spec.conduct.until);
+  const earlier = notes.read(look.object);
+  // A pause of ours ends with the release that it was for; somebody else's is not ours to lift.
+  const isOurs = earlier !== null && standingCommands(earlier).includes('pause');
+  const isPaused = look.engine.read(look, revisionIn(look)).wait === 'paused';
+  return [
+    ...(until === null ? [] : [errorFinding('invalid-config', 'until', until, 'Write one of those, or `promotion`')]),
+    ...(spec.judgement.pods === undefined
+      ? []
+      : [
+          errorFinding(
+            'invalid-config',
+            'metrics',
+            `${look.engine.title} watches the pods of ${refText(look.ref)}`,
+            'Leave `preset: pods` out',
+          ),
+        ]),
+    ...(isPaused && !isOurs && !carries(holder, { images, mark: null })
+      ? [
+          obstacle(
+            look,
+            `somebody has paused ${refText(look.ref)}, so nothing would be released`,
+            'Lift that, and run again',
+          ),
+        ]
+      : []),
+  ];
+};
+
+/** Sent dry, the write tells whether it is accepted, and the template as the API server completes it. */
+const tried = async (
+  input: FollowedRelease,
+  look: Look,
+  version: Version,
+): Promise<Pick<Checked, 'isThere' | 'findings'>> => {
+  const { cluster, spec } = input;
+  const { holder, images, owner, template } = version;
+  const live = deploymentOf(holder).template;
+  if (owner !== null) {
+    const isThere = carries(holder, { images, mark: null });
+    const isOld = isThere && carries(ownerIn(look, 'stable'), { images, mark: null });
+    if (!isOld || spec.manifest === null || writtenPaths(live, template, '').length === 0)
+      return { isThere, findings: [] };
+    const message = `${ownerText(owner)} writes the template, so a release is told by its images, and the manifest changes none`;
+    return {
+      isThere,
+      findings: [
+        errorFinding('owned-by-controller', spec.manifest.file, message, 'Follow releases of new images only'),
+      ],
+    };
+  }
+  const write = templateWrite(look, version, markIn(holder));
+  const answer = await cluster.send(write, { dryRun: true, signal: deadline() });
+  if (answer.kind !== 'ok')
+    return { isThere: false, findings: [problemFinding(answer, refText(write.ref), cluster.server)] };
+  const asking = { cluster, spec, namespace: look.ref.namespace, signal: deadline() };
+  return {
+    isThere: isSameVersion(deploymentOf(answer.value).template, live),
+    findings: spec.manifest === null ? [] : await checkTemplate(asking, toJson(template)),
+  };
+};
+
+const unreadable = async (input: FollowedRelease, look: Look, finding: Finding): Promise<readonly Finding[]> => {
+  const all = permissionsOf(look, { starts: true, steers: true });
+  const rights =
+    finding.code === 'forbidden' ? await checkRights(input.cluster, all, look.ref.namespace, deadline()) : [];
+  return rights.length === 0 ? [finding] : rights;
+};
+
+/** Reads and checks; writes nothing. The problem: all that refuses the release. `left`: it runs already, but for this. */
+export const check = async (
+  input: FollowedRelease,
+  found: Look,
+): Promise<Result<Checked | { readonly look: Look; readonly left: readonly Finding[] }, readonly Finding[]>> => {
+  const { spec, cluster } = input;
+  const looked = await lookAgain(input, found);
+  if (looked.kind !== 'ok')
+    return problem(await unreadable(input, found, problemFinding(looked, refText(found.ref), cluster.server)));
+  const look = looked.value;
+  const [holder, obstacles] = [holderIn(look), look.engine.obstacles(look)];
+  const gone = errorFinding(
+    'deployment-not-found',
+    refText(look.ref),
+    `${refText(look.engine.holder(look))} does not exist`,
+  );
+  if (holder === null) return problem(hasErrors(obstacles) ? obstacles : [gone]);
+  const version = versionOf(spec, look, holder);
+  const starts = version.owner === null;
+  const permissions = [
+    ...permissionsOf(look, { starts, steers: starts || spec.metrics.length > 0 }),
+    ...input.sourcePermissions,
+  ];
+  const rights = await checkRights(cluster, permissions, look.ref.namespace, deadline());
+  const early = [...obstacles, ...version.findings, ...conductFindings(input, look, version), ...rights];
+  if (hasErrors(early)) return problem(early);
+  const { isThere, findings: ofWrite } = await tried(input, look, version);
+  const revision = { ...revisionIn(look), images: version.images };
+  if (isThere && !hasErrors(ofWrite) && look.engine.read(look, revision).phase === 'promoted')
+    return ok({
+      look,
+      left: [...version.findings, ...(await checkComparable(cluster, look.ref.namespace, spec.manifest, deadline()))],
+    });
+  const judged = await withJudge(input, look, {
+    ...bareNote(look, spec.deployment),
+    id: input.rolloutId,
+    run: input.run,
+    revision,
+  });
+  const findings = [...early, ...allowing(ofWrite, spec.surroundings.allow), ...judged.findings];
+  return hasErrors(findings)
+    ? problem(findings)
+    : ok({ look, version, isThere, note: judged.note, permissions, findings });
+};
+
+/** What `command: plan` reports. */
+export const planned = ({ look, note, version, permissions, findings }: Checked): Outcome => {
+  const plan = planOf(look, note);
+  const fields = ['spec.template', `spec.template.metadata.annotations.${REVISION}`];
+  const template = { object: refText(look.engine.holder(look)), action: 'patch', fields } as const;
+  const noted = { object: refText(look.ref), action: 'patch', fields: [`metadata.annotations.${NOTE}`] } as const;
+  return {
+    kind: 'planned',
+    reason: reasonOf('planned', 'the plan was made and nothing was written'),
+    details: {
+      plan,
+      findings,
+      durationMs: plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0),
+      touches: version.owner === null ? [template, noted] : [noted],
+      role: roleYaml(permissions, look.ref.namespace),
+      watchdogRole: null,
+      peak: null,
+      foresight: null,
+    },
+  };
+};

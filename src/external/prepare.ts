@@ -1,0 +1,103 @@
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { DEPLOYMENT, type Permission, refText } from '../kube/objects/objects.ts';
+import { checkMetrics } from '../preflight/validate-metrics.ts';
+import { makePlan } from '../rollout/machine/make-plan.ts';
+import type { Note } from '../rollout/model/external-note.ts';
+import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { MetricSpec, Spec } from '../rollout/model/spec.ts';
+import { formatWeight } from '../util/format.ts';
+import { asWorkload, namedByEngine } from './arms.ts';
+import type { Following, Look } from './context.ts';
+import { isCompared } from './machine/analysis.ts';
+import { planOf } from './track.ts';
+
+/** Everything that following one release works with. */
+export interface FollowedRelease extends Following {
+  readonly spec: Spec;
+  readonly rolloutId: string;
+  readonly sourcePermissions: readonly Permission[];
+}
+
+/** `starts`: this job writes the template. `steers`: it has to be able to abort. */
+export const permissionsOf = (
+  look: Look,
+  needs: { readonly starts: boolean; readonly steers: boolean },
+): readonly Permission[] => {
+  const own = look.engine.permissions.map((one) =>
+    needs.steers || !one.verbs.includes('patch')
+      ? one
+      : { ...one, verbs: one.verbs.filter((verb) => verb !== 'patch'), optional: ['patch'] },
+  );
+  const verbs = needs.starts ? ['get', 'patch'] : ['get'];
+  return [
+    ...own,
+    ...(look.engine.holder(look).kind === DEPLOYMENT.kind
+      ? [{ group: 'apps', resource: DEPLOYMENT.plural, verbs, why: 'the pod template' }]
+      : []),
+    { group: '', resource: 'pods', verbs: ['list'], why: "tell the canary's pods from stable's" },
+    {
+      group: '',
+      resource: 'pods/log',
+      verbs: [],
+      optional: ['get'],
+      why: 'show the last lines of failing canary pods',
+    },
+  ];
+};
+
+/** Why a job cannot end where `until` says; null: it can. */
+export const unreachedUntil = (look: Look, until: Spec['conduct']['until']): string | null => {
+  const weights = look.engine.steps(look).map(({ weight }) => weight);
+  if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
+  return `${formatWeight(until.weight)} is no weight of ${refText(look.ref)}; it has ${weights.map(formatWeight).join(', ') || 'none'}`;
+};
+
+/** Both arms of an engine may go by one Deployment's name, or stand behind one Service. */
+const tellsApart = (query: string, target: Target): boolean =>
+  placeholdersIn(query).some(
+    ({ name }) =>
+      name === 'pods' ||
+      name === 'arm' ||
+      (name === 'service' && target.canaryService !== null) ||
+      (name === 'deployment' && target.canaryDeployment !== target.deployment),
+  );
+
+const blended = (metric: MetricSpec, target: Target, look: Look): readonly Finding[] => {
+  const query =
+    metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
+  const isByName = placeholdersIn(query).some(({ name }) => name === 'deployment' || name === 'service');
+  if (!isByName || tellsApart(query, target)) return [];
+  const message = `it would count both versions as one: under ${refText(look.ref)} they have the same name there`;
+  return [errorFinding('metric-invalid', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
+};
+
+/** The note with what our own metrics need to judge, after they have answered for stable. */
+export const withJudge = async (
+  input: FollowedRelease,
+  look: Look,
+  note: Note,
+): Promise<{ readonly note: Note; readonly findings: readonly Finding[] }> => {
+  const bare = planOf(look, note);
+  const steps = bare.steps.filter(isCompared);
+  if (steps.length === 0 && input.spec.metrics.length > 0) {
+    const message = `${refText(look.ref)} has no weight between 0 and 100 %, so the versions never have users to compare`;
+    return { note, findings: [errorFinding('invalid-config', 'metrics', message, 'Leave `metrics` out')] };
+  }
+  const spec = steps.length === 0 ? input.spec : { ...input.spec, steps };
+  const target = namedByEngine(bare.target, look);
+  const presets = input.presets.map((preset) => ({
+    ...preset,
+    variants: preset.variants.filter(({ requests }) => tellsApart(requests, target)),
+  }));
+  const asking = { ...input, spec, presets, workload: asWorkload(input.workload, look) };
+  const checked = await checkMetrics({ ...asking, now: input.clock.now(), signal: input.cancelled }, target, look.seen);
+  const planned = makePlan(spec, { ...bare, ...checked, settleMs: 0, revertMs: 0, readsPerLook: 1, smoke: [] });
+  if (!planned.ok) return { note, findings: [planned.problem] };
+  const { metrics, judgement, timings, conduct, ahead } = planned.value.plan;
+  return {
+    note: { ...note, metrics, judgement, timings, conduct, ...(ahead && { ahead }) },
+    findings: [...checked.findings, ...metrics.flatMap((one) => blended(one, target, look)), ...planned.value.findings],
+  };
+};

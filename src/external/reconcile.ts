@@ -1,0 +1,230 @@
+import { refText } from '../kube/objects/objects.ts';
+import type { CallProblem } from '../ports/cluster.ts';
+import { newsOf } from '../report/external/describe.ts';
+import { foldSamples } from '../rollout/machine/metrics.ts';
+import { isOver } from '../rollout/model/external.ts';
+import type { PodNote } from '../rollout/model/outcome.ts';
+import type { Signs } from '../rollout/model/pod-diagnostics.ts';
+import type { Reason } from '../rollout/model/reason.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Until } from '../rollout/model/spec.ts';
+import { readSigns } from '../rollout/reconciler/pod-diagnostics.ts';
+import { notesOf } from '../rollout/reconciler/pod-notes.ts';
+import type { Released } from '../rollout/reconciler/run-to-end.ts';
+import { bindQueries } from '../rollout/reconciler/sampling.ts';
+import { formatDuration, formatWeight } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
+import { asWorkload, namedByEngine, podsIn } from './arms.ts';
+import { type Following, type Look, rest, type Track, untilCancel } from './context.ts';
+import { reasonOf } from './controllers/shared.ts';
+import { questionOf, unjudged, verdictOn } from './machine/analysis.ts';
+import { recorded, turnOf } from './machine/fold.ts';
+import { keepMemos, part } from './notifier-state.ts';
+import { lookAgain, outdated } from './observe.ts';
+import { advanced, standingIn, warned } from './track.ts';
+import { heedAnnotation, pressStop, saveNote, stopped, tidy } from './write.ts';
+
+/** How far a job follows. */
+export interface Reach {
+  readonly until: Until | null;
+  readonly endsAt: Ms;
+  readonly onCancel: 'rollback' | 'keep';
+  /** Another job reports, and keeps the note. */
+  readonly isGuest?: true;
+}
+
+export const LOOK_MS: Ms = 2_000;
+/** A control plane that is replaced is away for minutes. */
+const AWAY_MS: Ms = 10 * 60_000;
+/** An engine that aborts at its deadline does so a moment after it has said that it is stuck. */
+const STUCK_MS: Ms = 15_000;
+/** Numbers alone are no reason to edit a comment more often. */
+const NUMBERS_MS: Ms = 60_000;
+
+const CANCELLED = reasonOf('cancelled', 'the workflow run was cancelled');
+
+/** `look`: whose pods are asked about. */
+const sampled = async (input: Following, track: Track, look: Look, isLast = false): Promise<Track> => {
+  const { rollout } = track;
+  const askedAt = input.clock.now();
+  const question = questionOf(rollout, askedAt, isLast);
+  if (question === null || input.source === null || input.cancelled.aborted) return track;
+  const metrics = rollout.plan.metrics.filter(({ name }) => question.metrics.includes(name));
+  const target = namedByEngine(rollout.plan.target, look);
+  const during = { rollout, now: askedAt, isJoined: track.note.revision.wasThere };
+  const queries = bindQueries(metrics, asWorkload(input.workload, look), look.seen, target, { ...question, during });
+  const samples = await input.source.sample(queries, question.from, askedAt, untilCancel(input));
+  const now = input.clock.now();
+  const folded = recorded(foldSamples(rollout, question.metrics, samples, now, askedAt), now, 'running');
+  // Only the pods tell why a counter went down.
+  const isInDoubt = folded.metrics.some(({ doubts }) => doubts.length > 0);
+  return { ...track, rollout: folded, look: isInDoubt ? outdated(track.look) : track.look };
+};
+
+const acted = async (input: Following, seen: Track, reach: Reach): Promise<Track> => {
+  if (isOver(standingIn(seen))) return seen;
+  const track = await sampled(input, await pressStop(input, await heedAnnotation(input, seen)), seen.look);
+  if (track.note.stop !== null) return track;
+  const isCancelled = input.cancelled.aborted && reach.onCancel === 'rollback';
+  const why = isCancelled ? CANCELLED : verdictOn(track.rollout, input.clock.now());
+  return why === null ? track : stopped(input, track, why);
+};
+
+/** Why this job ends on purpose while the release goes on; null: it stays. */
+const leaving = (input: Following, track: Track, { until, endsAt, onCancel }: Reach): string | null => {
+  const { phase, step } = standingIn(track);
+  if (input.cancelled.aborted && onCancel === 'keep') return 'the workflow run was cancelled';
+  if (input.clock.now() >= endsAt) return 'the job has reached its `timeout`';
+  // An abort has to be pressed, and what `promote` has switched has to be taken back.
+  if (until === null || track.rollout.phase === 'rolling-back' || track.rollout.skipsSteps) return null;
+  const weight = track.rollout.plan.steps[step]?.weight ?? -1;
+  const isThere = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);
+  return isThere
+    ? `the job ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`
+    : null;
+};
+
+/** Why a person is needed; `forMs`: how long the engine has been where it is. */
+export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
+  const { look, note, rollout } = track;
+  const { phase, reason, wait } = standingIn(track);
+  if (track.denied !== undefined)
+    return reasonOf('forbidden', `it goes on, because it may not be aborted: ${track.denied}`);
+  if (phase === 'stuck' && forMs >= STUCK_MS) return reason;
+  if (wait !== null || forMs < note.timings.readyMs + 2 * look.engine.paceMs(look)) return null;
+  if (phase === 'starting' && rollout.plan.steps.length === 0 && rollout.observation?.canary?.rolledOut === true)
+    return reasonOf('engine-failed', `${refText(look.ref)} has no steps, so ${look.engine.title} does not advance it`);
+  if (phase !== 'unnoticed') return null;
+  return reasonOf(
+    'engine-failed',
+    `${look.engine.title} has not taken the new version up in ${formatDuration(forMs)}; does its controller run?`,
+  );
+};
+
+/** A controller that has died leaves its status as it was. */
+const overdue = (track: Track, forMs: Ms): readonly string[] => {
+  const { look, rollout } = track;
+  const { phase, step, wait, doing } = standingIn(track);
+  const dueMs =
+    (rollout.plan.steps[step]?.intervalMs ?? 0) + 2 * look.engine.paceMs(look) + rollout.plan.timings.readyMs;
+  const isSilent = phase === 'stepping' && wait === null && doing === null && forMs > dueMs;
+  return isSilent
+    ? [`${look.engine.title} stayed at step ${step + 1} far beyond its time; does its controller run?`]
+    : [];
+};
+
+const lostOf = ({ look, rollout }: Track, { kind, message }: CallProblem, now: Ms): Reason | null => {
+  if (kind === 'missing') return reasonOf('stable-changed', `${refText(look.ref)} was deleted`);
+  return now - rollout.lookedAt < AWAY_MS
+    ? null
+    : reasonOf('cluster-unreachable', `the release cannot be seen any more: ${message}`);
+};
+
+/** The job ends before the release. What should have been aborted and is not needs a person. */
+export const unfinished = ({ rollout, look }: Track, why: Reason, now: Ms): Rollout => {
+  const stop = rollout.phase === 'rolling-back' ? rollout.reason : null;
+  const reason =
+    stop !== null && why.code === 'paused'
+      ? { ...stop, text: `${stop.text}; ${look.engine.title} has not rolled it back yet` }
+      : why;
+  return { ...rollout, phase: reason.code === 'paused' ? 'left' : 'halted', reason, finishedAt: now };
+};
+
+const left = async (input: Following, track: Track, why: Reason, reach: Reach): Promise<Rollout> => {
+  const now = input.clock.now();
+  const told = turnOf(unfinished(track, why, now));
+  const note = { ...track.note, leftAt: now, steps: track.rollout.steps, told };
+  const failed = reach.isGuest ? null : await saveNote(input, { ...track, note });
+  if (!reach.isGuest) await part(input, { ...track, rollout: unfinished(track, why, now) });
+  const untold =
+    failed === null ? [] : [`no sweep may report its end, because it could not be noted: ${failed.message}`];
+  return unfinished(warned(track, ...untold), why, now);
+};
+
+/** What the end of a release has to say beside its outcome. */
+export const withDoubts = (track: Track): Track => {
+  if (track.rollout.phase !== 'promoted') return track;
+  const { stop } = track.note;
+  if (stop === null) return warned(track, ...unjudged(track.rollout));
+  const text = `${stop.text}; ${track.look.engine.title} has promoted it all the same, before the abort could act`;
+  // Found to be worse, and serving everybody: that is no success.
+  return stop.metric === null
+    ? warned(track, text)
+    : { ...track, rollout: { ...track.rollout, phase: 'halted', reason: { ...stop, text } } };
+};
+
+/** Writes the journal, and reports each turn. */
+const narrator = ({ log, progress, clock }: Following): ((rollout: Rollout) => void) => {
+  let last: Rollout | null = null;
+  let shown = { turn: '', details: '', at: 0 };
+  return (rollout) => {
+    for (const entry of newsOf(last, rollout)) log(entry);
+    last = rollout;
+    const verdicts = rollout.steps.at(-1)?.metrics.map(({ verdict }) => verdict);
+    const details = JSON.stringify([rollout.followed?.standing.doing, verdicts, rollout.warnings]);
+    const next = { turn: turnOf(rollout), details, at: clock.now() };
+    const isNews = next.turn !== shown.turn || (details !== shown.details && next.at - shown.at >= NUMBERS_MS);
+    if (!isNews || rollout.finishedAt !== null) return;
+    progress(rollout);
+    shown = next;
+  };
+};
+
+const lastWords = async (input: Following, look: Look, { phase, reason }: Rollout): Promise<readonly PodNote[]> =>
+  phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelled.aborted
+    ? []
+    : notesOf(input.cluster, podsIn(look, 'canary'), AbortSignal.timeout(5_000));
+
+/** As soon as it turns back or is promoted: the engine removes pods without asking. */
+const signsAfterSteps = (input: Following, look: Look, rollout: Rollout): Promise<Signs> | null =>
+  input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)
+    ? null
+    : readSigns({ ...input, workload: asWorkload(input.workload, look) }, rollout, look.seen, untilCancel(input));
+
+/** Our metrics are asked as often as for a release of our own. */
+const pauseOf = ({ rollout }: Track, now: Ms): Ms =>
+  questionOf(rollout, now + LOOK_MS / 2) !== null || (rollout.metrics.length > 0 && rollout.step < 0)
+    ? LOOK_MS / 2
+    : LOOK_MS;
+
+/** The loop: looks, judges, passes commands on, reports. The engine has the state, and needs nothing of it. */
+export const follow = async (input: Following, start: Track, reach: Reach): Promise<Released> => {
+  const narrate = narrator(input);
+  let track = start;
+  let withPods = start.look;
+  let turnedAt = input.clock.now();
+  let signs: Promise<Signs> | null = null;
+  const ended = async (rollout: Rollout): Promise<Released> => {
+    narrate(rollout);
+    return {
+      outcome: { kind: 'finished', rollout, ...(signs && { signs: await signs }) },
+      pods: await lastWords(input, withPods, rollout),
+    };
+  };
+  for (;;) {
+    const before = turnOf(track.rollout);
+    const looked = await lookAgain(input, track.look);
+    if (looked.kind === 'ok') track = await acted(input, advanced(input, track, looked.value), reach);
+    else if (!input.cancelled.aborted)
+      track = warned(track, `${refText(track.look.ref)} could not always be read (${looked.kind})`);
+    signs ??= signsAfterSteps(input, withPods, track.rollout);
+    if (isOver(standingIn(track))) {
+      const counted = await sampled(input, track, withPods, track.rollout.phase === 'rolled-back');
+      const keepsNote = reach.isGuest === true && track.note.run.repository !== null;
+      return ended((await tidy(input, withDoubts(counted), keepsNote)).rollout);
+    }
+    const now = input.clock.now();
+    if (turnOf(track.rollout) !== before) turnedAt = now;
+    track = warned(track, ...overdue(track, now - turnedAt));
+    if (podsIn(track.look, 'canary').length > 0) withPods = track.look;
+    const trouble = looked.kind === 'ok' ? troubleOf(track, now - turnedAt) : lostOf(track, looked, now);
+    const why = leaving(input, track, reach);
+    const goesOn =
+      why === null ? null : reasonOf('paused', `${why}; the release stays with ${track.look.engine.title}`);
+    const end = trouble ?? goesOn;
+    if (end !== null) return ended(await left(input, track, end, reach));
+    narrate(track.rollout);
+    if (!reach.isGuest && input.notes.read(track.look.object)?.id === track.note.id) await keepMemos(input, track);
+    await rest(input, pauseOf(track, now));
+  }
+};

@@ -1,0 +1,71 @@
+// The order of workflow runs, for releases that a controller carries out.
+
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { type LastRelease, lastReleaseOf } from '../kube/objects/last-release.ts';
+import { refText } from '../kube/objects/objects.ts';
+import { isOver } from '../rollout/model/external.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { arrivalOf, isOfAnotherRun, isRerun, isSameRun, runText } from '../rollout/model/run-order.ts';
+import type { Until } from '../rollout/model/spec.ts';
+import type { Following, Look, Track } from './context.ts';
+import { advanced, standingIn, trackOf } from './track.ts';
+
+/** The release that the annotation describes, as it stands now; null: there is no annotation. */
+export const notedIn = (input: Following, look: Look): Track | null => {
+  const note = input.notes.read(look.object);
+  return note === null ? null : advanced(input, trackOf(input, look, note));
+};
+
+export const isPromoted = (track: Track): boolean => standingIn(track).phase === 'promoted';
+
+/** The run of the open release, or else of the last promoted one. */
+const newestRun = (input: Following, look: Look): LastRelease => {
+  const noted = notedIn(input, look);
+  const counts = noted !== null && (isPromoted(noted) || !isOver(standingIn(noted)));
+  return counts && noted.note.run.order !== undefined ? noted.note.run : lastReleaseOf(look.object);
+};
+
+/** An error for an older push that arrives late, a warning for an older run that a person started again. */
+export const orderFinding = (input: Following, look: Look): Finding | null => {
+  const newer = newestRun(input, look);
+  const [ours, theirs, where] = [runText(input.run), runText(newer), refText(look.ref)];
+  switch (arrivalOf(input.run, newer)) {
+    case 'late': {
+      const message = `${ours} was overtaken by ${theirs} of the same workflow, so its older version was not released`;
+      return errorFinding('superseded', where, message, 'To release it anyway, re-run this job');
+    }
+    case 'deliberate': {
+      const message = `this is ${ours}, which is older than ${theirs}: it replaces the newer version with an older one`;
+      return { ...errorFinding('superseded', where, message), severity: 'warning' };
+    }
+    case 'in-order':
+      return null;
+  }
+};
+
+/** Why the open release is not this job's to steer; null: it is, or the job may steer any. */
+export const foreignText = (input: Following, { look, note }: Track): string | null => {
+  const found = input.notes.read(look.object);
+  const instead = 'To steer the open release, use its own run, a manual dispatch or a comment';
+  if (isOfAnotherRun(input.run, note.run))
+    return `this job belongs to ${runText(input.run)}, and the open release to ${runText(note.run)}. ${instead}`;
+  // A delivery tool has brought the next version, and no job has annotated that yet.
+  const isReplaced = found !== null && found.id !== note.id && isSameRun(input.run, found.run);
+  return isReplaced ? `the release of ${runText(input.run)} has ended, and another version is open. ${instead}` : null;
+};
+
+/** Whether the release of this job's own run was promoted, whatever is open now. */
+export const wasPromoted = (input: Following, look: Look): boolean => {
+  const noted = notedIn(input, look);
+  return (
+    isSameRun(input.run, lastReleaseOf(look.object)) ||
+    (noted !== null && isPromoted(noted) && isSameRun(input.run, noted.note.run))
+  );
+};
+
+/** A re-run of `resume` must not open the gate at which its first attempt ended. */
+export const isAtOwnGate = ({ run }: Following, track: Track, until: Until | null): boolean => {
+  const { step, wait } = standingIn(track);
+  const weight = track.rollout.plan.steps[step]?.weight ?? -1;
+  return isRerun(run) && wait === 'approval' && until?.kind === 'weight' && weight >= until.weight;
+};

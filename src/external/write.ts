@@ -1,0 +1,115 @@
+import { type Request, refText } from '../kube/objects/objects.ts';
+import type { CallProblem } from '../ports/cluster.ts';
+import type { Asked, Command, CommandName } from '../rollout/model/command.ts';
+import { isSameRelease, memosOf, type Note, withWishes } from '../rollout/model/external-note.ts';
+import type { Reason } from '../rollout/model/reason.ts';
+import { deadline, type Following, type Look, type Track } from './context.ts';
+import { isPromoted } from './run-order.ts';
+import { advanced, requestsFor, standingIn, warned } from './track.ts';
+
+/** In order, up to the first that fails; null: all went through. */
+export const sendAll = async ({ cluster }: Following, requests: readonly Request[]): Promise<CallProblem | null> => {
+  for (const request of requests) {
+    const answer = await cluster.send(request, { dryRun: false, signal: deadline() });
+    if (answer.kind !== 'ok') return answer;
+  }
+  return null;
+};
+
+const TRIES = 4;
+
+/** Plans from a fresh read of the engine's object, and again where that did not get through. */
+export const rewrite = async (
+  input: Following,
+  look: Look,
+  plan: (fresh: Look, found: Note | null) => readonly Request[],
+  tries = TRIES,
+): Promise<CallProblem | null> => {
+  const read = await input.cluster.read(look.ref, deadline());
+  if (read.kind !== 'ok') return read;
+  const failed = await sendAll(input, plan({ ...look, object: read.value }, input.notes.read(read.value)));
+  return failed === null || failed.kind === 'forbidden' || tries === 1 ? failed : rewrite(input, look, plan, tries - 1);
+};
+
+/** Never over the note of a later release. */
+export const saveNote = (input: Following, { look, note }: Pick<Track, 'look' | 'note'>): Promise<CallProblem | null> =>
+  rewrite(input, look, ({ ref, object }, found) => {
+    if (found !== null && isSameRelease(found, note.revision))
+      return [input.notes.write(ref, object, { ...withWishes(note, found), ...memosOf(found) })];
+    return found !== null && found.startedAt > note.startedAt ? [] : [input.notes.write(ref, object, note)];
+  });
+
+/** Commands of ours that still stand in the object's spec. */
+export const standingCommands = ({ asked }: Note): readonly CommandName[] => {
+  const done = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
+  return done.filter((name, index) => name === 'promote' || index === done.length - 1);
+};
+
+export const undoing = (look: Look, note: Note): readonly Request[] =>
+  standingCommands(note).flatMap((name) => look.engine.undo(look, name));
+
+/** After the end only the record of a promotion stays on the object. `keepsNote`: its end is still to be reported. */
+export const tidy = async (input: Following, track: Track, keepsNote = false): Promise<Track> => {
+  const failed = await rewrite(input, track.look, (fresh, found) =>
+    found === null || !isSameRelease(found, track.note.revision)
+      ? []
+      : [
+          ...undoing(fresh, found),
+          ...(isPromoted(track) ? input.notes.promoted(fresh.ref, fresh.object, found.run) : []),
+          ...(keepsNote ? [] : [input.notes.write(fresh.ref, fresh.object, null)]),
+        ],
+  );
+  if (failed === null) return track;
+  return warned(
+    track,
+    `${refText(track.look.ref)} could not be put back (${failed.message}); a sweep or the next run does it`,
+  );
+};
+
+/** Sent at each look until the engine has acted: it may overwrite the request, or not be ready for it. */
+export const pressStop = async (input: Following, track: Track): Promise<Track> => {
+  const requests = requestsFor(track, standingIn(track), 'abort');
+  const failed = track.note.stop !== null && requests.ok ? await sendAll(input, requests.value) : null;
+  if (failed?.kind === 'forbidden') return { ...track, denied: failed.message };
+  return failed === null || failed.kind === 'conflict'
+    ? track
+    : warned(track, `the abort did not get through, and is sent again: ${failed.message}`);
+};
+
+/** The note comes second: it only tells other jobs why. */
+export const stopped = async (input: Following, track: Track, stop: Reason): Promise<Track> => {
+  const next = await pressStop(input, advanced(input, { ...track, note: withWishes(track.note, { asked: [], stop }) }));
+  await saveNote(input, next);
+  return next;
+};
+
+/** Carries a command out; the last of the note's `asked` says what became of it. */
+export const obey = async (input: Following, track: Track, command: Command): Promise<Track> => {
+  const { name, by, rolloutId } = command;
+  const at = input.clock.now();
+  const noted = (refused: string | null): Track => {
+    const asked: Asked = { ...command, id: command.id ?? `by-hand-${at}`, at, refused, acknowledged: true };
+    const text = `${by ?? 'somebody with access to the cluster'} asked for it`;
+    const stop =
+      name === 'abort' && refused === null ? ({ code: 'aborted-by-user', text, metric: null } as const) : null;
+    return advanced(input, { ...track, note: withWishes(track.note, { asked: [asked], stop }) });
+  };
+  if (rolloutId !== null && rolloutId !== track.note.id) return noted('it is for another release');
+  const requests = requestsFor(track, standingIn(track), name);
+  if (!requests.ok) return noted(requests.problem);
+  // First the note: it says what has to be taken back at the end.
+  const unsaved = await saveNote(input, noted(null));
+  if (name === 'abort') return pressStop(input, noted(null));
+  const failed = unsaved ?? (await sendAll(input, requests.value));
+  if (failed === null) return noted(null);
+  await saveNote(input, noted(failed.message));
+  return noted(failed.message);
+};
+
+/** A command that was left with kubectl: whoever takes it away carries it out. */
+export const heedAnnotation = async (input: Following, track: Track): Promise<Track> => {
+  const { ref, object } = track.look;
+  const command = input.notes.command(object);
+  if (command === null || standingIn(track).phase === 'unnoticed') return track;
+  return (await sendAll(input, [input.notes.takeCommand(ref, object)])) === null ? obey(input, track, command) : track;
+};

@@ -1,0 +1,66 @@
+import type { CallProblem } from '../ports/cluster.ts';
+import type { Finding, ReasonCode } from '../rollout/model/reason.ts';
+import { adviceParts } from '../util/advice.ts';
+
+export const errorFinding = (
+  code: ReasonCode,
+  where: string,
+  message: string,
+  advice: string | null = null,
+): Finding => ({
+  severity: 'error',
+  code,
+  where,
+  message,
+  advice,
+});
+
+const CODES: Readonly<Record<CallProblem['kind'], ReasonCode>> = {
+  conflict: 'refused-by-cluster',
+  missing: 'refused-by-cluster',
+  forbidden: 'forbidden',
+  unauthorised: 'cluster-unreachable',
+  throttled: 'cluster-unreachable',
+  unreachable: 'cluster-unreachable',
+  invalid: 'refused-by-cluster',
+};
+
+/** Admission answers 403 too, and then no Role would help: RBAC's own words name the user and the verb (k8s.io/apiserver, responsewriters). */
+const isOfAdmission = ({ kind, message }: CallProblem): boolean =>
+  kind === 'forbidden' && /^admission webhook "| is forbidden: (?!User ")/.test(message);
+
+/** k3s, kind and minikube write the address that only their own machine knows the cluster by. */
+const OWN_MACHINE = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0)(?::|\/|$)/;
+
+/** Nobody is sent to look at the network where the server has answered, or was never asked. */
+const reachable = (server: string, { kind, message }: CallProblem): string => {
+  if (kind === 'unauthorised') return `is ${server} the right cluster, and are the credentials still valid?`;
+  if (message.includes('the credential plugin')) return `see to the login, without which ${server} was not asked`;
+  if (message.includes('a file that the kubeconfig names'))
+    return `see to the kubeconfig, without which ${server} was not asked`;
+  return kind === 'unreachable' && OWN_MACHINE.test(server)
+    ? `${server} is an address of the machine that this job runs on: if the cluster is elsewhere, write the one that others reach it by as its \`server\` into the kubeconfig`
+    : `is ${server} the right cluster, can this runner reach it, and are the credentials still valid?`;
+};
+
+/** A call that went wrong, as the finding that refuses the rollout. */
+export const problemFinding = (problem: CallProblem, what: string, server: string): Finding => {
+  const causes = (problem.kind === 'invalid' ? problem.causes : [])
+    .filter(({ message }) => !problem.message.includes(message))
+    .map(({ field, message }) => `${field}: ${message}`)
+    .join('; ');
+  const message = causes === '' ? problem.message : `${problem.message} (${causes})`;
+  const code = isOfAdmission(problem) ? 'refused-by-cluster' : CODES[problem.kind];
+  const advice = code === 'cluster-unreachable' ? reachable(server, problem) : null;
+  const mayPass = problem.kind === 'throttled' || (problem.kind === 'unreachable' && problem.isLasting !== true);
+  return { ...errorFinding(code, what, message, advice), ...(mayPass && { passes: 'perhaps' }) };
+};
+
+/** What a rollout keeps of a warning: what to do in the same line, and in lines of its own what is to be pasted. */
+export const warningText = ({ message, advice }: Finding): string => {
+  const { text, toPaste } = adviceParts(advice ?? '');
+  return `${text === '' ? message : `${message.replace(/\.$/, '')} → ${text}`}${toPaste === '' ? '' : `\n${toPaste}`}`;
+};
+
+export const hasErrors = (findings: readonly Finding[]): boolean =>
+  findings.some(({ severity }) => severity === 'error');

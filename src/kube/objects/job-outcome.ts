@@ -1,0 +1,95 @@
+import type { JobOutcome } from '../../rollout/model/checks.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { conditionOf, isTrue } from './conditions.ts';
+import type { KubeObject } from './objects.ts';
+
+const LONGEST = 300;
+/** Waiting reasons of a pod that is on its way. */
+const STARTING: readonly unknown[] = ['ContainerCreating', 'PodInitializing'];
+/** Those that no waiting mends. */
+const HOPELESS: readonly unknown[] = ['InvalidImageName', 'ErrImageNeverPull'];
+
+const told = (state: JobOutcome['state'], why: string | null = null): JobOutcome => ({
+  kind: 'job',
+  state,
+  why: why?.replace(/[\s\p{C}]+/gu, ' ').slice(0, LONGEST) ?? null,
+});
+
+const wordsOf = ({ reason, message }: Fields): string => [textOf(reason), textOf(message)].filter(Boolean).join(': ');
+
+const statusesOf = (pods: readonly KubeObject[]): readonly Fields[] =>
+  pods.flatMap(({ status }) =>
+    ['initContainerStatuses', 'containerStatuses'].flatMap((key) => listOf(fieldsOf(status)[key]).map(fieldsOf)),
+  );
+
+const stateOf = ({ state }: Fields, name: 'waiting' | 'terminated'): Fields => fieldsOf(fieldsOf(state)[name]);
+
+/** Without its message, which may be the end of its log: who sees that is for `pod-logs` to say. */
+const exitOf = (statuses: readonly Fields[]): string | null => {
+  for (const status of statuses) {
+    const { exitCode, reason = 'Error' } = stateOf(status, 'terminated');
+    if (typeof exitCode === 'number' && exitCode !== 0)
+      return `container ${status['name']} ended with exit code ${exitCode}${reason === 'Error' ? '' : ` (${reason})`}`;
+  }
+  return null;
+};
+
+const podSpecOf = ({ spec }: KubeObject): Fields => fieldsOf(fieldsOf(fieldsOf(spec)['template'])['spec']);
+const namesIn = (podSpec: unknown): readonly unknown[] =>
+  listOf(fieldsOf(podSpec)['containers']).map((one) => fieldsOf(one)['name']);
+
+/** Of the containers that the file names. */
+const ownStatuses = (job: KubeObject, pods: readonly KubeObject[]): readonly Fields[] =>
+  statusesOf(pods).filter(({ name }) => namesIn(podSpecOf(job)).includes(name));
+
+/** The proxy that a mesh puts beside a test never ends, and so the Job neither: the test's own containers tell. */
+const besideProxy = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome | null => {
+  const { completions = 1, parallelism = 1 } = fieldsOf(job['spec']);
+  const podSpec = podSpecOf(job);
+  const { length } = namesIn(podSpec);
+  const pod = pods.find(
+    ({ metadata, status }) => metadata.deletionTimestamp === undefined && fieldsOf(status)['phase'] === 'Running',
+  );
+  if (pod === undefined || completions !== 1 || parallelism !== 1 || namesIn(pod['spec']).length <= length) return null;
+  const own = ownStatuses(job, [pod]);
+  const exit = exitOf(own);
+  if (exit !== null && podSpec['restartPolicy'] === 'Never') return told('failed', `failed: ${exit}`);
+  return own.length === length && own.every((one) => stateOf(one, 'terminated')['exitCode'] === 0)
+    ? told('passed')
+    : null;
+};
+
+const waitingOf = (pods: readonly KubeObject[]): Fields | undefined =>
+  statusesOf(pods)
+    .map((one) => stateOf(one, 'waiting'))
+    .find(({ reason }) => reason !== undefined && !STARTING.includes(reason));
+
+/** Why a Job's pod does not run: a container's waiting reason, or the scheduler's. Hostile text. */
+export const podTrouble = (pods: readonly KubeObject[]): string | null => {
+  const unplaced = pods
+    .map(({ status }) => conditionOf(status, 'PodScheduled'))
+    .find((one) => one?.['status'] === 'False');
+  const trouble = waitingOf(pods) ?? unplaced ?? null;
+  return trouble && wordsOf(trouble);
+};
+
+/** A test that has not begun says nothing about the canary. */
+const underWay = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
+  const waiting = waitingOf(pods);
+  if (waiting !== undefined && HOPELESS.includes(waiting['reason'])) return told('unasked', wordsOf(waiting));
+  const why = fieldsOf(job['spec'])['suspend'] === true ? 'it is suspended' : podTrouble(pods);
+  const hasBegun = pods.some(({ status }) => (fieldsOf(status)['phase'] ?? 'Pending') !== 'Pending');
+  return told(hasBegun ? 'started' : 'asked', why);
+};
+
+/** How a Job in `checks` is. Its conditions: k8s.io/api v0.36.3, batch/v1/types.go. */
+export const jobOutcome = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
+  const holding = (...types: readonly string[]): Fields | null =>
+    types.map((type) => conditionOf(job['status'], type)).find((one) => one !== null && isTrue(one)) ?? null;
+  const failure = holding('Failed', 'FailureTarget');
+  if (failure === null)
+    return holding('Complete') === null ? (besideProxy(job, pods) ?? underWay(job, pods)) : told('passed');
+  const exit =
+    failure['reason'] === 'DeadlineExceeded' ? null : exitOf([...ownStatuses(job, pods), ...statusesOf(pods)]);
+  return told('failed', `failed: ${exit ?? wordsOf(failure)}`);
+};

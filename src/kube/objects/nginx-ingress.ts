@@ -1,0 +1,22 @@
+import { fieldsOf, textOf } from '../../util/shape.ts';
+import type { KubeObject } from './objects.ts';
+
+export const PREFIX = 'nginx.ingress.kubernetes.io/';
+export const CLASS = 'kubernetes.io/ingress.class';
+
+export const annotationsOf = ({ metadata }: KubeObject): Readonly<Record<string, string>> => metadata.annotations ?? {};
+
+export const nginxValue = (object: KubeObject, key: string): string | null => {
+  const annotations = annotationsOf(object);
+  return Object.hasOwn(annotations, `${PREFIX}${key}`) ? textOf(annotations[`${PREFIX}${key}`]) : null;
+};
+
+/** `true` as the controller reads it (strconv.ParseBool). */
+export const isOn = (object: KubeObject, key: string): boolean =>
+  ['1', 't', 'T', 'TRUE', 'true', 'True'].includes(nginxValue(object, key) ?? '');
+
+export const isCanary = (object: KubeObject): boolean => isOn(object, 'canary');
+
+/** The field counts before the annotation (store.GetIngressClass). null: the default class, whichever that is. */
+export const classOf = (object: KubeObject): string | null =>
+  textOf(fieldsOf(object['spec'])['ingressClassName']) ?? textOf(annotationsOf(object)[CLASS]);

@@ -1,0 +1,67 @@
+import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { isReady } from './conditions.ts';
+import type { KubeObject } from './objects.ts';
+
+/** What the kubelet says of an image that it has not got (kubernetes pkg/kubelet/images/types.go). */
+const PULLING: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePullBackOff']);
+
+/**
+ * What a registry answers when asking again changes nothing: no such image, or no right to it. The words of
+ * https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes and of containerd.
+ */
+const ABSENT = /manifest unknown|name unknown|not ?found|does not exist/i;
+const REFUSED = /unauthorized|authentication required|denied|no basic auth/i;
+/** A registry that is away, or asks for patience, may answer the next time. */
+const PASSING = /toomanyrequests|lookup |dial tcp|no such host|timeout|50\d /i;
+
+/**
+ * The kubelet waits 10, 20, 40 and 80 s before these restarts: what waits for a neighbour has come up by then.
+ * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#container-restarts
+ */
+const RESTARTS = 4;
+
+const LONGEST = 300;
+
+/** Some registries do not tell one from the other. */
+const refusal = (message: string): string | null => {
+  if (REFUSED.test(message))
+    return ABSENT.test(message)
+      ? 'does not exist, or the nodes may not pull it'
+      : 'may not be pulled: see to `imagePullSecrets`';
+  return ABSENT.test(message) ? 'does not exist: push it first, or correct its name' : null;
+};
+
+const hopeless = (status: Fields, hasReadyPod: boolean): string | null => {
+  const waiting = fieldsOf(fieldsOf(status['state'])['waiting']);
+  const reason = textOf(waiting['reason']) ?? '';
+  const message = textOf(waiting['message']) ?? '';
+  const image = textOf(status['image']) || 'its image';
+  if (reason === 'InvalidImageName') return `${image} is no name of an image`;
+  if (PULLING.has(reason)) {
+    const why = PASSING.test(message) ? null : refusal(message);
+    return why === null ? null : `${image} ${why} (${reason}: ${message})`;
+  }
+  const restarts = countOf(status['restartCount']) ?? 0;
+  if (reason !== 'CrashLoopBackOff' || restarts < RESTARTS || hasReadyPod) return null;
+  const code = countOf(fieldsOf(fieldsOf(status['lastState'])['terminated'])['exitCode']);
+  return `${reason}: it ended ${restarts + 1} times${code === null ? '' : `, last with exit code ${code}`}`;
+};
+
+/**
+ * Why one of these pods will not start, however long it is waited for: an image that does not exist or is refused, or a
+ * crash again and again while no pod is ready. null: it may. Hostile text, one line.
+ */
+export const cannotStart = (pods: readonly KubeObject[]): string | null => {
+  const alive = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const hasReadyPod = alive.some(isReady);
+  const found = alive.flatMap((pod) => {
+    const status = fieldsOf(pod['status']);
+    return [...listOf(status['initContainerStatuses']), ...listOf(status['containerStatuses'])]
+      .filter(isFields)
+      .flatMap((container) => {
+        const why = hopeless(container, hasReadyPod);
+        return why === null ? [] : [`container ${textOf(container['name']) ?? '?'}: ${why}`];
+      });
+  });
+  return found[0]?.replace(/\s+/g, ' ').slice(0, LONGEST) ?? null;
+};

@@ -1,0 +1,65 @@
+import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import type { KubeObject } from './objects.ts';
+
+/** A map of strings; entries of another type are left out. */
+export const texts = (value: unknown): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(fieldsOf(value)).filter((entry): entry is [string, string] => textOf(entry[1]) !== null),
+  );
+
+export interface LabelSelector {
+  readonly matchLabels: Readonly<Record<string, string>>;
+  readonly matchExpressions: readonly {
+    readonly key: string;
+    readonly operator: string;
+    readonly values: readonly string[];
+  }[];
+}
+
+export const selectorOf = (value: unknown): LabelSelector => ({
+  matchLabels: texts(fieldsOf(value)['matchLabels']),
+  matchExpressions: listOf(fieldsOf(value)['matchExpressions'])
+    .map(fieldsOf)
+    .map((expression) => ({
+      key: textOf(expression['key']) ?? '',
+      operator: textOf(expression['operator']) ?? '',
+      values: Array.isArray(expression['values']) ? expression['values'].filter((one) => typeof one === 'string') : [],
+    })),
+});
+
+type Labels = Readonly<Record<string, string>>;
+
+const matchesExpression = (expression: LabelSelector['matchExpressions'][number], labels: Labels): boolean => {
+  const value = labels[expression.key];
+  switch (expression.operator) {
+    case 'In':
+      return value !== undefined && expression.values.includes(value);
+    case 'NotIn':
+      return value === undefined || !expression.values.includes(value);
+    case 'Exists':
+      return value !== undefined;
+    case 'DoesNotExist':
+      return value === undefined;
+    default:
+      // An operator of a later API version: taken as a match, which can only make the rollout more careful.
+      return true;
+  }
+};
+
+/** As Kubernetes matches: every label and every expression. An empty selector matches everything. */
+export const matches = (selector: LabelSelector, labels: Labels): boolean =>
+  Object.entries(selector.matchLabels).every(([key, value]) => labels[key] === value) &&
+  selector.matchExpressions.every((expression) => matchesExpression(expression, labels));
+
+/** null for a Service that selects nothing by itself: without a selector, or an ExternalName. */
+export const serviceSelector = (service: KubeObject): LabelSelector | null => {
+  const spec = fieldsOf(service['spec']);
+  const matchLabels = texts(spec['selector']);
+  if (spec['type'] === 'ExternalName' || Object.keys(matchLabels).length === 0) return null;
+  return { matchLabels, matchExpressions: [] };
+};
+
+export const selects = (service: KubeObject, labels: Labels): boolean => {
+  const selector = serviceSelector(service);
+  return selector !== null && matches(selector, labels);
+};

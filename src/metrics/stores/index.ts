@@ -1,5 +1,0 @@
-import type { CountStore } from '../../ports/count-store.ts';
-import * as vendors from './vendors/index.ts';
-
-/** What the input `store` takes. */
-export const STORES: readonly CountStore[] = Object.values(vendors).toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -1,0 +1,29 @@
+/** CloudEvents 1.0 over HTTP in structured mode: the whole event is the body, so any webhook can read it. */
+
+import type { Receiver } from '../ports/receiver.ts';
+import { type Bulletin, type Moment, pathOf } from '../rollout/model/notification.ts';
+
+const eventOf = ({ facts }: Bulletin, { key, kind, at, text, calls, step }: Moment): object => ({
+  specversion: '1.0',
+  id: `${facts.id}-${key}`,
+  source: `/canary-rollout/${encodeURI(pathOf(facts))}`,
+  type: `io.github.canary-rollout.${kind}`,
+  subject: facts.id,
+  time: new Date(at).toISOString(),
+  datacontenttype: 'application/json',
+  data: { text, needsAttention: calls, step: step ?? null, rollout: facts },
+});
+
+export const events: Receiver = {
+  name: 'events',
+  title: 'the webhook for events',
+  advice: 'check `events-webhook` and `events-headers`',
+  open: ({ values: { 'events-webhook': url }, headers: { 'events-headers': given = [] } }) => {
+    if (url === undefined) return null;
+    const options = { headers: given, type: 'application/cloudevents+json; charset=utf-8' };
+    return async (bulletin, outbox) => {
+      for (const moment of bulletin.moments)
+        await outbox.once(moment.key, () => outbox.post(url, eventOf(bulletin, moment), options));
+    };
+  },
+};

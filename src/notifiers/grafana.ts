@@ -1,0 +1,56 @@
+/**
+ * https://grafana.com/docs/grafana/v13.4/developer-resources/api-reference/http-api/api-legacy/annotations/
+ * Annotations are of the organisation, and dashboards find them by tags. None is changed later, so to create is right enough.
+ */
+
+import type { Receiver } from '../ports/receiver.ts';
+import { type Bulletin, type Facts, isFinal, type Moment, startOf } from '../rollout/model/notification.ts';
+import { below } from './shared/address.ts';
+import { htmlText } from './shared/html.ts';
+import { DeliveryError, fieldsIn } from './shared/outbox.ts';
+
+/** The dashboards ask for these. */
+export const tagsOf = ({ namespace, deployment }: Pick<Facts, 'namespace' | 'deployment'>): readonly string[] => [
+  'canary-rollout',
+  `namespace:${namespace}`,
+  `deployment:${deployment}`,
+];
+
+const annotationOf = (bulletin: Bulletin, moment: Moment): object => {
+  const { cluster, environment, runUrl } = bulletin.facts;
+  const more = Object.entries({ cluster, environment, event: moment.kind }).filter(([, value]) => value !== null);
+  return {
+    ...(isFinal(moment)
+      ? { time: Math.round(startOf(bulletin)), timeEnd: Math.round(moment.at) }
+      : { time: Math.round(moment.at) }),
+    tags: [...tagsOf(bulletin.facts), ...more.map((pair) => pair.join(':'))],
+    text:
+      htmlText(moment.text) +
+      (runUrl === null ? '' : ` · <a href="${htmlText(runUrl).replaceAll('"', '%22')}">the run</a>`),
+  };
+};
+
+/** What people copy from the browser: the address of a dashboard, or with `?orgId=1`. */
+const BEYOND_THE_ROOT = /(?<!\/)(?:\/(?:d\/[^?]*|dashboards|api(?:\/annotations)?))?\/?(?:\?.*)?$/;
+
+export const grafana: Receiver = {
+  name: 'grafana',
+  title: 'Grafana',
+  advice: 'check `grafana-url`, and that `grafana-token` is of a service account that may create annotations',
+  open: ({ values: { 'grafana-url': address, 'grafana-token': token } }) => {
+    if (address === undefined || token === undefined) return null;
+    const url = below(address.replace(BEYOND_THE_ROOT, ''), 'api/annotations');
+    const headers = [['authorization', `Bearer ${token}`]] as const;
+    return async (bulletin, outbox) => {
+      for (const moment of bulletin.moments)
+        await outbox.once(moment.key, async () => {
+          const { id } = fieldsIn(await outbox.post(url, annotationOf(bulletin, moment), { headers }));
+          if (id === undefined)
+            throw new DeliveryError(
+              "the answer is not Grafana's; is there a login page before `grafana-url`?",
+              'refused',
+            );
+        });
+    };
+  },
+};

@@ -1,0 +1,59 @@
+import type { Receiver } from '../../ports/receiver.ts';
+import { type Bulletin, isEnd, startOf } from '../../rollout/model/notification.ts';
+import type { StepMetric } from '../../rollout/model/rollout.ts';
+import type { Arm } from '../../util/units.ts';
+import { ADVICE, type Attributes, attributesOf, exporterOf, nanos, whereOf } from './exporter.ts';
+
+/** One without a number is not sent: no data is not 0. */
+type Point = readonly [value: number | null | undefined, attributes?: Attributes];
+type Gauge = readonly [name: string, unit: string, description: string, points: readonly Point[]];
+
+const hasNumbers = ({ canary, stable }: StepMetric): boolean => canary !== null || stable !== null;
+
+/** Gauges all: a job is too short for a counter to have a rate. No id of a rollout, which would make new series each time. */
+const gaugesOf = (bulletin: Bulletin): readonly Gauge[] => {
+  const { weight, steps, harm, status, reasonCode } = bulletin.facts;
+  const judged = steps.findLast(({ metrics }) => metrics.some(hasNumbers))?.metrics ?? [];
+  const ofArms = (value: (metric: StepMetric, arm: Arm) => Point[0]): readonly Point[] =>
+    judged.flatMap((metric) =>
+      (['canary', 'stable'] as const).map(
+        (arm): Point => [value(metric, arm), { 'canary.metric': metric.name, 'canary.arm': arm }],
+      ),
+    );
+  const evidence = judged.map(({ name, odds }): Point => [odds, { 'canary.metric': name }]);
+  const how = { 'canary.status': status, 'canary.reason_code': reasonCode };
+  const took = bulletin.moments.filter(isEnd).map(({ at }): Point => [(at - startOf(bulletin)) / 1000, how]);
+  return [
+    ['weight', '%', 'Share of users on the new version', [[weight]]],
+    ['step', '{step}', 'The step, from 1', [[steps.length]]],
+    ['value', '', 'Ratio of failed or slow requests, or the measured value', ofArms((metric, arm) => metric[arm])],
+    ['evidence', '', 'How many times likelier the counts are if the new version is worse', evidence],
+    ['requests', '{request}', 'Requests that the canary had in this rollout', [[harm.canaryRequests]]],
+    ['failures', '{request}', 'Requests that the canary failed in this rollout', [[harm.canaryFailures]]],
+    ['duration', 's', 'From the start of the rollout to its end', took],
+  ];
+};
+
+const metricsOf = (bulletin: Bulletin): readonly object[] =>
+  gaugesOf(bulletin).flatMap(([name, unit, description, points]) => {
+    const dataPoints = points
+      .filter(([value]) => Number.isFinite(value))
+      .map(([asDouble, own]) => ({
+        timeUnixNano: nanos(bulletin.at),
+        asDouble,
+        attributes: attributesOf({ ...whereOf(bulletin.facts), ...own }),
+      }));
+    return dataPoints.length === 0
+      ? []
+      : [{ name: `canary.rollout.${name}`, description, unit, gauge: { dataPoints } }];
+  });
+
+export const otlpMetrics: Receiver = {
+  name: 'metrics',
+  title: 'the collector of metrics',
+  advice: `${ADVICE}; OTEL_METRICS_EXPORTER=none sends no metrics`,
+  open: (given) => {
+    const send = exporterOf(given, 'metrics');
+    return send === null ? null : (bulletin, outbox) => send(metricsOf(bulletin), outbox);
+  },
+};

@@ -1,0 +1,36 @@
+/** https://github.com/PagerDuty/developer-docs, docs/events-API-v2/03-Change-Events.md at a88d539 */
+
+import type { Receiver } from '../ports/receiver.ts';
+import { cut } from '../report/escape.ts';
+import { type Facts, isEnd, type Moment, pathOf } from '../rollout/model/notification.ts';
+
+const LONGEST_SUMMARY = 1_024;
+
+const changeOf = (facts: Facts, moment: Moment): object => {
+  const { id, fromImages, toImages, repository, commit, environment, reason, runUrl } = facts;
+  const details = { rollout: id, status: moment.kind, fromImages, toImages, repository, commit, environment };
+  return {
+    payload: {
+      summary: cut(moment.text, LONGEST_SUMMARY),
+      source: pathOf(facts),
+      timestamp: new Date(moment.at).toISOString(),
+      custom_details: isEnd(moment) ? { ...details, reason } : details,
+    },
+    links: runUrl === null ? [] : [{ href: runUrl, text: 'The run of the workflow' }],
+  };
+};
+
+export const pagerDuty: Receiver = {
+  name: 'pagerduty',
+  title: 'PagerDuty',
+  advice: 'see that `pagerduty-key` is the integration key of a service, and `pagerduty-url` of its region',
+  open: ({ values: { 'pagerduty-key': key, 'pagerduty-url': address = 'https://events.pagerduty.com' } }) => {
+    if (key === undefined) return null;
+    // Its page shows the address for alerts beside that for changes.
+    const url = `${address.replace(/(?:\/v2(?:\/change)?\/enqueue)?\/*$/, '')}/v2/change/enqueue`;
+    return async ({ facts, moments }, outbox) => {
+      for (const moment of moments.filter((one) => one.kind === 'started' || isEnd(one)))
+        await outbox.once(moment.key, () => outbox.post(url, { routing_key: key, ...changeOf(facts, moment) }));
+    };
+  },
+};

@@ -1,0 +1,80 @@
+import type { Clock } from '../../ports/clock.ts';
+import type { Http } from '../../ports/http.ts';
+import type { Receiver, Tell } from '../../ports/receiver.ts';
+import { advanced, type Timeline } from '../../report/notification/timeline.ts';
+import type { Activity, Bulletin } from '../../rollout/model/notification.ts';
+import type { Ms } from '../../util/units.ts';
+import { createCourier } from './delivery-queue.ts';
+import { createOutbox } from './outbox.ts';
+
+/** `RECEIVER/KEY` to value. */
+export type Memos = Readonly<Record<string, string>>;
+
+/** All receivers of one release. */
+export interface Audience {
+  doing(activities: readonly Activity[]): void;
+  tell(bulletin: Bulletin): void;
+  memos(): Memos;
+  /** Until all is delivered, its time after the last bulletin is over, or the signal fires. */
+  settled(impatient: AbortSignal): Promise<void>;
+  /** Nothing is sent any more; what was not delivered is warned of. */
+  close(): void;
+}
+
+export interface Reach {
+  readonly receivers: readonly { readonly receiver: Receiver; readonly tell: Tell }[];
+  readonly http: Http<string | Buffer>;
+  readonly clock: Clock;
+  readonly complain: (receiver: Receiver, why: string) => void;
+}
+
+/** What all receivers together may add to a job. */
+const LAST_WORD_MS: Ms = 5_000;
+
+const seatsOf = ({ receivers, http, clock, ...reach }: Reach, saved: Memos, signal: AbortSignal) =>
+  receivers.map(({ receiver, tell }) => {
+    const prefix = `${receiver.name}/`;
+    const own = Object.entries(saved).filter(([key]) => key.startsWith(prefix));
+    const memos = new Map(own.map(([key, value]) => [key.slice(prefix.length), value]));
+    const complain = (why: string): void => reach.complain(receiver, why);
+    const outbox = createOutbox(receiver, memos, { http, signal, complain });
+    return { prefix, tell, outbox, complain, courier: createCourier(clock, signal, complain) };
+  });
+
+export const createAudience = (reach: Reach, saved: Memos, start: Timeline): Audience => {
+  const { clock } = reach;
+  const stop = new AbortController();
+  const seats = seatsOf(reach, saved, stop.signal);
+  let timeline = start;
+  let until: Ms | null = null;
+  return {
+    doing: (activities) => {
+      timeline = advanced(timeline, activities, clock.now());
+    },
+    tell: (bulletin) => {
+      const isLast = bulletin.facts.status !== 'running';
+      // The end is reported, and then concluded.
+      if (isLast && until !== null) return;
+      until = isLast ? clock.now() + LAST_WORD_MS : null;
+      const { over } = timeline;
+      for (const { courier, tell, outbox } of seats) courier.hand(() => tell(bulletin, outbox, over), until);
+    },
+    memos: () => {
+      const own = seats.flatMap(({ prefix, outbox }) => [...outbox.memos].map(([key, value]) => [prefix + key, value]));
+      return { ...saved, ...Object.fromEntries(own) };
+    },
+    settled: async (impatient) => {
+      const done = new AbortController();
+      void Promise.all(seats.map(({ courier }) => courier.idle())).then(() => done.abort());
+      const signal = AbortSignal.any([done.signal, impatient]);
+      await clock.sleepUntil(until ?? clock.now() + LAST_WORD_MS, signal).catch(() => undefined);
+    },
+    close: () => {
+      for (const { courier, complain } of stop.signal.aborted ? [] : seats) {
+        const why = courier.behind();
+        if (why !== null) complain(why);
+      }
+      stop.abort();
+    },
+  };
+};

@@ -1,0 +1,64 @@
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { predictingRollback } from '../findings/rollback-risk.ts';
+import type { MetricSource } from '../ports/metrics-provider.ts';
+import { shortestDuration } from '../rollout/machine/make-plan.ts';
+import type { Plan } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { formatDuration } from '../util/format.ts';
+import type { Ms } from '../util/units.ts';
+
+const ADVICE =
+  'use credentials that live longer (`kubectl create token NAME --duration=…` for a ServiceAccount) or that renew themselves (a kubeconfig with an `exec` plugin or a `tokenFile`), or plan a shorter rollout';
+
+/**
+ * Credentials that end before the rollout may would leave nobody to roll back. `endsAt`: epoch ms; null: they renew
+ * themselves, or do not tell. Kept in reserve beside what the plan holds: the time that pods may take to become ready.
+ */
+export const credentialsEnd = (endsAt: Ms | null, now: Ms, plan: Plan): readonly Finding[] => {
+  if (endsAt === null) return [];
+  const left = Math.max(0, endsAt - now);
+  const needed = shortestDuration(plan) + plan.timings.readyMs;
+  const ends = `the cluster credentials end in ${inMinutes(left)}`;
+  if (left < needed) {
+    const message = `${ends}, the rollout needs about ${inMinutes(needed)}: nobody could finish it or roll it back then`;
+    return [errorFinding('credentials-expire', 'kubeconfig', message, ADVICE)];
+  }
+  const { timeoutMs } = plan.timings;
+  if (left >= timeoutMs) return [];
+  const message = `${ends}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`)`;
+  return [{ severity: 'warning', code: 'credentials-expire', where: 'kubeconfig', message, advice: ADVICE }];
+};
+
+/**
+ * The same for the credentials of a store, without which a good version goes back for want of data. An estimated end only
+ * warns, and a token in a header is refused only where that is sure to happen. `hasPods`: counters are read from the pods, too.
+ */
+export const sourceCredentialsEnd = (
+  { source, now }: { readonly source: Pick<MetricSource, 'credentialEnds'> | null; readonly now: Ms },
+  plan: Plan | null,
+  hasPods: boolean,
+): readonly Finding[] => {
+  if (plan === null) return [];
+  const { readyMs, timeoutMs } = plan.timings;
+  const deciding =
+    plan.judgement.mode === 'decide' ? plan.metrics.filter((one) => !one.dryRun && one.onNoData !== 'ignore') : [];
+  const isMissed = deciding.some(({ kind }) => kind === 'measured' || !hasPods);
+  return (source?.credentialEnds?.() ?? []).flatMap(({ where, at, isKnown, from, advice }): readonly Finding[] => {
+    const left = Math.max(0, at - now);
+    const needed = shortestDuration(plan) + (from === 'login' ? readyMs : 0);
+    const when = isKnown ? `end in ${inMinutes(left)}` : 'usually end an hour after they were issued';
+    const ends = `the credentials for the metrics cannot be renewed and ${when}`;
+    if (left < needed && isKnown && (from === 'login' || isMissed)) {
+      const message = `${ends}; the rollout needs about ${inMinutes(needed)}, and could not be judged to its end`;
+      return [errorFinding('credentials-expire', where, message, advice)];
+    }
+    const message = `${ends}; the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`)`;
+    if (isKnown && left >= timeoutMs) return [];
+    const finding: Finding = { severity: 'warning', code: 'credentials-expire', where, message, advice };
+    return [left < needed && isMissed ? predictingRollback(finding, 'no-series') : finding];
+  });
+};
+
+/** Whole minutes where they are many: nobody needs the seconds of two hours. */
+const inMinutes = (duration: Ms): string =>
+  formatDuration(duration < 600_000 ? Math.round(duration / 1_000) * 1_000 : Math.round(duration / 60_000) * 60_000);

@@ -1,0 +1,75 @@
+import type { FirstReady } from '../commands/first-release/create.ts';
+import { allowing } from '../findings/allow.ts';
+import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
+import { fitName } from '../kube/objects/fencing-tokens.ts';
+import { objectRef, POD, refText } from '../kube/objects/objects.ts';
+import { roleYaml } from '../kube/objects/rbac.ts';
+import type { FirstRelease, Subject } from '../rollout/model/outcome.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { fieldsOf } from '../util/shape.ts';
+import type { Json } from '../util/units.ts';
+import { runningAlready } from './running-already.ts';
+import { withPlaceInFile } from './validate-references.ts';
+import { checkTemplate, type TemplateInput } from './validate-template.ts';
+
+const POD_NAME_LIMIT = 63;
+
+/** What can be told of a Deployment before it is there. Routes and metrics are not looked at: nothing is compared. */
+export const checkFirst = async (
+  input: TemplateInput,
+  found: Omit<FirstReady, 'kind'>,
+  allow: readonly string[] = [],
+): Promise<FirstReady | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }> => {
+  const { version } = found.request;
+  const template = version.kind === 'manifest' ? version.template : null;
+  if (template === null || hasErrors(found.findings)) return { kind: 'rejected', findings: found.findings };
+  const findings = [
+    ...found.findings,
+    ...allowing(await runningAlready(input, found.request.deployment, template), allow),
+    ...(await checkTemplate(input, template)),
+    ...(await checkPod(input, found, template)).map((one) => withPlaceInFile(one, input.spec.manifest)),
+  ];
+  return hasErrors(findings) ? { kind: 'rejected', findings } : { ...found, kind: 'first', findings };
+};
+
+/** Admission refuses here what it would refuse its ReplicaSet later, without telling anybody. */
+const checkPod = async (
+  { cluster, namespace, signal }: TemplateInput,
+  { request }: Omit<FirstReady, 'kind'>,
+  template: Json,
+): Promise<readonly Finding[]> => {
+  const name = fitName(`${request.deployment}-sample`, POD_NAME_LIMIT);
+  const { metadata, spec } = fieldsOf(template);
+  const ref = objectRef(POD, namespace, name);
+  const body = {
+    apiVersion: POD.apiVersion,
+    kind: POD.kind,
+    metadata: { ...fieldsOf(metadata), name, namespace },
+    spec,
+  } as Json;
+  const answer = await cluster.send(
+    { verb: 'create', ref, contentType: 'application/json', body },
+    { dryRun: true, signal },
+  );
+  return answer.kind === 'ok' ? [] : [problemFinding(answer, refText(ref), cluster.server)];
+};
+
+/** For `command: plan`: nothing was written. */
+export const plannedFirst = (
+  { creation, findings, permissions }: FirstReady,
+  subject: Subject,
+  rolloutId: string,
+): FirstRelease => ({
+  kind: 'first-release',
+  status: 'planned',
+  reason: {
+    code: 'planned',
+    text: `${refText(creation.ref)} does not exist: it would be created as the manifest has it, without steps, because there is nothing to compare it with`,
+    metric: null,
+  },
+  subject,
+  rolloutId,
+  times: null,
+  findings,
+  role: roleYaml(permissions, creation.ref.namespace),
+});

@@ -1,0 +1,121 @@
+import { allowing } from '../findings/allow.ts';
+import { MANAGED_BY, MANAGER } from '../kube/objects/managed.ts';
+import { DEPLOYMENT, type KubeObject, listIn, listRef, SERVICE, type Seen } from '../kube/objects/objects.ts';
+import { mergeSeen, readAll } from '../kube/objects/read.ts';
+import { type ServiceHost, serviceOfHost } from '../kube/objects/service-host.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { Check, Situation } from '../ports/rule.ts';
+import type { Workload } from '../ports/workload.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import { fittingWeights, tooCoarse } from '../rollout/model/pod-share.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+import { countOf, fieldsOf, textOf } from '../util/shape.ts';
+import { ALL_TRAFFIC } from '../util/units.ts';
+import { withRoutes } from './choose-route.ts';
+import type { Chosen } from './find-route.ts';
+import { runChecks } from './run-rules.ts';
+
+// What a refusal alone would keep for the next run to tell, or for none.
+
+const servicesIn = (survey: Seen, namespace: string): readonly KubeObject[] =>
+  listIn(survey, listRef(SERVICE, namespace));
+
+/**
+ * Where somebody else's Service has the canary's name, the route may still lead to it. That is told first: who only heard of
+ * the name would delete a Service that has users. The reason stays that of the name, by which workflows know this refusal.
+ */
+export const routeToTakenName = async (
+  { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
+  resolved: Omit<Target, 'router' | 'routes'>,
+  chosen: Chosen,
+  survey: Seen,
+): Promise<readonly Finding[]> => {
+  const taken = servicesIn(survey, resolved.namespace).find(({ metadata }) => metadata.name === resolved.canaryService);
+  if (taken === undefined || taken.metadata.labels?.[MANAGED_BY] === MANAGER || resolved.pair !== null) return [];
+  const target = withRoutes(resolved, chosen);
+  const read = await readAll(cluster, chosen.router.reads(target), signal);
+  if (read.kind === 'failed') return [];
+  return chosen.router
+    .check(mergeSeen(survey, read.seen), target)
+    .filter(({ severity, code, allow }) => severity === 'error' && code === 'route-unsupported' && allow === undefined)
+    .map((finding) => ({ ...finding, code: 'object-exists' }));
+};
+
+/** A route may seem to lead to the Service and name an ExternalName of it, which has no pods to tell apart. */
+const withAliases = (finding: Finding, survey: Seen, namespace: string, name: string | null): Finding => {
+  const isMeant = (host: ServiceHost | null): boolean => host?.name === name && host.namespace === namespace;
+  const alias = servicesIn(survey, namespace).find((service) =>
+    isMeant(serviceOfHost((textOf(fieldsOf(service['spec'])['externalName']) ?? '').replace(/\.$/, ''), namespace)),
+  );
+  if (finding.code !== 'route-not-found' || finding.where !== 'route' || alias === undefined) return finding;
+  return {
+    ...finding,
+    message: `${finding.message}; Service ${alias.metadata.name} is an ExternalName for it, and what leads there is not split`,
+    advice: [`let the route name Service ${name} in place of ${alias.metadata.name}`, finding.advice ?? []]
+      .flat()
+      .join('; '),
+  };
+};
+
+/** Who is sent to `route: replicas` with a weight that pods cannot give would be refused again there. */
+const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, pods: number): Finding => {
+  if (finding.advice?.includes('`route: replicas`') !== true) return finding;
+  const isTooFine = pods > 0 && tooCoarse(steps[0]?.weight || ALL_TRAFFIC, pods) !== null;
+  const limits = [
+    ...(steps.some(({ weight }) => weight >= ALL_TRAFFIC)
+      ? ['with `replicas` no version gets all requests, so leave out `strategy: blue-green` and the weight 100']
+      : []),
+    ...(isTooFine
+      ? [`with \`replicas\` and ${pods === 1 ? 'one pod' : `${pods} pods`}, write ${fittingWeights(pods)} too`]
+      : []),
+  ];
+  return limits.length === 0
+    ? finding
+    : { ...finding, advice: [finding.advice.replace(/\.$/, ''), ...limits].join('; ') };
+};
+
+const stablePods = (survey: Seen, namespace: string, name: string): number => {
+  const stable = listIn(survey, listRef(DEPLOYMENT, namespace)).find(({ metadata }) => metadata.name === name);
+  return countOf(fieldsOf(stable?.['spec'])['replicas']) ?? 0;
+};
+
+/** Why no route was chosen. Where it is open which Service is meant, that is the reason, and is told already. */
+export const noRoute = (
+  problem: Finding,
+  { spec, namespace }: { readonly spec: Spec; readonly namespace: string },
+  service: string | null,
+  told: readonly Finding[],
+  survey: Seen,
+): readonly Finding[] =>
+  service === null && problem.where === 'route' && told.some(({ code }) => code === 'ambiguous-service')
+    ? []
+    : [
+        withLimitOfReplicas(
+          withAliases(problem, survey, namespace, service),
+          spec,
+          stablePods(survey, namespace, spec.deployment),
+        ),
+      ];
+
+/** What is in the way with any route. */
+export const whateverTheRoute = async (
+  input: Pick<Situation, 'spec' | 'paths'> & {
+    readonly cluster: Cluster;
+    readonly checks: readonly Check[];
+    readonly workload: Workload;
+    readonly signal: AbortSignal;
+  },
+  resolved: Omit<Target, 'router' | 'routes'> | null,
+  survey: Seen,
+): Promise<readonly Finding[]> => {
+  const { cluster, spec, paths, signal } = input;
+  if (resolved === null) return [];
+  const target: Target = { ...resolved, router: '', routes: [] };
+  const read = await readAll(cluster, input.workload.reads(target, true), signal);
+  if (read.kind === 'failed') return [];
+  const checks = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
+  const situation: Situation = { spec, target, plan: null, fields: {}, paths };
+  const found = await runChecks(cluster, checks, situation, mergeSeen(survey, read.seen), signal);
+  return allowing(found, spec.surroundings.allow).filter(({ severity }) => severity === 'error');
+};

@@ -1,0 +1,127 @@
+import { writtenTemplate } from '../kube/objects/manifest.ts';
+import { CONFIG_MAP, objectRef, SERVICE } from '../kube/objects/objects.ts';
+import { referencesOf } from '../kube/objects/references.ts';
+import { writtenPaths } from '../kube/objects/written-paths.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
+
+const TYPES = { ConfigMap: CONFIG_MAP, Service: SERVICE } as const;
+const MOST_READ = 50;
+const MOST_NAMED = 10;
+
+type Compared = { readonly object: ManifestObject; readonly how: 'same' | 'differs' | 'missing' | 'unknown' };
+
+/**
+ * Warns of everything in a manifest that is not released: first what differs from the cluster, where it can be told,
+ * then what was not compared. What is the same already is not named.
+ */
+export const checkOthers = async (
+  cluster: Cluster,
+  namespace: string,
+  manifest: Manifest,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> => {
+  const { file, others } = manifest;
+  const compared = await Promise.all(
+    others.map((object, index) => compare(cluster, namespace, object, index < MOST_READ, signal)),
+  );
+  const read = referencesOf(writtenTemplate(manifest));
+  const stale = compared.filter(
+    ({ object, how }) =>
+      how === 'differs' && read.some(({ kind, name }) => kind === object.kind && name === object.name),
+  );
+  return [
+    ...staleFindings(file, stale),
+    ...leftFindings(
+      file,
+      compared.filter((one) => !stale.includes(one)),
+    ),
+  ];
+};
+
+/** A checksum in the template makes it a new version, whose pods read the old content all the same. */
+const staleFindings = (file: string, stale: readonly Compared[]): readonly Finding[] =>
+  stale.length === 0
+    ? []
+    : [
+        {
+          severity: 'warning',
+          code: 'invalid-config',
+          where: file,
+          message: `${some(stale.map(nameOf))} of ${file} is not as in the cluster: the pods read the old content, and the new one is neither judged nor released`,
+          advice:
+            'give each content its own name, such as with a hash, and apply it before the release: under the same name stable would get it too',
+        },
+      ];
+
+const leftFindings = (file: string, compared: readonly Compared[]): readonly Finding[] => {
+  const of = (...hows: readonly Compared['how'][]): readonly string[] =>
+    compared.filter(({ how }) => hows.includes(how)).map(nameOf);
+  const changed = of('differs', 'missing');
+  const unknown = of('unknown');
+  if (changed.length + unknown.length === 0) return [];
+  const parts = [
+    ...(changed.length === 0 ? [] : [`not as in the cluster, and left so: ${some(changed)}`]),
+    ...(unknown.length === 0 ? [] : [`not compared: ${some(unknown)}`]),
+  ];
+  return [
+    {
+      severity: 'warning',
+      code: 'invalid-config',
+      where: file,
+      message: `only the Deployment of ${file} is released; ${parts.join('; ')}`,
+      advice: 'apply what the new version needs before the release, and the rest only after a promotion',
+    },
+  ];
+};
+
+/** Where the pod template runs already, the rest is all that may have been meant. What cannot be compared is no news then. */
+export const checkComparable = async (
+  cluster: Cluster,
+  namespace: string,
+  manifest: Manifest | null,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> =>
+  manifest === null
+    ? []
+    : checkOthers(
+        cluster,
+        namespace,
+        { ...manifest, others: manifest.others.filter(({ content }) => content !== null) },
+        signal,
+      );
+
+const compare = async (
+  cluster: Cluster,
+  namespace: string,
+  object: ManifestObject,
+  isRead: boolean,
+  signal: AbortSignal,
+): Promise<Compared> => {
+  const type = TYPES[object.kind as keyof typeof TYPES];
+  if (object.content === null || type === undefined || !isRead) return { object, how: 'unknown' };
+  const live = await cluster.read(objectRef(type, object.namespace ?? namespace, object.name), signal);
+  if (live.kind === 'missing') return { object, how: 'missing' };
+  if (live.kind !== 'ok') return { object, how: 'unknown' };
+  const { content } = object;
+  // Keys that are gone from the file are gone from a ConfigMap too.
+  const members = object.kind === 'ConfigMap' ? ['data', 'binaryData'] : ['spec'];
+  const isSame = members.every((member) =>
+    object.kind === 'ConfigMap'
+      ? sameTexts(live.value[member], content[member])
+      : writtenPaths(live.value[member], content[member] ?? {}, member).length === 0,
+  );
+  return { object, how: isSame ? 'same' : 'differs' };
+};
+
+const sameTexts = (live: unknown, written: unknown): boolean =>
+  writtenPaths(live ?? {}, written ?? {}, '').length === 0 && writtenPaths(written ?? {}, live ?? {}, '').length === 0;
+
+const nameOf = ({ object: { kind, name, line }, how }: Compared): string =>
+  `${kind} ${name} (line ${line}${how === 'missing' ? ', does not exist' : ''})`;
+
+const some = (names: readonly string[]): string =>
+  names.length <= MOST_NAMED
+    ? names.join(', ')
+    : `${names.slice(0, MOST_NAMED).join(', ')}, and ${names.length - MOST_NAMED} more`;

@@ -1,0 +1,142 @@
+import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
+import { DEPLOYMENT, groupOf, type Permission } from '../kube/objects/objects.ts';
+import { grantYaml, mergePermissions } from '../kube/objects/rbac.ts';
+import type { AccessQuestion, Cluster } from '../ports/cluster.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { nearest } from '../util/nearest.ts';
+import { NOBODY, whoAsks } from './self-subject-review.ts';
+import { missingNamespace } from './validate-namespace.ts';
+
+/** Above a Role and its RoleBinding. */
+export const APPLY = 'Apply this, as somebody who may give rights:';
+
+/** Resources; more are in the Role below. */
+const MOST_NAMED = 3;
+
+/** What is missing of the rights on one resource. */
+type Missing = Permission & { readonly namespace: string };
+
+/**
+ * Asks the API server for every right at once (SelfSubjectAccessReview). What is missing is one finding a namespace, with
+ * the Role and RoleBinding that give it and nothing else.
+ */
+export const checkRights = async (
+  cluster: Cluster,
+  permissions: readonly Permission[],
+  namespace: string,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> => {
+  const asked = mergePermissions(permissions.map((one) => ({ ...one, namespace: one.namespace ?? namespace })));
+  const missing = await missingRights(cluster, asked, namespace, signal);
+  if (!('rights' in missing)) return [missing.problem];
+  if (missing.rights.length === 0) return [];
+  const user = await whoAsks(cluster, signal);
+  if (user === NOBODY) return [unknownCredentials(cluster)];
+  const namespaces = [...new Set(missing.rights.map((one) => one.namespace))];
+  return Promise.all(
+    namespaces.map(async (one) => {
+      const rights = missing.rights.filter((right) => right.namespace === one);
+      const all = asked.filter((right) => right.namespace === one);
+      const hasNone = countOf(rights) === countOf(all);
+      const wrongName = hasNone ? await wrongNamespace(cluster, one, user, signal) : null;
+      // Who has no right at all there lacks those too that a rollout can do without.
+      return wrongName ?? missingFinding(rights, hasNone ? all : rights, one, user);
+    }),
+  );
+};
+
+const countOf = (rights: readonly Permission[]): number => rights.reduce((sum, { verbs }) => sum + verbs.length, 0);
+
+/** Of these permissions, those verbs that are refused. */
+export const missingRights = async (
+  cluster: Cluster,
+  permissions: readonly Permission[],
+  namespace: string,
+  signal: AbortSignal,
+): Promise<{ readonly rights: readonly Missing[] } | { readonly problem: Finding }> => {
+  const questions = permissions.flatMap((permission) =>
+    permission.verbs.map((verb): AccessQuestion & { readonly permission: Permission } => ({
+      permission,
+      verb,
+      group: permission.group,
+      resource: permission.resource,
+      namespace: permission.namespace ?? namespace,
+      name: permission.name ?? null,
+    })),
+  );
+  const answers = await cluster.can(questions, signal);
+  if (answers.kind !== 'ok') {
+    const problem = problemFinding(answers, 'SelfSubjectAccessReview', cluster.server);
+    // Every API server has this kind.
+    const advice = `No API server of Kubernetes is at ${cluster.server}: see to \`server\` in the kubeconfig, with its path`;
+    return { problem: answers.kind === 'missing' ? { ...problem, advice } : problem };
+  }
+  const refused = questions.filter((_, index) => answers.value[index] !== true);
+  const rights = permissions.flatMap((permission): readonly Missing[] => {
+    const verbs = refused.filter((question) => question.permission === permission).map(({ verb }) => verb);
+    const { optional: _optional, ...needed } = permission;
+    return verbs.length === 0 ? [] : [{ ...needed, verbs, namespace: permission.namespace ?? namespace }];
+  });
+  return { rights };
+};
+
+const unknownCredentials = ({ server }: Cluster): Finding =>
+  errorFinding(
+    'forbidden',
+    'kubeconfig',
+    `${server} does not know these credentials: it takes them for ${NOBODY}`,
+    'See that the kubeconfig has the token or certificate of an account of this cluster.',
+  );
+
+/**
+ * Where nothing at all is allowed, the name may be wrong: that of no namespace, or nearly that of one in which these
+ * credentials may work. null: it seems right.
+ */
+const wrongNamespace = async (
+  cluster: Cluster,
+  namespace: string,
+  user: string | null,
+  signal: AbortSignal,
+): Promise<Finding | null> => {
+  const gone = await missingNamespace(cluster, namespace, signal);
+  if (gone !== null) return gone;
+  const home = /^system:serviceaccount:([^:]+):/.exec(user ?? '')?.[1];
+  const near = nearest(
+    namespace,
+    [cluster.defaultNamespace, home ?? ''].filter((one) => one !== '' && one !== namespace),
+  );
+  if (near === null) return null;
+  const question = {
+    verb: 'get',
+    group: groupOf(DEPLOYMENT),
+    resource: DEPLOYMENT.plural,
+    namespace: near,
+    name: null,
+  };
+  const answer = await cluster.can([question], signal);
+  if (answer.kind !== 'ok' || answer.value[0] !== true) return null;
+  return errorFinding(
+    'forbidden',
+    `Namespace ${namespace}`,
+    `these credentials have no right in the namespace ${namespace}, and have some in ${near}`,
+    `Did you mean "${near}"?`,
+  );
+};
+
+const missingFinding = (
+  rights: readonly Missing[],
+  given: readonly Permission[],
+  namespace: string,
+  user: string | null,
+): Finding => {
+  const names = rights.map(
+    ({ resource, verbs, name }) => `${verbs.join(', ')} ${resource}${name === undefined ? '' : ` (${name})`}`,
+  );
+  const more = names.length > MOST_NAMED ? `; and ${names.length - MOST_NAMED} more` : '';
+  return errorFinding(
+    'forbidden',
+    `Namespace ${namespace}`,
+    `these credentials may not ${names.slice(0, MOST_NAMED).join('; ')}${more} in the namespace ${namespace}`,
+    `${APPLY}\n${grantYaml(given, namespace, user)}`,
+  );
+};

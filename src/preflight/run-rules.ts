@@ -1,0 +1,75 @@
+import { type KubeObject, type ListRef, type Permission, refKey, type Seen } from '../kube/objects/objects.ts';
+import { mergeSeen } from '../kube/objects/read.ts';
+import type { CallResult, Cluster } from '../ports/cluster.ts';
+import type { Check, Situation } from '../ports/rule.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+
+type Listed = CallResult<readonly KubeObject[]>;
+
+/** Looks for every check, from what was read and from lists of their own. What cannot be read is reported as not checked. */
+export const runChecks = async (
+  cluster: Cluster,
+  checks: readonly Check[],
+  situation: Situation,
+  seen: Seen,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> => {
+  const told = new Set(checks.flatMap(({ reads }) => reads(situation, seen)).map(refKey));
+  const wanted = checks.flatMap(({ reads, optional }) => [
+    ...reads(situation, seen),
+    ...(optional?.(situation, seen) ?? []),
+  ]);
+  const unique = [...new Map(wanted.map((ref) => [refKey(ref), ref])).values()];
+  const missing = unique.filter((ref) => !seen.lists.has(refKey(ref)));
+  const answers = await Promise.all(
+    missing.map(async (ref) => ({ ref, answer: await listServed(cluster, ref, signal) })),
+  );
+  const lists = new Map(
+    answers.flatMap(({ ref, answer }) => {
+      const listed = listIn(answer);
+      return listed === null ? [] : [[refKey(ref), listed] as const];
+    }),
+  );
+  const all = mergeSeen(seen, { objects: new Map(), lists });
+  const unread = answers.filter(({ ref, answer }) => told.has(refKey(ref)) && listIn(answer) === null);
+  return [...checks.flatMap((check) => check.find(situation, all)), ...notChecked(unread)];
+};
+
+/**
+ * A kind may be served in another version than the one asked for. One that is not served at all is forbidden to whoever has
+ * no right on it, which says nothing: only discovery tells.
+ */
+const listServed = async (cluster: Cluster, ref: ListRef, signal: AbortSignal): Promise<Listed> => {
+  const answer = await cluster.list(ref, signal);
+  if (answer.kind !== 'missing' && answer.kind !== 'forbidden') return answer;
+  const versions = await cluster.discover([ref], signal);
+  if (versions.kind !== 'ok') return answer;
+  const [found = []] = versions.value;
+  const [served] = found;
+  if (served === undefined) return { kind: 'missing', message: `${ref.plural} are not served` };
+  const isOther = answer.kind === 'missing' && !found.includes(ref.apiVersion);
+  return isOther ? cluster.list({ ...ref, apiVersion: served }, signal) : answer;
+};
+
+/** null: it may be there, and could not be read. A kind that is not served has no objects. */
+const listIn = (answer: Listed): readonly KubeObject[] | null =>
+  answer.kind === 'ok' ? answer.value : answer.kind === 'missing' ? [] : null;
+
+/** One warning for all of them. */
+const notChecked = (unread: readonly { readonly ref: ListRef; readonly answer: Listed }[]): readonly Finding[] => {
+  if (unread.length === 0) return [];
+  const kinds = [...new Set(unread.map(({ ref }) => ref.kind))].sort().join(', ');
+  const reasons = [...new Set(unread.map(({ answer }) => answer.kind))].sort().join(', ');
+  return [
+    {
+      severity: 'warning',
+      code: 'policy-mismatch',
+      where: 'cluster',
+      message: `not checked, because they cannot be read (${reasons}): ${kinds}`,
+      advice: 'give the runner the right to list them, as the Role of `command: plan` has it',
+    },
+  ];
+};
+
+export const checkPermissions = (checks: readonly Check[]): readonly Permission[] =>
+  checks.flatMap(({ permissions }) => permissions);

@@ -1,0 +1,229 @@
+import { notCounted, severalWorkers } from '../analysis/no-counter.ts';
+import { failingStable } from '../analysis/stable-failures.ts';
+import { thinTraffic } from '../analysis/traffic-estimate.ts';
+import type { EvidenceSpec } from '../analysis/verdict.ts';
+import { allowing } from '../findings/allow.ts';
+import { hasErrors } from '../findings/cluster-errors.ts';
+import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
+import { objectIn, type Seen } from '../kube/objects/objects.ts';
+import { type PodProbe, podProbes } from '../kube/objects/pod-probes.ts';
+import type { Clock } from '../ports/clock.ts';
+import type { MetricSource, SourceCheck } from '../ports/metrics-provider.ts';
+import type { Preset } from '../ports/preset.ts';
+import type { Workload } from '../ports/workload.ts';
+import type { Facts } from '../rollout/machine/make-plan.ts';
+import type { Entry } from '../rollout/model/journal.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { BoundQuery } from '../rollout/model/sample.ts';
+import type { MetricSpec, Spec } from '../rollout/model/spec.ts';
+import { bindQueries } from '../rollout/reconciler/sampling.ts';
+import type { Ms } from '../util/units.ts';
+import { browsing } from './app-counters.ts';
+import { stableSince, whenScraped } from './await-scrapes.ts';
+import { whereOf } from './preset-findings.ts';
+import { withSeriesRead } from './preset-signals.ts';
+import { resolvePresets } from './presets.ts';
+import { confirmedChecks, withoutChecks } from './stable-checks.ts';
+import { calibrateAll, type Past, pastOf, readPast, sampleOf, withoutProbes } from './stable-history.ts';
+
+export interface MetricsInput {
+  readonly spec: Spec;
+  readonly source: MetricSource | null;
+  readonly presets: readonly Preset[];
+  readonly workload: Workload;
+  readonly now: Ms;
+  readonly signal: AbortSignal;
+  /** To wait for scrapes; without them it is asked once. */
+  readonly clock?: Clock;
+  readonly log?: (entry: Entry) => void;
+}
+
+export type CheckedMetrics = Pick<
+  Facts,
+  'metrics' | 'calibrations' | 'scrapeIntervalMs' | 'counterIntervalMs' | 'paceMs' | 'ahead'
+> & {
+  readonly findings: readonly Finding[];
+};
+
+/** Prometheus is not asked more often, and knows nothing newer. */
+const USUAL_PACE_MS: Ms = 5_000;
+
+/** Providers that aggregate into buckets publish them minutes late. */
+const RECENT_MS: Ms = 15 * 60_000;
+
+const NOTHING: CheckedMetrics = {
+  metrics: [],
+  calibrations: {},
+  scrapeIntervalMs: null,
+  counterIntervalMs: null,
+  paceMs: USUAL_PACE_MS,
+  findings: [],
+};
+
+/** Presets become metrics, the source answers each query for stable, and stable's history sets what evidence weighs. */
+export const checkMetrics = async (input: MetricsInput, target: Target, seen: Seen): Promise<CheckedMetrics> => {
+  const { clock, log, signal, workload } = input;
+  if (clock === undefined || log === undefined) return checkOnce(input, target, seen);
+  const check = (now: Ms): Promise<CheckedMetrics> => checkOnce({ ...input, now }, target, seen);
+  return whenScraped(check, { clock, log, signal }, stableSince(workload, seen, target));
+};
+
+const checkOnce = async (input: MetricsInput, target: Target, seen: Seen): Promise<CheckedMetrics> => {
+  const { source, spec, signal } = input;
+  if (source === null || spec.metrics.length === 0) return NOTHING;
+  const ask = (metrics: readonly MetricSpec[]): readonly BoundQuery[] => queriesOfStable(input, target, seen, metrics);
+  const resolved = await resolvePresets(
+    spec.metrics,
+    presetsFor(input, target, seen),
+    target,
+    async (metric) => {
+      const { findings } = await source.check(ask([metric]), signal);
+      return findings.find(({ severity }) => severity === 'error') ?? true;
+    },
+    browsing(source, ask, input),
+  );
+  if (hasErrors(resolved.findings)) return { ...NOTHING, findings: resolved.findings };
+  const queries = ask(resolved.metrics);
+  const answered = await checkOnStable(input, source, resolved.metrics, ask);
+  const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = answered;
+  const { allow } = spec.surroundings;
+  // A preset's selectors are known to be right.
+  const own = spec.metrics.filter(({ kind }) => kind !== 'preset').map(({ name }) => name);
+  const notices = spec.command === 'plan' ? (answered.notices ?? []) : [];
+  const mild = mildWhereSilent(spec, resolved.metrics);
+  const isAsleep = input.workload.isAsleep?.(seen, target, 'stable') === true;
+  const told = isAsleep ? answered.findings.map(untried) : answered.findings;
+  const findings = [
+    ...allowing([...resolved.findings, ...told.map(mild)], allow),
+    ...notices.filter(({ where }) => own.some((name) => where === whereOf({ name }))),
+  ];
+  // While the fewest of them are judged, one that differs by chance weighs most.
+  const stablePods = input.workload.observe(seen, target).stable?.replicas ?? 1;
+  const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
+  const checked = { metrics: resolved.metrics.map(withoutChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
+  if (hasErrors(findings)) return { ...checked, calibrations: {}, findings };
+  const [read, ahead] = await Promise.all([readPast(input, source, queries), source.readAhead?.(queries, signal)]);
+  const probes = probesOf(input, target, seen);
+  const judged = resolved.metrics
+    .filter(isEvidence)
+    .map((metric) => withSeriesRead(metric, pastOf(read, metric), probes));
+  const past = withoutProbes(read, judged);
+  const calibrated = calibrateAll(judged, past, canaryPods);
+  const untold = judged.flatMap((metric) => selectorFindings(spec, metric, read, own.includes(metric.name)));
+  const workers = judged
+    .flatMap((metric) => severalWorkers(whereOf(metric), sampleOf(read.history, metric)) ?? [])
+    .slice(0, 1);
+  // They count the same requests: one of them says it.
+  const thin = hasErrors(untold) ? [] : judged.flatMap((metric) => thinFor(spec, metric, past) ?? []).slice(0, 1);
+  return {
+    ...checked,
+    ...calibrated,
+    metrics: checked.metrics.map((metric) => calibrated.metrics.find(({ name }) => name === metric.name) ?? metric),
+    ahead: ahead ?? undefined,
+    findings: [...findings, ...calibrated.findings, ...allowing(untold.map(mild), allow), ...workers, ...thin],
+  };
+};
+
+/** The source's own check, and then the checks that the configuration left to stable's data. */
+const checkOnStable = async (
+  { spec, now, signal }: MetricsInput,
+  source: MetricSource,
+  metrics: readonly MetricSpec[],
+  bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
+): Promise<SourceCheck> => {
+  const answered = await source.check(bind(metrics), signal);
+  const confirmed = await confirmedChecks(
+    metrics,
+    async (metric) => (await source.sample(bind([metric]), now - RECENT_MS, now, signal))[0],
+  );
+  // A suspicious gate is no reason to hold up a rollback.
+  const mild = (finding: Finding): Finding =>
+    spec.command === 'rollback' ? { ...finding, severity: 'warning' } : finding;
+  return { ...answered, findings: [...confirmed.map(mild), ...answered.findings] };
+};
+
+/** Of the containers that are released: a sidecar answers its own probes. */
+const probesOf = ({ workload }: MetricsInput, target: Target, seen: Seen): readonly PodProbe[] => {
+  const probes = workload.pods(seen, target, 'stable').slice(0, 1).flatMap(podProbes);
+  const released = target.images.map(({ container }) => container);
+  return probes.filter(({ container }) => released.length === 0 || released.includes(container));
+};
+
+/** With the spellings that the routes tell. */
+const presetsFor = ({ presets }: MetricsInput, target: Target, seen: Seen): readonly Preset[] => {
+  const routes = target.routes.flatMap((ref) => objectIn(seen, ref) ?? []);
+  return presets.map((preset) => {
+    const told = preset.variantsOf?.(routes, target) ?? [];
+    return told.length === 0 ? preset : { ...preset, variants: [...told, ...preset.variants] };
+  });
+};
+
+const queriesOfStable = (
+  { spec, workload }: MetricsInput,
+  target: Target,
+  seen: Seen,
+  metrics: readonly MetricSpec[],
+): readonly BoundQuery[] => {
+  const shortest = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
+  const options = { windowMs: Math.max(60_000, shortest), arms: ['stable'] } as const;
+  return bindQueries(metrics, workload, seen, target, options).map((query) => {
+    const metric = metrics.find(({ name }) => name === query.metric);
+    return query.kind === 'measured' && metric?.kind === 'measured'
+      ? { ...query, limits: { min: metric.min, max: metric.max, maxIncrease: metric.maxIncrease } }
+      : query;
+  });
+};
+
+const isEvidence = (metric: MetricSpec): metric is EvidenceSpec => metric.kind !== 'measured';
+
+/** Nobody asks stable anything now, so that it has no pods, and the store nothing of them: whoever released then would be refused. */
+const untried = (finding: Finding): Finding =>
+  finding.code === 'metric-not-found'
+    ? {
+        ...finding,
+        severity: 'warning',
+        advice: 'Stable has no pods now, because nobody asks it anything: it could not be tried',
+      }
+    : finding;
+
+/** Selectors that mislead a verdict do no harm where a metric never decides: people may be trying it out. */
+const mildWhereSilent = ({ judgement }: Spec, metrics: readonly MetricSpec[]): ((finding: Finding) => Finding) => {
+  const silent = metrics.filter(({ dryRun }) => dryRun || judgement.mode === 'dry-run').map(whereOf);
+  const misleads = ({ allow }: Finding): boolean => Object.values(METRIC_ALLOWANCES).some((one) => one === allow);
+  return (finding) =>
+    misleads(finding) && silent.includes(finding.where) ? { ...finding, severity: 'warning' } : finding;
+};
+
+/** What stable's own counts say about the selectors that a user wrote. */
+const selectorFindings = (
+  { command }: Spec,
+  metric: EvidenceSpec,
+  { history, current }: Past,
+  isOwn: boolean,
+): readonly Finding[] => {
+  const past = sampleOf(history, metric);
+  const key = notCounted(past);
+  if (key !== null) return [noCounter(metric, key)];
+  const failing = isOwn
+    ? failingStable(whereOf(metric), past?.kind === 'counters' ? past : sampleOf(current, metric))
+    : null;
+  if (failing === null) return [];
+  // Whoever goes back to the version before may well have a stable that fails everything.
+  return [command === 'rollback' ? { ...failing, severity: 'warning' } : failing];
+};
+
+const thinFor = (spec: Spec, metric: EvidenceSpec, { history }: Past): Finding | null => {
+  const decides = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
+  return decides ? thinTraffic(whereOf(metric), sampleOf(history, metric), spec) : null;
+};
+
+const noCounter = (metric: EvidenceSpec, key: string): Finding => ({
+  severity: 'error',
+  code: 'metric-invalid',
+  where: whereOf(metric),
+  message: `\`${key}\` selects no counters: of stable they fell again and again in the last 15 minutes, to values well above 0, as a gauge or a recorded rate does.`,
+  advice:
+    'Select the counters themselves, or judge the number by `query`. Where many processes of a pod count each for itself, and now one answers and now another, let them answer with their sum',
+  allow: METRIC_ALLOWANCES.gauge,
+});

@@ -1,0 +1,46 @@
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { listRef, NAMESPACE, objectRef, type Seen } from '../kube/objects/objects.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import { suggestion } from '../util/nearest.ts';
+
+/** Said of a namespace that is not there, with those that are, where they may be listed; null: it is there, or nobody may tell. */
+export const missingNamespace = async (
+  cluster: Pick<Cluster, 'read' | 'list'>,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<Finding | null> => {
+  const found = await cluster.read(objectRef(NAMESPACE, '', namespace), signal);
+  if (found.kind !== 'missing') return null;
+  const listed = await cluster.list(listRef(NAMESPACE, ''), signal);
+  const names = listed.kind === 'ok' ? listed.value.map(({ metadata }) => metadata.name) : [];
+  return errorFinding(
+    'deployment-not-found',
+    `Namespace ${namespace}`,
+    `the namespace ${namespace} does not exist`,
+    suggestion(
+      namespace,
+      names,
+      'The cluster',
+      'See that `namespace` is right, and that the kubeconfig is of the right cluster.',
+    ),
+  );
+};
+
+/**
+ * Who may do everything is refused nothing in a namespace that is not there: it only looks empty. `mayBeFirst`: there is a
+ * manifest that could make the Deployment.
+ */
+export const nothingThere = async (
+  cluster: Pick<Cluster, 'read' | 'list'>,
+  { lists }: Pick<Seen, 'lists'>,
+  namespace: string,
+  signal: AbortSignal,
+  mayBeFirst: boolean,
+): Promise<Finding | null> => {
+  const isEmpty = lists.size > 0 && [...lists.values()].every((objects) => objects.length === 0);
+  const missing = isEmpty ? await missingNamespace(cluster, namespace, signal) : null;
+  if (missing === null || !mayBeFirst) return missing;
+  const create = `For a first release, make it in a step before: \`kubectl create namespace ${namespace}\`.`;
+  return { ...missing, advice: `${missing.advice} ${create}` };
+};

@@ -1,0 +1,163 @@
+import { distance } from 'fastest-levenshtein';
+import { errorFinding } from '../findings/cluster-errors.ts';
+import { CONFIG_MAP, type KubeObject, listRef, objectRef, SECRET } from '../kube/objects/objects.ts';
+import { type Reference, referencesOf } from '../kube/objects/references.ts';
+import type { CallResult, Cluster } from '../ports/cluster.ts';
+import type { Finding } from '../rollout/model/reason.ts';
+import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
+import { fieldsOf, listOf } from '../util/shape.ts';
+import type { Json } from '../util/units.ts';
+
+export interface CheckedTemplate {
+  readonly namespace: string;
+  readonly template: Json;
+  /** Where the template comes from; null: it is the one that stable had before. */
+  readonly manifest: Manifest | null;
+}
+
+const TYPES = { ConfigMap: CONFIG_MAP, Secret: SECRET } as const;
+/** Beyond it the rest is reported as not checked. */
+const MOST = 100;
+
+type Answer = { readonly reference: Reference; readonly answer: CallResult<KubeObject> };
+
+/** Whether the ConfigMaps and Secrets that a pod template names are there. Of Secrets only the names are asked for. */
+export const checkReferences = async (
+  cluster: Cluster,
+  checked: CheckedTemplate,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> => {
+  const references = referencesOf(checked.template);
+  const answers = await Promise.all(
+    references.slice(0, MOST).map(async (reference): Promise<Answer> => {
+      const ref = objectRef(TYPES[reference.kind], checked.namespace, reference.name);
+      const asked = reference.kind === 'Secret' ? { ...ref, nameOnly: true as const } : ref;
+      return { reference, answer: await cluster.read(asked, signal) };
+    }),
+  );
+  const missing = answers.filter(({ answer }) => answer.kind === 'missing').map(({ reference }) => reference);
+  const unread = answers.filter(({ answer }) => answer.kind !== 'missing' && answer.kind !== 'ok');
+  return [
+    ...(await missingFindings(cluster, checked, missing, signal)),
+    ...answers.flatMap((one) => keyFindings(one, checked)),
+    // Whoever goes back wants to be there soon, and the pods of then had them.
+    ...notChecked(
+      checked.manifest === null ? [] : [...unread.map(({ reference }) => reference), ...references.slice(MOST)],
+    ),
+  ];
+};
+
+const whereOf = ({ manifest }: CheckedTemplate): string => manifest?.file ?? 'the version before';
+
+const codeOf = ({ manifest }: CheckedTemplate): 'invalid-config' | 'refused-by-cluster' =>
+  manifest === null ? 'refused-by-cluster' : 'invalid-config';
+
+const missingFindings = async (
+  cluster: Cluster,
+  checked: CheckedTemplate,
+  missing: readonly Reference[],
+  signal: AbortSignal,
+): Promise<readonly Finding[]> => {
+  const kinds = [...new Set(missing.map(({ kind }) => kind))];
+  const names = new Map(
+    await Promise.all(
+      kinds.map(async (kind) => {
+        const listed = await cluster.list({ ...listRef(TYPES[kind], checked.namespace), nameOnly: true }, signal);
+        return [kind, listed.kind === 'ok' ? listed.value.map(({ metadata }) => metadata.name) : []] as const;
+      }),
+    ),
+  );
+  return missing.map((reference) => {
+    const { kind, name, where } = reference;
+    if (kind === 'Secret' && syncsSecrets(checked.template)) return mayBeSynced(reference, checked);
+    return errorFinding(
+      codeOf(checked),
+      `${whereOf(checked)}: ${where}`,
+      `${kind} ${checked.namespace}/${name} does not exist, and without it no pod of the new version starts`,
+      adviceFor(reference, checked, names.get(kind) ?? []),
+    );
+  });
+};
+
+/**
+ * The Secrets Store CSI driver creates a synced Secret only when a pod mounts its volume (secrets-store-csi-driver at 02f84b4,
+ * docs/book/src/topics/sync-as-kubernetes-secret.md).
+ */
+const syncsSecrets = (template: Json): boolean =>
+  listOf(fieldsOf(fieldsOf(template)['spec'])['volumes']).some(
+    (volume) => fieldsOf(fieldsOf(volume)['csi'])['driver'] === 'secrets-store.csi.k8s.io',
+  );
+
+const mayBeSynced = ({ name, where }: Reference, checked: CheckedTemplate): Finding => ({
+  severity: 'warning',
+  code: codeOf(checked),
+  where: `${whereOf(checked)}: ${where}`,
+  message: `Secret ${checked.namespace}/${name} does not exist yet; the Secrets Store CSI driver may create it when the first pod starts`,
+  advice: 'if it is not among the `secretObjects` of the SecretProviderClass, create it before the release',
+});
+
+const applyFirst = ({ file }: Manifest, { line }: ManifestObject): string =>
+  `${file} has it on line ${line}: apply it before the release, which takes only the Deployment from there`;
+
+/** Admission refuses a pod whose ServiceAccount or PriorityClass is not there yet, and names it. */
+export const withPlaceInFile = (finding: Finding, manifest: Manifest | null): Finding => {
+  const said = finding.message.toLowerCase();
+  const written = manifest?.others.find(({ kind, name }) =>
+    [` "${name}" not found`, ` with name ${name} was found`].some((end) => said.includes(kind.toLowerCase() + end)),
+  );
+  return manifest === null || written === undefined ? finding : { ...finding, advice: applyFirst(manifest, written) };
+};
+
+const adviceFor = ({ kind, name }: Reference, { manifest }: CheckedTemplate, names: readonly string[]): string => {
+  const written = manifest?.others.find((other) => other.kind === kind && other.name === name);
+  if (manifest !== null && written !== undefined) return applyFirst(manifest, written);
+  const inFile = manifest?.others.filter((other) => other.kind === kind).map((other) => other.name) ?? [];
+  const near =
+    nearest(name, names) ??
+    [...inFile, ...names].find((other) => isWithin(name, other) || isWithin(other, name)) ??
+    null;
+  const meant = near === null ? '' : `; did you mean ${near}?`;
+  return `create it before the release, or mark it \`optional: true\`${meant}`;
+};
+
+/** Kustomize adds a hash or a prefix, Helm the name of the release. */
+const isWithin = (part: string, name: string): boolean => `-${name}-`.includes(`-${part}-`);
+
+const nearest = (name: string, names: readonly string[]): string | null => {
+  const [best] = names
+    .map((other) => ({ other, steps: distance(name, other) }))
+    .sort((one, other) => one.steps - other.steps);
+  return best === undefined || best.steps > Math.max(1, Math.floor(name.length / 3)) ? null : best.other;
+};
+
+/** Of ConfigMaps only: the keys of a Secret are not read. */
+const keyFindings = ({ reference, answer }: Answer, checked: CheckedTemplate): readonly Finding[] => {
+  if (answer.kind !== 'ok' || reference.kind === 'Secret') return [];
+  const known = Object.keys({ ...fieldsOf(answer.value['data']), ...fieldsOf(answer.value['binaryData']) });
+  const lacking = reference.keys.filter((key) => !known.includes(key));
+  if (lacking.length === 0) return [];
+  const near = nearest(lacking[0] ?? '', known);
+  return [
+    errorFinding(
+      codeOf(checked),
+      `${whereOf(checked)}: ${reference.where}`,
+      `ConfigMap ${checked.namespace}/${reference.name} has no key ${lacking.join(', ')}, and without it no pod of the new version starts`,
+      near === null ? `its keys: ${known.slice(0, 10).join(', ') || 'none'}` : `did you mean ${near}?`,
+    ),
+  ];
+};
+
+const notChecked = (references: readonly Reference[]): readonly Finding[] => {
+  if (references.length === 0) return [];
+  const names = references.slice(0, 10).map(({ kind, name }) => `${kind} ${name}`);
+  const more = references.length > names.length ? `, and ${references.length - names.length} more` : '';
+  return [
+    {
+      severity: 'warning',
+      code: 'invalid-config',
+      where: 'cluster',
+      message: `whether these exist was not checked, because they cannot be read: ${names.join(', ')}${more}`,
+      advice: 'the right to `get` them is enough; of Secrets only the names are asked for',
+    },
+  ];
+};

@@ -1,0 +1,125 @@
+import { createSign } from 'node:crypto';
+import type { GoogleLogin } from '../../rollout/model/auth-spec.ts';
+import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import { bearer, HOUR_MS, type LoginMeans, type Obtained, type Request, type Token, variable } from './credentials.ts';
+import { askToken, fileToken, formTo, jobToken, jobTokenUrl, jsonIn, trustAdvice } from './exchange.ts';
+
+// The requests are those of google-auth 2.63.7 for Python: google/oauth2/sts.py, google/oauth2/service_account.py and
+// google/auth/impersonated_credentials.py.
+
+type Got = Result<Token, string>;
+
+const FILE = 'GOOGLE_APPLICATION_CREDENTIALS';
+const READ = 'https://www.googleapis.com/auth/monitoring.read';
+
+/** No address is taken from the credentials file: it lies in the workspace, and may have come with a pull request. */
+const originOf = ({ endpoint }: GoogleLogin, service: string): string =>
+  endpoint ?? `https://${service}.googleapis.com`;
+
+const federated = async (
+  login: GoogleLogin,
+  means: LoginMeans,
+  audience: string,
+  token: Result<string, string>,
+): Promise<Got> => {
+  if (!token.ok) return token;
+  const request = formTo(`${originOf(login, 'sts')}/v1/token`, {
+    grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
+    audience,
+    scope: 'https://www.googleapis.com/auth/cloud-platform',
+    requested_token_type: 'urn:ietf:params:oauth:token-type:access_token',
+    subject_token_type: 'urn:ietf:params:oauth:token-type:jwt',
+    subject_token: token.value,
+  });
+  const got = await askToken(means, request, trustAdvice('the provider', token.value));
+  return got.ok && login.serviceAccount !== null ? impersonated(login, means, got.value) : got;
+};
+
+const impersonated = (login: GoogleLogin, means: LoginMeans, { token }: Token): Promise<Got> => {
+  const request: Request = {
+    method: 'POST',
+    url: `${originOf(login, 'iamcredentials')}/v1/projects/-/serviceAccounts/${login.serviceAccount}:generateAccessToken`,
+    headers: [
+      ['Content-Type', 'application/json'],
+      ['Authorization', `Bearer ${token}`],
+    ],
+    body: JSON.stringify({ scope: [READ], lifetime: `${HOUR_MS / 1000}s` }),
+  };
+  const advice = 'give the repository `roles/iam.workloadIdentityUser` on the service account';
+  return askToken(means, request, advice, 'accessToken');
+};
+
+/** As google-github-actions/auth writes it (at 120815f, src/client/workload_identity_federation.ts). */
+const ofExternalAccount = async (login: GoogleLogin, means: LoginMeans, file: Fields): Promise<Got> => {
+  const source = fieldsOf(file['credential_source']);
+  const audience = textOf(file['audience']) ?? '';
+  const account = /\/serviceAccounts\/([\w.@%-]+):generateAccessToken$/.exec(
+    textOf(file['service_account_impersonation_url']) ?? '',
+  );
+  const named = { ...login, serviceAccount: account?.[1] ?? null };
+  const path = textOf(source['file']);
+  if (path !== null) return federated(named, means, audience, fileToken(means, path, '`credential_source`'));
+  const url = URL.parse(textOf(source['url']) ?? '');
+  if (url === null || url.origin !== jobTokenUrl(means)?.origin)
+    return problem(
+      `the file in ${FILE} takes its token from a program or a service other than this job's, which is never asked; add \`provider=NAME\``,
+    );
+  const token = await jobToken(means, login.audience ?? url.searchParams.get('audience') ?? `https:${audience}`);
+  return federated(named, means, audience, token);
+};
+
+const signatureOf = (text: string, key: string): string | null => {
+  try {
+    return createSign('RSA-SHA256').update(text).sign(key, 'base64url');
+  } catch {
+    return null;
+  }
+};
+
+const ofKey = async (login: GoogleLogin, means: LoginMeans, file: Fields): Promise<Got> => {
+  const iat = Math.floor(means.clock.now() / 1000);
+  const text = [
+    { alg: 'RS256', typ: 'JWT', kid: file['private_key_id'] },
+    {
+      iss: file['client_email'],
+      scope: READ,
+      aud: 'https://oauth2.googleapis.com/token',
+      iat,
+      exp: iat + HOUR_MS / 1000,
+    },
+  ]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.');
+  const signature = signatureOf(text, textOf(file['private_key']) ?? '');
+  if (signature === null) return problem(`\`private_key\` of the file in ${FILE} is no key; store the file unchanged`);
+  const assertion = `${text}.${signature}`;
+  means.mask([assertion]);
+  const fields = { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion };
+  return askToken(means, formTo(`${originOf(login, 'oauth2')}/token`, fields), 'see that the key is still active');
+};
+
+const tokenOf = async (login: GoogleLogin, means: LoginMeans): Promise<Got> => {
+  if (login.provider !== null) {
+    const audience = `//iam.googleapis.com/${login.provider}`;
+    return federated(login, means, audience, await jobToken(means, login.audience ?? `https:${audience}`));
+  }
+  const path = variable(means, FILE);
+  if (path === null)
+    return problem(
+      'the job has no credentials, and those of its machine are never asked for; add `provider=NAME`, or run google-github-actions/auth before',
+    );
+  const text = means.readFile(path);
+  if (text === null)
+    return problem(`the file in ${FILE} cannot be read; a checkout removes it, so log in after the checkout`);
+  const file = fieldsOf(jsonIn(text));
+  if (file['type'] === 'external_account') return ofExternalAccount(login, means, file);
+  if (file['type'] === 'service_account') return ofKey(login, means, file);
+  return problem(`the file in ${FILE} is no \`external_account\` and no \`service_account\`; add \`provider=NAME\``);
+};
+
+/** The provider that is named; else what the job's credentials file says. */
+export const googleLogin = async (login: GoogleLogin, means: LoginMeans): Promise<Obtained> => {
+  const got = await tokenOf(login, means);
+  return got.ok ? ok(bearer(got.value)) : got;
+};

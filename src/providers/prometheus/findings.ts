@@ -1,0 +1,168 @@
+import type { Selector } from '../../promql/selectors.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import type { BoundQuery } from '../../rollout/model/sample.ts';
+import { wrongMatcher } from '../../rules/metrics/wrong-matcher.ts';
+import { nearest } from '../../util/nearest.ts';
+import type { Ask, LabelledSeries, QueryProblem } from './response.ts';
+import { REFUSED } from './response.ts';
+
+/** Long enough for a few scrapes at the usual intervals. */
+export const RAW_RANGE = '5m';
+const MOST_EXAMPLES = 3;
+const LONGEST_EXAMPLE = 200;
+
+export interface Checked {
+  readonly findings: readonly Finding[];
+  readonly notices?: readonly Finding[];
+  /** Raw series of stable, for the scrape interval. */
+  readonly raw: readonly LabelledSeries[];
+}
+
+export const whereOf = (query: BoundQuery): string => `metric "${query.metric}"`;
+
+export const errorOf = (query: BoundQuery, { code, message }: QueryProblem): Finding =>
+  code === 'metrics-unreachable'
+    ? {
+        severity: 'error',
+        code,
+        message: `The metrics store did not answer: ${message}.`,
+        where: 'prometheus',
+        advice: message.includes(REFUSED)
+          ? 'Give a valid token or tenant as `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`; for a Basic login, as at Grafana Cloud, `username: …` and `password: …`), or log in to the store of a cloud with `prometheus-login`.'
+          : null,
+      }
+    : {
+        severity: 'error',
+        code,
+        message: `The query cannot be used: ${message}.`,
+        where: whereOf(query),
+        advice: null,
+      };
+
+export const failed = (query: BoundQuery, problem: QueryProblem): Checked => ({
+  findings: [errorOf(query, problem)],
+  raw: [],
+});
+
+export interface Missing {
+  readonly text: string;
+  readonly advice: string;
+  /** Series that come later will not mend it. */
+  readonly isLasting?: boolean;
+}
+
+export const notFound = (query: BoundQuery, message: string, missing: readonly Missing[]): Finding => ({
+  severity: 'error',
+  code: 'metric-not-found',
+  message: [message, ...missing.map(({ text }) => text)].join(' '),
+  where: whereOf(query),
+  advice: [...new Set(missing.map(({ advice }) => advice))].join(' ') || null,
+  ...(missing.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' as const }),
+});
+
+/** Why a selector matches nothing: no such metric, one without such a label, or other values of it; and what there is. */
+export const explain = async (
+  ask: Ask,
+  query: BoundQuery,
+  { text, metric, labels }: Selector,
+  signal: AbortSignal,
+): Promise<Missing> => {
+  const unknownMetric = 'See that the name is right and that the pods are scraped.';
+  const nothing = { text: `${text} matches nothing.`, advice: unknownMetric };
+  if (metric === null) return nothing;
+  const name = JSON.stringify(metric);
+  const answer = await ask(`topk(${MOST_EXAMPLES}, {__name__=${name}})`, null, signal);
+  if (!answer.ok) return nothing;
+  const examples = answer.value.series.map((series) => series.labels);
+  if (examples.length === 0) {
+    const near = await nearMetric(ask, metric, signal);
+    const advice = near === null ? unknownMetric : `Did you mean ${JSON.stringify(near)}?`;
+    return { text: `There is no metric ${name}.`, advice };
+  }
+  if (isOfTheOtherArm(text, query))
+    return {
+      text: `${text} matches nothing: before and after the steps there is only one version.`,
+      advice:
+        'Let the query read one version: `max-increase`, or `requests` and `failures`, compare it with the other.',
+    };
+  const respelled = await otherBound(ask, text, signal);
+  if (respelled !== null) return respelled;
+  const unknown = labels.filter((label) => examples.every((example) => !Object.hasOwn(example, label)));
+  const wrong = unknown.length === 0 ? await wrongMatcher(ask, text, signal) : null;
+  if (wrong !== null)
+    return {
+      text: `${text} matches nothing, but the metric exists. ${wrong.text}`,
+      advice: wrong.instead === null ? adviceOnValues(query, text) : `Write ${wrong.instead}.`,
+      isLasting: wrong.instead !== null,
+    };
+  const without = unknown.length === 0 ? '' : ` Labels it does not have: ${unknown.join(', ')}.`;
+  return {
+    text: `${text} matches nothing, but the metric exists.${without} It has, for example: ${examples.map(labelText).join('; ')}.`,
+    advice: unknown.length > 0 ? 'Use the labels that the metric has.' : adviceOnValues(query, text),
+    isLasting: unknown.length > 0,
+  };
+};
+
+/** `pod!~"{{pods}}"` beside `pod=~"{{pods}}"`. */
+const isOfTheOtherArm = (selector: string, query: BoundQuery): boolean => {
+  const [, pods] = /pod\w*\s*!~\s*("[^"]+")/.exec(selector) ?? [];
+  return (
+    query.kind === 'measured' && pods !== undefined && query.query.replaceAll(/=~\s+/g, '=~').includes(`=~${pods}`)
+  );
+};
+
+const MOST_NAMES = 100;
+
+/** The metric that was probably meant: of the names that differ in one word, or go on, the nearest. */
+const nearMetric = async (ask: Ask, metric: string, signal: AbortSignal): Promise<string | null> => {
+  // Anything else would have to be escaped, and is rare in a name.
+  if (!/^\w{4,200}$/.test(metric)) return null;
+  const words = metric.split('_');
+  const alike = words.map((_, index) => words.with(index, '[^_]*').join('_'));
+  const names = JSON.stringify([`${metric}_.+`, `.+_${metric}`, ...(words.length > 1 ? alike : [])].join('|'));
+  const answer = await ask(`topk(${MOST_NAMES}, count by (__name__) ({__name__=~${names}}))`, null, signal);
+  if (!answer.ok) return null;
+  return nearest(
+    metric,
+    answer.value.series.flatMap(({ labels }) => labels['__name__'] ?? []),
+  );
+};
+
+/**
+ * Prometheus 3 stores `le="1.0"` where earlier ones have `le="1"`:
+ * https://prometheus.io/docs/prometheus/latest/migration/#le-and-quantile-label-values
+ */
+const otherBound = async (ask: Ask, text: string, signal: AbortSignal): Promise<Missing | null> => {
+  const [written = '', label = '', whole = '', zero] = /\b(le|quantile)\s*=\s*"(\d+)(\.0)?"/.exec(text) ?? [];
+  if (written === '') return null;
+  const other = `${label}="${whole}${zero === undefined ? '.0' : ''}"`;
+  const answer = await ask(
+    text.replace(written, () => other),
+    null,
+    signal,
+  );
+  if (!answer.ok || answer.value.series.length === 0) return null;
+  const both = `${label}=~"${whole}|${whole}[.]0"`;
+  return {
+    text: `${text} matches nothing: this store has ${other}.`,
+    advice: `Write ${both}, which every version of Prometheus understands.`,
+    isLasting: true,
+  };
+};
+
+/** What `{{arm}}` gives. Filled in with 0, a selector that no pod ever matches would let every version pass. */
+const BY_ARM = /=~?\s*"stable"/;
+
+const adviceOnValues = (query: BoundQuery, selector: string): string => {
+  if (BY_ARM.test(selector))
+    return 'Where no label says "stable" or "canary", select the pods of each version by `pod=~"{{pods}}"`.';
+  return query.kind === 'measured'
+    ? 'See that the values are right. A series that only appears with the first error can be filled in: `… or vector(0)`.'
+    : 'See that the values are right and that stable gets traffic.';
+};
+
+const labelText = (labels: Readonly<Record<string, string>>): string => {
+  const pairs = Object.entries(labels).filter(([name]) => name !== '__name__');
+  const text = `{${pairs.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(', ')}}`;
+  return text.length <= LONGEST_EXAMPLE ? text : `${text.slice(0, LONGEST_EXAMPLE - 1)}…`;
+};

@@ -1,0 +1,58 @@
+import type { MetricSource } from '../../ports/metrics-provider.ts';
+import { type BoundQuery, labelsOf, type Sample, type Series } from '../../rollout/model/sample.ts';
+import { createSelectors, type Selectors } from '../scrape/counters.ts';
+
+type Counted = BoundQuery & { readonly kind: 'counted' };
+
+/**
+ * A new version may count under other labels than stable: then `failures` finds none of it, however many there are. Where
+ * all of stable's series have the label that tells failures and none of the canary's has it, the canary's answer is none.
+ */
+export const heedingLabels = (source: MetricSource): MetricSource => {
+  const selectors = createSelectors();
+  return {
+    ...source,
+    sample: async (queries, from, to, signal) => {
+      const samples = await source.sample(queries, from, to, signal);
+      return samples.map((sample) => {
+        const query = queries.find(({ metric, arm }) => metric === sample.metric && arm === sample.arm);
+        const stable = samples.find(({ metric, arm }) => metric === sample.metric && arm === 'stable');
+        if (query?.kind !== 'counted' || sample.arm !== 'canary') return sample;
+        const lost = lostLabel(selectors, query, sample, stable);
+        return lost === null ? sample : unseen(sample, lost);
+      });
+    },
+  };
+};
+
+const lostLabel = (
+  selectors: Selectors,
+  { requests, failures }: Counted,
+  canary: Sample,
+  stable: Sample | undefined,
+): string | null => {
+  if (canary.kind !== 'counters' || stable?.kind !== 'counters' || canary.failures.length > 0) return null;
+  const [all, failed] = [selectors(requests), selectors(failures)];
+  if (!all.ok || !failed.ok || all.value.metric === null || all.value.metric !== failed.value.metric) return null;
+  // Those that `requests` has too are there, or there would be none.
+  const asked = failed.value.matchers.filter(
+    ({ text, matches }) => !matches('') && !all.value.matchers.some((one) => one.text === text),
+  );
+  const has = ({ label }: { readonly label: string }, { id }: Series): boolean => labelsOf(id).has(label);
+  const lost = asked.find(
+    (matcher) =>
+      stable.requests.length > 0 &&
+      stable.requests.every((one) => has(matcher, one)) &&
+      !canary.requests.some((one) => has(matcher, one)),
+  );
+  return lost?.label ?? null;
+};
+
+const unseen = ({ metric, arm }: Sample, label: string): Sample => ({
+  metric,
+  arm,
+  kind: 'error',
+  code: 'metric-invalid',
+  message: `the canary's series have no label \`${label}\`, by which \`failures\` are counted`,
+  retryAfterMs: null,
+});

@@ -1,0 +1,117 @@
+import { parser } from '@prometheus-io/lezer-promql';
+import { type Selector as Readable, readSelector } from '../../promql/scrape-selector.ts';
+import { type Selector, selectorsIn } from '../../promql/selectors.ts';
+import { FIXED } from '../../promql/status-matchers.ts';
+import { withoutFailures } from '../../promql/zero-fill.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import type { BoundQuery } from '../../rollout/model/sample.ts';
+import { emptyFailures, isError, joined, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
+import { codeOf } from '../../rules/metrics/shown.ts';
+import { catalogueOf } from './catalogue.ts';
+import { whereOf } from './findings.ts';
+import type { Ask, LabelledSeries } from './response.ts';
+
+const read = (text: string): Readable | null => {
+  const selector = readSelector(text);
+  return selector.ok ? selector.value : null;
+};
+
+const NOTHING: Unseen = { findings: [], notices: [] };
+
+/** Why stable has no series of `failures` while it has some of `requests`, if that is more than that nothing failed. */
+export const unseenFailures = async (
+  ask: Ask,
+  query: BoundQuery & { readonly kind: 'counted' },
+  signal: AbortSignal,
+): Promise<Unseen> => {
+  const [requests, failures] = [read(query.requests), read(query.failures)];
+  if (requests === null || failures === null) return NOTHING;
+  return unseen(catalogueOf(ask, signal), emptyFailures(query.metric, failures, requests));
+};
+
+/**
+ * Alerts have series while they are active, each with the labels of its own rule:
+ * https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/#inspecting-alerts-during-runtime
+ */
+const ALERTS: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_STATE'];
+
+/** The same of an expression that has a value all the same: `or vector(0)` or a comparison hides what is not there. */
+export const unseenInside = async (
+  ask: Ask,
+  query: BoundQuery & { readonly kind: 'measured' },
+  without: readonly Selector[],
+  signal: AbortSignal,
+): Promise<Unseen> => {
+  const texts = without.map(({ text }) => text);
+  const others = selectorsIn(query.query).flatMap(({ text }) => (texts.includes(text) ? [] : (read(text) ?? [])));
+  const catalogue = catalogueOf(ask, signal);
+  const found = texts.map(async (text) => {
+    const selector = mayBeEmpty(query.query, text, () => false) ? null : read(text);
+    if (selector === null || ALERTS.includes(selector.metric)) return NOTHING;
+    const what = `${codeOf(`${selector.metric}{…}`)} of the query`;
+    return unseen(catalogue, { metric: query.metric, what, effect: 'the query goes without it', selector, others });
+  });
+  const told = await Promise.all(found);
+  const canMatch = ({ text }: Selector): boolean => told[texts.indexOf(text)]?.findings.some(isError) !== true;
+  const standsIn = (part: string): boolean => !IS_ZERO.test(part) && selectorsIn(part).some(canMatch);
+  return joined(told.filter((_, index) => !mayBeEmpty(query.query, texts[index] ?? '', standsIn)));
+};
+
+/** `0 * sum(…)`: it fills in what is not there, as `vector(0)` does, and says nothing else. */
+const IS_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
+
+/**
+ * Selectors of failures that nothing fills in, nor can be. Stable has such series because it failed; a new version that never does
+ * gives no value, and would be rolled back for it. Series at zero are there from the beginning, on the canary too.
+ */
+export const onlyFailures = (
+  query: BoundQuery & { readonly kind: 'measured' },
+  series: readonly { readonly selector: Selector; readonly found: readonly LabelledSeries[] }[],
+): readonly Finding[] => {
+  const isOfFailures = ({ text }: Selector): boolean =>
+    read(text)?.matchers.some(
+      ({ label, matches }) =>
+        !FIXED.includes(label) && !['', '200', '2xx'].some(matches) && ['500', '503'].some(matches),
+    ) === true;
+  const filled = withoutFailures(query.query)?.selectors ?? [];
+  const open = series.filter(
+    ({ selector, found }) =>
+      found.length > 0 &&
+      !filled.includes(selector.text) &&
+      found.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
+      isOfFailures(selector) &&
+      !mayBeEmpty(query.query, selector.text, () => true),
+  );
+  return open.map(({ selector }) => ({
+    severity: 'warning',
+    code: 'metric-no-data',
+    message: `${codeOf(`${selector.metric}{…}`)} of the query selects failures only. A new version that never fails has none, so the query gives no value for it, and that is no pass.`,
+    where: whereOf(query),
+    advice: 'Fill it in: `(… or vector(0))`.',
+  }));
+};
+
+type Node = ReturnType<typeof parser.parse>['topNode'];
+
+/** Whether an expression is made for a selector that finds nothing: another one stands in for it, or its absence is asked for. */
+const mayBeEmpty = (expression: string, text: string, standsIn: (text: string) => boolean): boolean => {
+  const places: Node[] = [];
+  parser.parse(expression).iterate({
+    enter: ({ name, node, from, to }) => {
+      if (name === 'VectorSelector' && expression.slice(from, to) === text) places.push(node);
+    },
+  });
+  return places.every((place) => {
+    for (let node = place; node.parent !== null; node = node.parent) {
+      const { parent } = node;
+      const called = parent.getChild('FunctionIdentifier')?.firstChild?.name;
+      if (called === 'Absent' || called === 'AbsentOverTime') return true;
+      const [left, right] = [parent.firstChild, parent.lastChild];
+      const other = left !== null && left.from === node.from ? right : left;
+      if (parent.getChild('Unless') !== null && other === left) return true;
+      if (parent.getChild('Or') !== null && other !== null && standsIn(expression.slice(other.from, other.to)))
+        return true;
+    }
+    return false;
+  });
+};

@@ -1,0 +1,238 @@
+import { readSelector } from '../../promql/scrape-selector.ts';
+import { rangeOf, selectorsIn, sumOfHistogram } from '../../promql/selectors.ts';
+import { FIXED } from '../../promql/status-matchers.ts';
+import { withoutFailures } from '../../promql/zero-fill.ts';
+import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import type { Ms } from '../../util/units.ts';
+import { sampleArrivals } from './arrivals.ts';
+import type { Ask, LabelledSeries, QueryAnswer, QueryProblem } from './response.ts';
+import { RANGE_MESSAGE } from './response.ts';
+import { isUnscraped } from './scrape-targets.ts';
+import { boundOf, toBuckets, toSeries, withoutReplicas } from './series.ts';
+
+/**
+ * How far before `from` raw points are asked for, so that each series' last point before it is there. As long as
+ * Prometheus itself takes a series without new points to be alive.
+ */
+export const LOOKBACK_MS = 5 * 60_000;
+
+/** A histogram has a dozen series for each of a counter's, and `from` lies four scrapes back already. */
+const HISTOGRAM_LOOKBACK_MS = 60_000;
+
+/** History comes in such pieces: one answer of hours of raw points is more than a store gives. */
+const PIECE_MS = 10 * 60_000;
+/** Of one selector. Beyond it the older pieces are left out. */
+const MOST_POINTS = 500_000;
+
+type Counters = BoundQuery & { readonly kind: 'counted' | 'latency' };
+type Measured = BoundQuery & { readonly kind: 'measured' };
+
+/** Raw points of a selector, series for series. */
+type Raw = (selector: string) => Promise<QueryAnswer>;
+
+/** A whole tick of one query. */
+export const sampleQuery = (ask: Ask, query: BoundQuery, from: Ms, to: Ms, signal: AbortSignal): Promise<Sample> => {
+  if (query.kind === 'measured')
+    return query.counters === true || query.points === true
+      ? sampleArrivals(ask, query, { from, to, signal })
+      : sampleWithCut(ask, query, to, signal);
+  const lookback = query.kind === 'latency' ? HISTOGRAM_LOOKBACK_MS : LOOKBACK_MS;
+  const range = `${Math.max(0, Math.round(to - from)) + lookback}ms`;
+  const raw: Raw = (selector) => ask(rangeOf(selector, range), to, signal);
+  const sample = sampleCounters(query, raw, to - LOOKBACK_MS);
+  return query.kind === 'latency' ? withSums(query, raw, sample) : sample;
+};
+
+/** The mean latency says how large a slowdown is. A histogram without `_sum` is analysed by its buckets alone. */
+const withSums = async (
+  query: Counters & { readonly kind: 'latency' },
+  raw: Raw,
+  buckets: Promise<Sample>,
+): Promise<Sample> => {
+  const selector = sumOfHistogram(query.histogram);
+  const [sample, sums] = await Promise.all([buckets, selector === null ? null : raw(selector)]);
+  if (sample.kind !== 'buckets' || sums === null) return sample;
+  if (!sums.ok) return errorOf(query, sums.problem);
+  return sums.value.series.length === 0
+    ? sample
+    : { ...sample, sums: toSeries(sums.value.series, query.replicaLabels) };
+};
+
+/** Raw points from `from` to `to`, as far back as the store has them and they are not too many; nothing for a measured query. */
+export const historyOf = async (
+  ask: Ask,
+  query: BoundQuery,
+  from: Ms,
+  to: Ms,
+  signal: AbortSignal,
+): Promise<readonly Sample[]> =>
+  query.kind === 'measured'
+    ? []
+    : [await sampleCounters(query, (selector) => askBackwards(ask, selector, from, to, signal), from)];
+
+/** From the newest piece to the oldest. A piece that fails fails all: what is missing in between would be taken for silence. */
+const askBackwards = async (
+  ask: Ask,
+  selector: string,
+  from: Ms,
+  to: Ms,
+  signal: AbortSignal,
+): Promise<QueryAnswer> => {
+  const found: LabelledSeries[] = [];
+  let points = 0;
+  for (let end = Math.round(to); end > from && points < MOST_POINTS; end -= PIECE_MS) {
+    const length = Math.min(PIECE_MS, Math.round(end - from));
+    const answer = await ask(rangeOf(selector, `${length}ms`), end, signal);
+    if (!answer.ok) return answer;
+    for (const series of answer.value.series) {
+      found.push(series);
+      points += series.points.length;
+    }
+  }
+  return { ok: true, value: { type: 'matrix', series: found } };
+};
+
+const sampleCounters = (query: Counters, raw: Raw, oldest: Ms): Promise<Sample> =>
+  query.kind === 'counted' ? sampleCounted(query, raw, oldest) : sampleLatency(query, raw, oldest);
+
+const errorOf = ({ metric, arm }: BoundQuery, { code, message, retryAfterMs }: QueryProblem): Sample => ({
+  metric,
+  arm,
+  kind: 'error',
+  code,
+  message,
+  retryAfterMs,
+});
+
+const invalid = (query: BoundQuery, message: string): Sample =>
+  errorOf(query, { code: 'metric-invalid', message, retryAfterMs: null });
+
+/** Raw points of both selectors. A selector of failures that matches nothing means that there were none. */
+const sampleCounted = async (query: Counters & { readonly kind: 'counted' }, raw: Raw, oldest: Ms): Promise<Sample> => {
+  const { metric, arm, replicaLabels } = query;
+  const [requests, failures] = await Promise.all([raw(query.requests), raw(query.failures)]);
+  if (!requests.ok) return errorOf(query, requests.problem);
+  if (!failures.ok) return errorOf(query, failures.problem);
+  const counted = toSeries(requests.value.series, replicaLabels, query.named);
+  return (
+    missing(query, counted, oldest) ?? {
+      metric,
+      arm,
+      kind: 'counters',
+      requests: counted,
+      failures: toSeries(failures.value.series, replicaLabels),
+    }
+  );
+};
+
+export const NO_BOUNDS_MESSAGE =
+  'the series have no label `le`: they are not the `_bucket` series of a classic histogram';
+
+const sampleLatency = async (query: Counters & { readonly kind: 'latency' }, raw: Raw, oldest: Ms): Promise<Sample> => {
+  const { metric, arm, histogram, replicaLabels } = query;
+  const answer = await raw(histogram);
+  if (!answer.ok) return errorOf(query, answer.problem);
+  const { series } = answer.value;
+  if (series.length > 0 && series.every(({ labels }) => boundOf(labels) === null)) {
+    return invalid(query, NO_BOUNDS_MESSAGE);
+  }
+  const buckets = toBuckets(series, replicaLabels);
+  return missing(query, buckets, oldest) ?? { metric, arm, kind: 'buckets', buckets };
+};
+
+/** Why there is nothing to count: no series, or none with a point since `oldest`. */
+const missing = (
+  { metric, arm }: BoundQuery,
+  series: readonly { readonly points: LabelledSeries['points'] }[],
+  oldest: Ms,
+): Sample | null => {
+  if (series.length === 0) return { metric, arm, kind: 'no-data', why: 'empty' };
+  const isFresh = series.some(({ points }) => (points.at(-1)?.[0] ?? 0) >= oldest);
+  return isFresh ? null : { metric, arm, kind: 'no-data', why: 'stale' };
+};
+
+/** Only where the store has something to leave out: a shorter range also changes a rate, which is taken over all of it. */
+const sampleWithCut = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
+  const { cut } = query;
+  if (query.needsTarget === true && (await isUnscraped(ask, query.targets ?? [], to, signal)))
+    return { metric: query.metric, arm: query.arm, kind: 'no-data', why: 'empty' };
+  const sample = await sampleMeasured(ask, query, to, signal);
+  if (cut === undefined || sample.kind !== 'value') return sample;
+  const counts = cut.earlier.map((range) => `count(count_over_time(${range}))`);
+  const earlier = await ask(counts.join(' or '), cut.at, signal);
+  if (!earlier.ok) return { ...sample, cut: errorOf(query, earlier.problem) };
+  if (earlier.value.series.length === 0) return sample;
+  return { ...sample, cut: await sampleMeasured(ask, { ...query, query: cut.query }, to, signal) };
+};
+
+const sampleMeasured = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
+  const sample = await measuredOnce(ask, query, to, signal);
+  if (sample.kind !== 'no-data' || sample.why !== 'empty') return sample;
+  const filled = withoutFailures(query.query);
+  if (filled === null) return (await withoutSuccesses(ask, query, to, signal)) ?? sample;
+  const [again, ...failures] = await Promise.all([
+    measuredOnce(ask, { ...query, query: filled.query }, to, signal),
+    ...filled.selectors.map((selector) => ask(selector, to, signal)),
+  ]);
+  // A series that has just begun has no rate yet, and is a failure all the same.
+  const isNone = failures.every((answer) => answer.ok && answer.value.series.length === 0);
+  if (again.kind === 'no-data' && again.why === 'several') return again;
+  if (again.kind !== 'value' || !isNone) return sample;
+  const assumed = `there are requests, and no series of ${filled.shown.join(' and ')}: that is counted as no failures`;
+  return { ...again, assumed };
+};
+
+/** Of `r{code!~"5.."}` before `r`: that part, and the same as `r{code!=""}`; null: the query has other selectors. */
+const partOfAll = (query: string): { readonly part: string; readonly all: string; readonly shown: string } | null => {
+  const selectors = selectorsIn(query);
+  const [part, all] = selectors.map(({ text }) => readSelector(text));
+  const text = selectors[0]?.text ?? '';
+  if (selectors.length !== 2 || !part?.ok || !all?.ok || part.value.metric !== all.value.metric) return null;
+  const own = part.value.matchers.filter(
+    ({ label, operator, value }) =>
+      !all.value.matchers.some((one) => one.label === label && one.operator === operator && one.value === value),
+  );
+  if (own.length === 0 || own.some(({ label }) => FIXED.includes(label))) return null;
+  return {
+    part: text,
+    all: own.reduce((each, { text, label }) => each.replace(text, () => `${label}!=""`), text),
+    shown: `${part.value.metric ?? ''}{${own.map(({ text }) => text).join(', ')}}`,
+  };
+};
+
+/**
+ * A version that fails every request has no series of successes, and its share of them no value: its users would wait for
+ * `no-data-timeout`. It is a share where all codes in place of the successes give 1, or 100. null: that is not the case.
+ */
+export const withoutSuccesses = async (
+  ask: Ask,
+  query: Measured,
+  to: Ms | null,
+  signal: AbortSignal,
+): Promise<Sample | null> => {
+  const share = query.failsAtZero === true ? partOfAll(query.query) : null;
+  if (share === null) return null;
+  const [whole, successes] = await Promise.all([
+    measuredOnce(ask, { ...query, query: query.query.replaceAll(share.part, () => share.all) }, to, signal),
+    ask(share.part, to, signal),
+  ]);
+  const isNone = successes.ok && successes.value.series.length === 0;
+  if (!isNone || whole.kind !== 'value' || ![1, 100].some((all) => Math.abs(whole.value - all) < 1e-6)) return null;
+  const assumed = `there are requests, and no series of ${share.shown}: that is counted as no successes`;
+  return { ...whole, value: 0, assumed };
+};
+
+const measuredOnce = async (ask: Ask, query: Measured, to: Ms | null, signal: AbortSignal): Promise<Sample> => {
+  const { metric, arm } = query;
+  const answer = await ask(query.query, to, signal);
+  if (!answer.ok) return errorOf(query, answer.problem);
+  if (answer.value.type === 'matrix') return invalid(query, RANGE_MESSAGE);
+  const [only, ...others] = withoutReplicas(answer.value.series, query.replicaLabels);
+  if (others.length > 0) return { metric, arm, kind: 'no-data', why: 'several' };
+  const point = only?.points[0];
+  if (point === undefined) return { metric, arm, kind: 'no-data', why: 'empty' };
+  const [at, value] = point;
+  return Number.isFinite(value)
+    ? { metric, arm, kind: 'value', value, at }
+    : { metric, arm, kind: 'no-data', why: 'nan' };
+};

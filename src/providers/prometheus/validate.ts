@@ -1,0 +1,298 @@
+import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
+import type { SourceCheck } from '../../ports/metrics-provider.ts';
+import { rangeOf, scalarsIn, selectorsIn, shortestRange } from '../../promql/selectors.ts';
+import { withoutFailures } from '../../promql/zero-fill.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import type { BoundQuery } from '../../rollout/model/sample.ts';
+import { recordedRatesIn } from '../../rules/metrics/gauges.ts';
+import { nothingLeftOut, successesLeftIn } from '../../rules/metrics/ineffective-matcher.ts';
+import { beyondLastBucket } from '../../rules/metrics/last-bucket.ts';
+import { towardsOneNumber } from '../../rules/metrics/several-series.ts';
+import type { Ms } from '../../util/units.ts';
+import { type Checked, errorOf, explain, failed, notFound, RAW_RANGE, whereOf } from './findings.ts';
+import { onlyFailures, unseenFailures, unseenInside } from './missing-failures.ts';
+import { type Ask, type LabelledSeries, RANGE_MESSAGE } from './response.ts';
+import { withoutSuccesses } from './sample.ts';
+import { firstSeries } from './scrape-targets.ts';
+import { withoutReplicas } from './series.ts';
+import { checkLatency } from './validate-latency.ts';
+
+/** Raw points are read whole each time: more often than this they would weigh more on the store than they tell. */
+const PACE_MS = 5_000;
+
+/** Asks every query once at the store's own now. An unreachable store is one finding, however many queries there are. */
+export const checkQueries = async (
+  ask: Ask,
+  queries: readonly BoundQuery[],
+  signal: AbortSignal,
+): Promise<SourceCheck> => {
+  const checked = await Promise.all(queries.map((query) => checkQuery(ask, query, signal)));
+  const intervals = checked.flatMap(({ raw }) => scrapeInterval(raw) ?? []);
+  const vain = queries.flatMap((query, index) =>
+    beyondLastBucket(query, checked[index]?.raw ?? [], queries.length === 1),
+  );
+  return {
+    findings: withoutRepeats([...checked.flatMap(({ findings }) => findings), ...vain]),
+    notices: checked.flatMap(({ notices = [] }) => notices),
+    // The slowest of them: no query may look at less than four scrapes.
+    scrapeIntervalMs: intervals.length === 0 ? null : Math.max(...intervals),
+    paceMs: PACE_MS,
+  };
+};
+
+const NO_FINDINGS = { findings: [], notices: [] } as const;
+
+const checkQuery = async (ask: Ask, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
+  const checked = await checkKind(ask, query, signal);
+  if (query.kind === 'measured') {
+    const others = checked.raw.length === 0 ? (query.targets ?? []) : [];
+    const scraped = await firstSeries(
+      ask,
+      others.map((one) => rangeOf(one, RAW_RANGE)),
+      null,
+      signal,
+    );
+    return { ...checked, raw: [...checked.raw, ...(scraped ?? [])] };
+  }
+  return { ...checked, findings: [...checked.findings, ...recordedRatesIn(query)] };
+};
+
+const checkKind = (ask: Ask, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
+  switch (query.kind) {
+    case 'counted':
+      return checkCounted(ask, query, signal);
+    case 'latency':
+      return checkLatency(ask, query, signal);
+    case 'measured':
+      return checkMeasured(ask, query, signal);
+  }
+};
+
+const withoutRepeats = (findings: readonly Finding[]): readonly Finding[] => [
+  ...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values(),
+];
+
+/** Failures that match nothing are no finding where they could: there may have been none yet. */
+const checkCounted = async (
+  ask: Ask,
+  query: BoundQuery & { readonly kind: 'counted' },
+  signal: AbortSignal,
+): Promise<Checked> => {
+  const [requests, failures] = await Promise.all([
+    ask(rangeOf(query.requests, RAW_RANGE), null, signal),
+    ask(rangeOf(query.failures, RAW_RANGE), null, signal),
+  ]);
+  const problems = [requests, failures].flatMap((answer) => (answer.ok ? [] : [errorOf(query, answer.problem)]));
+  if (!requests.ok || problems.length > 0) return { findings: problems, raw: [] };
+  const raw = requests.value.series;
+  if (raw.length > 0) return { ...(isEmpty(failures) ? await unseenFailures(ask, query, signal) : NO_FINDINGS), raw };
+  const missing = await Promise.all(
+    selectorsIn(query.requests).map((selector) => explain(ask, query, selector, signal)),
+  );
+  return { findings: [notFound(query, '`requests` has no data for stable.', missing)], raw: [] };
+};
+
+const checkMeasured = async (
+  ask: Ask,
+  query: BoundQuery & { readonly kind: 'measured' },
+  signal: AbortSignal,
+): Promise<Checked> => {
+  const selectors = selectorsIn(query.query);
+  const [answer, ...raw] = await Promise.all([
+    askMeasured(ask, query.query, signal),
+    ...selectors.map((selector) => ask(rangeOf(selector.text, RAW_RANGE), null, signal)),
+  ]);
+  if (!answer.ok) return failed(query, answer.problem);
+  const { type } = answer.value;
+  if (type === 'matrix') return failed(query, { code: 'metric-invalid', message: RANGE_MESSAGE, retryAfterMs: null });
+  const found = raw.flatMap((one) => (one.ok ? one.value.series : []));
+  const series = withoutReplicas(answer.value.series, query.replicaLabels);
+  if (series.length > 1) return { findings: [several(query, series)], raw: found };
+  const value = series[0]?.points[0]?.[1];
+  const without = selectors.filter((_, index) => isEmpty(raw[index]));
+  if (value !== undefined) {
+    const hidden = without.length === 0 ? NO_FINDINGS : await unseenInside(ask, query, without, signal);
+    const read = raw.map((one) => (one.ok ? one.value.series : []));
+    const failures = onlyFailures(
+      query,
+      selectors.map((selector, index) => ({ selector, found: read[index] ?? [] })),
+    );
+    const ofMatchers = value > (query.limits?.max ?? value) ? [nothingLeftOut, successesLeftIn] : [nothingLeftOut];
+    const vain = selectors.flatMap(({ text }, at) =>
+      ofMatchers.flatMap((of) => of(whereOf(query), text, read[at] ?? [])),
+    );
+    const odd = Number.isFinite(value)
+      ? [...beyondLimits(query, value), ...nothingToIncrease(query, value)]
+      : [(await scalarOfSeveral(ask, query, signal)) ?? notANumber(query, value)];
+    return { ...hidden, findings: [...odd, ...hidden.findings, ...failures, ...vain], raw: found };
+  }
+  const missing = await Promise.all(without.map((selector) => explain(ask, query, selector, signal)));
+  const message = 'The query has no data for stable.';
+  if (missing.length > 0)
+    return { findings: [await orFailing(ask, query, notFound(query, message, missing), signal)], raw: found };
+  const isNew = found.length > 0 && found.every(({ points }) => points.length < 2);
+  const short = isNew ? null : shortRange(query, found);
+  return { findings: [isNew ? tooNew(query, message) : (short ?? nothingJoined(query, message))], raw: found };
+};
+
+/** A stable without any success looks like a code that is mistyped. Either way no canary passes without successes. */
+const orFailing = async (
+  ask: Ask,
+  query: BoundQuery & { readonly kind: 'measured' },
+  finding: Finding,
+  signal: AbortSignal,
+): Promise<Finding> => {
+  if ((query.limits?.min ?? 0) <= 0) return finding;
+  if ((await withoutSuccesses(ask, { ...query, failsAtZero: true }, null, signal)) === null) return finding;
+  return {
+    ...finding,
+    message: `${finding.message} Either stable fails every request, or that is not how its successes are told.`,
+    advice: [finding.advice, 'A version without successes is rolled back.'].filter(Boolean).join(' '),
+    allow: METRIC_ALLOWANCES.failing,
+  };
+};
+
+/** Without failures there may be no value, and yet requests: as it is sampled later. */
+const askMeasured: (...of: [ask: Ask, query: string, signal: AbortSignal]) => ReturnType<Ask> = async (
+  ask,
+  query,
+  signal,
+) => {
+  const answer = await ask(query, null, signal);
+  const filled = isEmpty(answer) ? withoutFailures(query) : null;
+  if (filled === null) return answer;
+  const again = await ask(filled.query, null, signal);
+  return again.ok ? again : answer;
+};
+
+const isEmpty = (answer: Awaited<ReturnType<Ask>> | undefined): boolean =>
+  answer?.ok === true && answer.value.series.length === 0;
+
+const several = (query: BoundQuery & { readonly kind: 'measured' }, series: readonly LabelledSeries[]): Finding => ({
+  severity: 'error',
+  code: 'metric-invalid',
+  message: `The query gives ${series.length} series for stable where one number is needed.`,
+  where: whereOf(query),
+  advice: `${towardsOneNumber(query.query)}. They differ in: ${differingLabels(series).join(', ') || 'nothing but time'}.`,
+});
+
+/** At most ten, so that hostile labels do not flood a report. */
+const differingLabels = (series: readonly LabelledSeries[]): readonly string[] => {
+  const names = [...new Set(series.flatMap(({ labels }) => Object.keys(labels)))];
+  return names.filter((name) => new Set(series.map(({ labels }) => labels[name])).size > 1).slice(0, 10);
+};
+
+/** No reason to refuse: the new version may be the cure. */
+const beyondLimits = (query: BoundQuery & { readonly kind: 'measured' }, value: number): readonly Finding[] => {
+  const { min = null, max = null } = query.limits ?? {};
+  const limit = max !== null && value > max ? `above \`max: ${max}\`` : null;
+  const beyond = min !== null && value < min ? `below \`min: ${min}\`` : limit;
+  if (beyond === null) return [];
+  return [
+    {
+      severity: 'warning',
+      code: 'metric-failed',
+      message: `Stable itself is beyond the limit: ${Number(value.toPrecision(3))} is ${beyond}, and a version like it will be rolled back.`,
+      where: whereOf(query),
+      advice: 'See that the limit is right, and in the unit that the query gives.',
+    },
+  ];
+};
+
+/** A version that fails would keep its users meanwhile. */
+const nothingToIncrease = (query: BoundQuery & { readonly kind: 'measured' }, value: number): readonly Finding[] => {
+  const { max = null, maxIncrease = null } = query.limits ?? {};
+  if (value !== 0 || max !== null || maxIncrease === null) return [];
+  return [
+    {
+      severity: 'warning',
+      code: 'metric-no-data',
+      message:
+        "Stable's value is 0, of which `max-increase` can take no share: a version above 0 keeps its weight until `no-data-timeout`, however bad it is.",
+      where: whereOf(query),
+      advice: 'Add `max`, which holds at once; for failures, `requests` and `failures` compare without a limit.',
+    },
+  ];
+};
+
+/** It is NaN whatever the traffic: https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar */
+const scalarOfSeveral = async (
+  ask: Ask,
+  query: BoundQuery & { readonly kind: 'measured' },
+  signal: AbortSignal,
+): Promise<Finding | null> => {
+  const answers = await Promise.all(scalarsIn(query.query).map((inner) => ask(inner, null, signal)));
+  const most = Math.max(...answers.map((answer) => (answer.ok ? answer.value.series.length : 0)));
+  if (most < 2) return null;
+  return {
+    severity: 'error',
+    code: 'metric-invalid',
+    message: `The query gives NaN for stable: \`scalar\` is given ${most} series, and makes a number of one only.`,
+    where: whereOf(query),
+    advice: 'Add them up first: scalar(sum(…)).',
+  };
+};
+
+const notANumber = (query: BoundQuery, value: number): Finding => ({
+  severity: 'warning',
+  code: 'metric-not-found',
+  message: `The query gives ${value} for stable now, which counts as no data.`,
+  where: whereOf(query),
+  advice: 'Without traffic on stable a ratio or quantile has no value. See that there is traffic during the rollout.',
+});
+
+/** `rate` and its like give nothing for one sample. */
+const tooNew = (query: BoundQuery, message: string): Finding => ({
+  severity: 'error',
+  code: 'metric-not-found',
+  message: `${message} The store has read each of stable's pods only once so far, and a rate needs two samples.`,
+  where: whereOf(query),
+  advice: 'Run again when stable has been scraped a few times.',
+  passes: 'soon',
+});
+
+/** Two samples make a rate: a range that begins after the last but one gives nothing, now and later. */
+const shortRange = (
+  query: BoundQuery & { readonly kind: 'measured' },
+  raw: readonly LabelledSeries[],
+): Finding | null => {
+  const interval = scrapeInterval(raw);
+  const range = shortestRange(query.query);
+  if (interval === null || range === null || range.ms >= 2 * interval) return null;
+  return {
+    severity: 'error',
+    code: 'metric-not-found',
+    message: `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000} s, and a rate needs two samples.`,
+    where: whereOf(query),
+    advice: 'Write [{{window}}], which is at least four scrapes long.',
+  };
+};
+
+const nothingJoined = (query: BoundQuery, message: string): Finding => ({
+  severity: 'error',
+  code: 'metric-not-found',
+  message: `${message} Its metrics have series, but the expression leaves none of them.`,
+  where: whereOf(query),
+  advice: 'See that both sides of an operator have the same labels; a comparison in a query filters values away.',
+});
+
+/** As many gaps make a median of them trustworthy. */
+const ENOUGH_GAPS = 3;
+
+/**
+ * The time between two points of the slowest series; null when no series has two. A scrape that was missed makes a gap
+ * longer, never shorter: of series with few points the shortest gap counts.
+ */
+const scrapeInterval = (series: readonly LabelledSeries[]): Ms | null => {
+  const gaps = series.map(({ points }) => gapsOf(points));
+  const medians = gaps.filter((one) => one.length >= ENOUGH_GAPS).map((one) => one[Math.floor(one.length / 2)] ?? 0);
+  if (medians.length > 0) return medians.reduce((slowest, one) => Math.max(slowest, one));
+  const shortest = gaps.flatMap((one) => one[0] ?? []);
+  return shortest.length === 0 ? null : shortest.reduce((least, one) => Math.min(least, one));
+};
+
+/** Ascending. */
+const gapsOf = (points: LabelledSeries['points']): readonly Ms[] => {
+  const gaps = points.slice(1).map(([at], index) => at - (points[index]?.[0] ?? at));
+  return gaps.filter((gap) => gap > 0).sort((a, b) => a - b);
+};

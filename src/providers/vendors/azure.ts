@@ -1,0 +1,99 @@
+import { z } from 'zod';
+import type { CountStore } from '../../ports/count-provider.ts';
+import type { StoreQuery } from '../../rollout/model/provider-kind.ts';
+import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import { ok } from '../../util/units.ts';
+import { IDENTIFIER, iso, json, partial, podSetting } from './parts.ts';
+
+/** MicrosoftDocs/azure-monitor-docs at 498534b, articles/azure-monitor/logs/api/response-format.md. The columns are those of `project`. */
+const answer = () => {
+  const row = z.tuple([z.number(), z.string().nullable(), z.string(), z.union([z.number(), z.string()]).nullable()]);
+  return z.object({
+    error: z.object({ message: z.string() }).optional(),
+    tables: z.tuple([z.object({ rows: z.array(row) })], z.unknown()),
+  });
+};
+
+const QUOTES = `"'`;
+const SUMMARIZE = /\|\s*summarize\s+(?:\w+\s*=\s*)?([^|]+)$/;
+
+/** `arg_max` and its kin pick one of the rows, which is how duplicates are removed. */
+const AGGREGATES = /\|\s*(?:summarize(?!\s+(?:arg_max|arg_min|take_any)\b)|count|take|limit|top)\b/;
+
+/** Without subqueries, which may aggregate. */
+const outermost = (text: string): string => {
+  const rest = text.replace(/\([^()]*\)/g, ' ');
+  return rest === text ? text : outermost(rest);
+};
+
+/** A row of Application Insights stands for `ItemCount` requests where it samples. */
+const asked = ({ text, use }: StoreQuery, seconds: number, pod: string | undefined): string => {
+  const by = `by Bucket_ = bin(TimeGenerated, ${seconds}s)`;
+  if (use === 'count')
+    return `${text}\n| extend Items_ = column_ifexists("ItemCount", 1), Pod_ = tostring(${pod || '""'}) | summarize Value_ = sum(Items_) ${by}, Pod_`;
+  const found = SUMMARIZE.exec(outsideQuotes(text, QUOTES));
+  return `${text.slice(0, found?.index)}\n| summarize Value_ = ${text.slice(-(found?.[1]?.length ?? 0))}\n${by} | extend Pod_ = ""`;
+};
+
+export const azure: CountStore = {
+  name: 'azure',
+  title: 'Azure Monitor',
+  bucketMs: 30_000,
+  finestMs: 10_000,
+  delayMs: 120_000,
+  language: {
+    quotes: QUOTES,
+    pattern: {
+      within: /\bmatches\s+regex\s+@?["']([^"']*)$/,
+      isWhole: false,
+      example: 'AppRoleInstance matches regex "{{pods}}"',
+    },
+    partly: /\b(?:has|hasprefix|has_any|contains|startswith|search)(?:_cs)?\s*\(?@?["']$/,
+  },
+  settings: {
+    workspace: {
+      example: '0b5e7c1a-3f52-4d8e-9a61-7c2d4e8f1b30',
+      form: /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i,
+    },
+    pod: podSetting('AppRoleInstance', IDENTIFIER),
+  },
+  url: () => 'https://api.loganalytics.azure.com',
+  login: { cloud: 'azure', resource: 'https://api.loganalytics.io' },
+  perRequest: 20,
+  emptyHint:
+    'With OpenTelemetry, `AppRoleInstance` may be a random ID until you set `k8s.pod.name` in `OTEL_RESOURCE_ATTRIBUTES`',
+  problemOf: ({ text, use }) => {
+    const plain = outsideQuotes(text, QUOTES);
+    if (/;|\bago\s*\(/.test(plain)) return 'must be one expression without `let` or `ago`: the time is added';
+    if (use === 'count')
+      return AGGREGATES.test(outermost(plain))
+        ? 'must give the rows themselves, such as `AppRequests | where Success == false`: they are counted here'
+        : null;
+    return /\bby\b/.test(SUMMARIZE.exec(plain)?.[1] ?? 'by')
+      ? 'must end in one aggregation without `by`, such as `| summarize percentile(DurationMs, 99)`'
+      : null;
+  },
+  ask: ({ queries, from, to, bucketMs, settings: { workspace, pod } }) => {
+    const tables = queries.map(
+      (query, index) =>
+        `(${asked(query, bucketMs / 1000, pod)} | project Query_ = ${index}, Pod_, Bucket_, Value_ = todouble(Value_))`,
+    );
+    const query = `union ${tables.join(',\n')}\n| project Query_, Pod_, Bucket_, Value_`;
+    return { path: `/v1/workspaces/${workspace}/query`, body: json({ query, timespan: `${iso(from)}/${iso(to)}` }) };
+  },
+  read: (body) => {
+    const {
+      error,
+      tables: [{ rows }],
+    } = answer().parse(JSON.parse(body));
+    if (error !== undefined) return partial(error.message);
+    return ok(
+      rows.map(([query, pod, at, value]) => ({
+        query,
+        pod,
+        at: Date.parse(at),
+        value: value === null ? null : Number(value),
+      })),
+    );
+  },
+};

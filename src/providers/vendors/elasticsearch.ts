@@ -1,0 +1,158 @@
+import { z } from 'zod';
+import type { CountStore, Row, StoreQuestion } from '../../ports/count-provider.ts';
+import type { StoreQuery } from '../../rollout/model/provider-kind.ts';
+import { ok } from '../../util/units.ts';
+import { invalid, json, labelOf, partial, podSetting } from './parts.ts';
+
+const answer = () =>
+  z.object({
+    timed_out: z.boolean(),
+    _shards: z.object({ total: z.number(), successful: z.number(), failed: z.number() }),
+    _clusters: z.object({ total: z.number(), successful: z.number() }).optional(),
+    aggregations: z.record(z.string(), z.unknown()).default({}),
+  });
+
+const aggregation = () => {
+  const value = z.number().nullable();
+  const bucket = z.object({
+    key: z.number(),
+    doc_count: z.number(),
+    number: z.object({ value: value.optional(), values: z.record(z.string(), value).optional() }).optional(),
+    pods: z
+      .object({
+        buckets: z.array(z.object({ key: z.string(), doc_count: z.number() })),
+        sum_other_doc_count: z.number(),
+      })
+      .optional(),
+  });
+  return z.object({ times: z.object({ buckets: z.array(bucket) }) });
+};
+
+const VALUE = /^(avg|min|max|sum|p\d+(?:\.\d+)?)\(([\w.@-]+)\)\s+where\s+(.+)$/is;
+const MOST_PODS = 1_000;
+
+/** Without phrases, regular expressions and groups of bounds such as `status:(>=500 <600)`. */
+const operatorsOf = (text: string): string =>
+  text.replace(/"(?:\\.|[^"\\])*"|(?<=:)\/(?:\\.|[^/\\])*\/|(?<=:)\(\s*\+?[<>][^()]*\)/g, '""');
+
+const within = ({ text, use }: StoreQuery, pod: string | undefined): object => {
+  if (use === 'count') return pod ? { pods: { terms: { field: pod, size: MOST_PODS, missing: '' } } } : {};
+  const [, name = '', field] = VALUE.exec(text) ?? [];
+  return {
+    number: /^p/i.test(name)
+      ? { percentiles: { field, percents: [Number(name.slice(1))] } }
+      : { [name.toLowerCase()]: { field } },
+  };
+};
+
+/**
+ * In a field of text `checkout` finds `checkout-canary`, word by word. The store refuses to aggregate such a field and says
+ * to take a keyword, so each field that tells the versions apart is aggregated.
+ */
+const keywords = (written: string): object =>
+  Object.fromEntries(
+    [...written.matchAll(/((?:[\w.@]|\\.|(?<=\w)-)+):\s*\(?["/]?[\w.-]*\{\{\s*(?:deployment|service|pods)\b/g)].map(
+      ([, field = ''], index) => [`keyword${index}`, { terms: { field: field.replaceAll('\\', ''), size: 1 } }],
+    ),
+  );
+
+const search = ({ queries, from, to, bucketMs, settings: { pod, time = '' } }: StoreQuestion): object => {
+  const filters = queries.map(({ text, use }) => ({
+    query_string: { query: use === 'count' ? text : VALUE.exec(text)?.[3], default_operator: 'AND' },
+  }));
+  const histogram = { field: time, fixed_interval: `${bucketMs / 1000}s`, min_doc_count: 1 };
+  const aggs = queries.map((query, index) => [
+    labelOf(index),
+    {
+      filter: filters[index],
+      aggs: { times: { date_histogram: histogram, aggs: within(query, pod) }, ...keywords(query.written) },
+    },
+  ]);
+  const range = { [time]: { gte: from, lt: to, format: 'epoch_millis' } };
+  return { size: 0, query: { range }, aggs: Object.fromEntries(aggs) };
+};
+
+export const elasticsearch: CountStore = {
+  name: 'elasticsearch',
+  title: 'Elasticsearch',
+  bucketMs: 10_000,
+  finestMs: 1_000,
+  delayMs: 30_000,
+  language: {
+    quotes: '"',
+    bare: (name) => name.replace(/[-/]/g, '\\$&'),
+    pattern: { within: /:\s*\/([^/\s"]*)$/, isWhole: true, example: 'kubernetes.pod.name:/{{pods}}/' },
+    partly: /(?:^|[^:\s]\s+)\(*"?$/,
+  },
+  settings: {
+    index: { example: 'logs-*', form: /^(?!\.+$)[\w.*,:-]+$/ },
+    time: { example: 'timestamp', form: /^[\w.@-]+$/, default: '@timestamp' },
+    pod: podSetting('kubernetes.pod.name'),
+  },
+  inCluster: true,
+  // As a GET, more would not fit into the 4 KB of a request line.
+  perRequest: 4,
+  problemOf: ({ text, use }) => {
+    if (/^\{\s*"/.test(text))
+      return 'must be a query string of Lucene, such as `kubernetes.pod.name:/{{pods}}/ AND status:>=500`';
+    if (/(?:^|[\s(])[\w.@-]+(?<!\b(?:AND|OR|NOT))\s*[<>]/.test(operatorsOf(text)))
+      return "a comparison without a colon is Kibana's language, and would find nothing; in Lucene's write `status:>=500`";
+    return use === 'count' || VALUE.test(text)
+      ? null
+      : 'write `avg`, `min`, `max`, `sum` or a percentile of a field, such as `p99(duration) where kubernetes.pod.name:/{{pods}}/`';
+  },
+  warningOf: ({ text }) =>
+    /\s(?:and|or|not)\s/.test(operatorsOf(text))
+      ? 'Lucene searches for lower-case `and`, `or` and `not` as words, so the query may find nothing. For operators write `AND`, `OR` and `NOT`'
+      : null,
+  ask: (question) => {
+    const [path, body] = [`/${question.settings['index']}/_search`, json(search(question))];
+    return question.isProxied
+      ? {
+          path,
+          parameters: [
+            ['source', body.text],
+            ['source_content_type', body.type],
+          ],
+        }
+      : { path, body };
+  },
+  read: (body, { queries }) => {
+    const { timed_out: isLate, _shards: shards, _clusters: clusters, aggregations } = answer().parse(JSON.parse(body));
+    if (shards.total === 0) return invalid('no index has the name that `index` in `store-settings` gives');
+    if (shards.failed > 0) return partial(`${shards.failed} of ${shards.total} shards failed`);
+    // OpenSearch 2.19.1 counts an unassigned shard as neither successful nor failed. Skipped shards count as successful.
+    if (shards.successful < shards.total)
+      return partial(`${shards.total - shards.successful} of ${shards.total} shards are unavailable`);
+    if (isLate) return partial('the search timed out');
+    // The others are skipped, partial, failed or running: `ClusterStatistics` of elastic/elasticsearch-specification.
+    if (clusters !== undefined && clusters.successful < clusters.total)
+      return partial(`only ${clusters.successful} of ${clusters.total} clusters answered in full`);
+    const shape = aggregation();
+    const buckets = queries.flatMap((_, query) =>
+      shape.parse(aggregations[labelOf(query)]).times.buckets.map((one) => ({ ...one, query })),
+    );
+    if (buckets.some(({ pods }) => pods?.sum_other_doc_count)) return partial(`there are more than ${MOST_PODS} pods`);
+    return ok(
+      buckets.flatMap(({ query, key: at, doc_count: all, number, pods }): readonly Row[] => {
+        if (pods !== undefined)
+          return pods.buckets.map(({ key, doc_count: value }) => ({ query, pod: key, at, value }));
+        return [
+          {
+            query,
+            pod: null,
+            at,
+            value: number === undefined ? all : (number.value ?? Object.values(number.values ?? {})[0] ?? null),
+          },
+        ];
+      }),
+    );
+  },
+};
+
+export const opensearch: CountStore = {
+  ...elasticsearch,
+  name: 'opensearch',
+  title: 'OpenSearch',
+  login: { service: 'es' },
+};

@@ -1,0 +1,110 @@
+import { z } from 'zod';
+import type { CountStore, Refusal } from '../../ports/count-provider.ts';
+import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import { ok, problem } from '../../util/units.ts';
+import { invalid, json, labelOf, partial, podSetting, tooCoarse } from './parts.ts';
+
+const answer = () => {
+  const result = z.looseObject({
+    beginTimeSeconds: z.number(),
+    endTimeSeconds: z.number(),
+    facet: z.string().nullish(),
+  });
+  const account = z.record(z.string(), z.object({ results: z.array(result) }).nullable()).nullable();
+  const extensions = z.object({ errorClass: z.string().nullish(), error_code: z.string().nullish() }).nullish();
+  return z.object({
+    errors: z.array(z.object({ message: z.string(), extensions })).optional(),
+    data: z.object({ actor: z.object({ account }).nullable() }).nullish(),
+  });
+};
+
+/**
+ * NerdGraph reports errors with status 200. newrelic-client-go at dc87be3 (internal/http/graphql.go, retry.go,
+ * pkg/alerts/policies.go) has these but for `FORBIDDEN`, `ACCESS_DENIED` and `INVALID_INPUT`. Every error discards the
+ * answer: the class only chooses the message.
+ */
+const ERROR_CLASSES: ReadonlyMap<string, Refusal['kind']> = new Map([
+  ['BAD_API_KEY', 'denied'],
+  ['FORBIDDEN', 'denied'],
+  ['ACCESS_DENIED', 'denied'],
+  ['TOO_MANY_REQUESTS', 'limited'],
+  ['BAD_USER_INPUT', 'invalid'],
+  ['INVALID_INPUT', 'invalid'],
+  ['TIMEOUT', 'partial'],
+]);
+
+const QUOTES = '\'"`';
+
+/** A column is called after its function; `percentile` gives a map. */
+const numbersIn = (value: unknown): readonly number[] => {
+  if (typeof value === 'number') return [value];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(numbersIn) : [];
+};
+
+export const newrelic: CountStore = {
+  name: 'newrelic',
+  title: 'New Relic',
+  bucketMs: 60_000,
+  finestMs: 10_000,
+  delayMs: 120_000,
+  language: {
+    quotes: QUOTES,
+    pattern: { within: /\bRLIKE\s+r?['"]([^'"]*)$/i, isWhole: true, example: "host RLIKE '{{pods}}'" },
+  },
+  settings: {
+    account: { example: '1234567', form: /^\d+$/ },
+    region: { example: 'eu', form: /^(?:us|eu|jp)$/i, default: 'us' },
+    pod: podSetting('host'),
+  },
+  // newrelic-client-go at dc87be3, pkg/region/region_constants.go
+  url: ({ region = 'us' }) => `https://api.${/^us$/i.test(region) ? '' : `${region.toLowerCase()}.`}newrelic.com`,
+  emptyHint: "New Relic's agents write `appName` and `host`; OpenTelemetry writes `service.name` and `k8s.pod.name`",
+  headers: ['Api-Key'],
+  perRequest: 20,
+  problemOf: ({ text }) => {
+    if (!/^(?:select|from)\s/i.test(text))
+      return "must be NRQL, such as `SELECT count(*) FROM Log WHERE pod_name RLIKE '{{pods}}'`";
+    const own = /\s(since|until|timeseries|facet|limit|compare with)(?:\s|$)/i.exec(outsideQuotes(text, QUOTES))?.[1];
+    return own === undefined ? null : `leave \`${own}\` out: the time, the buckets and the grouping by pod are added`;
+  },
+  // newrelic/entity-definitions at e4353fd: golden_metrics.yml of apm-application counts it, that of ext-service sums it.
+  warningOf: ({ text }) =>
+    /\bcount\(\s*`?apm\.service\.error\.count\b/i.test(text) && /(?<![\w.])service\.name\b/.test(text)
+      ? 'for an OpenTelemetry service, New Relic reads errors with `sum(apm.service.error.count)`. `count` may give a different number'
+      : null,
+  ask: ({ queries, from, to, bucketMs, settings: { account, pod } }) => {
+    const fields = queries.map(({ text, use }, index) => {
+      const facet = pod && use === 'count' ? `FACET \`${pod}\` LIMIT MAX ` : '';
+      const nrql = `${text}\n${facet}SINCE ${from} UNTIL ${to} TIMESERIES ${bucketMs / 1000} seconds`;
+      return `${labelOf(index)}: nrql(query: ${JSON.stringify(nrql)}, timeout: 9) { results }`;
+    });
+    return { path: '/graphql', body: json({ query: `{ actor { account(id: ${account}) { ${fields.join(' ')} } } }` }) };
+  },
+  read: (body, { queries, bucketMs }) => {
+    const { errors: [error] = [], data } = answer().parse(JSON.parse(body));
+    if (error !== undefined) {
+      const { message, extensions } = error;
+      const kind = ERROR_CLASSES.get(extensions?.error_code ?? '') ?? ERROR_CLASSES.get(extensions?.errorClass ?? '');
+      return problem({
+        kind: kind ?? (/syntax|unknown function/i.test(message) ? 'invalid' : 'partial'),
+        words: message,
+      });
+    }
+    const results = queries.map((_, index) => data?.actor?.account?.[labelOf(index)]?.results);
+    if (results.includes(undefined)) return partial('a query has no results');
+    const rows = results.flatMap((some = [], query) =>
+      some.map(({ beginTimeSeconds, endTimeSeconds, inspectedCount: _read, facet, ...columns }) => ({
+        query,
+        pod: facet ?? null,
+        at: beginTimeSeconds * 1000,
+        seconds: endTimeSeconds - beginTimeSeconds,
+        numbers: numbersIn(columns),
+      })),
+    );
+    if (rows.some(({ numbers }) => numbers.length > 1))
+      return invalid('it selects several numbers where one is needed');
+    const coarse = rows.find(({ seconds }) => seconds * 1000 > bucketMs);
+    if (coarse !== undefined) return tooCoarse(coarse.seconds);
+    return ok(rows.map(({ query, pod, at, numbers }) => ({ query, pod, at, value: numbers[0] ?? null })));
+  },
+};

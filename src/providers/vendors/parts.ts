@@ -1,0 +1,31 @@
+import type { Refusal, StoreRequest } from '../../ports/count-provider.ts';
+import type { Setting } from '../../rollout/model/provider-kind.ts';
+import { type Ms, problem, type Result } from '../../util/units.ts';
+
+// What the files of several vendors need.
+
+export const partial = (words: string): Result<never, Refusal> => problem({ kind: 'partial', words });
+export const invalid = (words: string): Result<never, Refusal> => problem({ kind: 'invalid', words });
+
+/** A point that spans several buckets would count for one of them, before it is whole. */
+export const tooCoarse = (seconds: number): Result<never, Refusal> =>
+  invalid(`its points are ${seconds} s apart; set \`bucket\` in \`store-settings\` to a multiple of that`);
+
+export const json = (value: unknown, type = 'application/json'): NonNullable<StoreRequest['body']> => ({
+  type,
+  text: JSON.stringify(value),
+});
+
+export const iso = (at: Ms): string => new Date(at).toISOString();
+
+export const asItIs = (name: string): string => name;
+
+/** A field name that goes into a query without quotes. */
+export const IDENTIFIER = /^[\w.]+$/;
+
+/** The setting `pod`: what holds the name of the pod. */
+export const podSetting = (example: string, form = /^[\w.@/-]+$/): Setting => ({ example, form, default: '' });
+
+/** What a query is called in a request, and back. */
+export const labelOf = (index: number): string => `q${index}`;
+export const indexOf = (label: unknown): number => Number(/^q(\d+)/.exec(String(label))?.[1]);

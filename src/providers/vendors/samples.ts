@@ -1,0 +1,61 @@
+import { bucketStart } from '../../rollout/model/buckets.ts';
+import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import type { Ms } from '../../util/units.ts';
+import type { Looked, Point, Sides } from './poll.ts';
+import type { StoreProblem } from './send.ts';
+import { seriesOf, type Totals, withAnswer } from './totals.ts';
+
+export const emptyOf = ({ metric, arm }: BoundQuery): Sample => ({ metric, arm, kind: 'no-data', why: 'empty' });
+
+/** Without the time to come back: the source keeps it itself, and other sources are not to wait with it. */
+export const errorOf = (
+  { metric, arm }: BoundQuery,
+  { code, message }: Pick<StoreProblem, 'code' | 'message'>,
+): Sample => ({
+  metric,
+  arm,
+  kind: 'error',
+  code,
+  message,
+  retryAfterMs: null,
+});
+
+/** Of the newest bucket that has one, with the time of its end. */
+const newestValue = (query: BoundQuery, values: readonly Point[], bucketMs: Ms): Sample => {
+  const { metric, arm } = query;
+  const start = bucketStart(
+    { bucketMs },
+    values.reduce((most, { at }) => Math.max(most, at), 0),
+  );
+  const [one, ...others] = values.filter(({ at }) => at >= start);
+  if (one === undefined) return emptyOf(query);
+  if (others.length > 0) return { metric, arm, kind: 'no-data', why: 'several' };
+  return Number.isFinite(one.value)
+    ? { metric, arm, kind: 'value', value: one.value, at: start + bucketMs }
+    : { metric, arm, kind: 'no-data', why: 'nan' };
+};
+
+/** Totals never fall, and requests without their failures would be a pass: both sides end before a provisional count. */
+const settled = (sides: Sides, bucketMs: Ms): Sides => {
+  const starts = sides.failures.flatMap(({ at, isProvisional }) =>
+    isProvisional ? bucketStart({ bucketMs }, at) : [],
+  );
+  const end = Math.min(...starts);
+  const isBefore = ({ at }: Point): boolean => at < end;
+  return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };
+};
+
+export interface Told {
+  readonly sample: Sample;
+  readonly totals: Totals;
+}
+
+/** An answer as a sample, going on from the totals so far. */
+export const toldBy = ({ query, answer }: Looked, before: Totals, bucketMs: Ms): Told => {
+  if (!answer.ok) return { sample: errorOf(query, answer.problem), totals: before };
+  if (query.kind === 'measured') return { sample: newestValue(query, answer.value.values, bucketMs), totals: before };
+  const totals = withAnswer(before, settled(answer.value, bucketMs), bucketMs);
+  if (totals.requests.size === 0) return { sample: emptyOf(query), totals };
+  const sides = { requests: seriesOf(totals.requests), failures: seriesOf(totals.failures) };
+  return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...sides }, totals };
+};

@@ -1,0 +1,97 @@
+import { z } from 'zod';
+import type { CountStore, StoreQuestion } from '../../ports/count-provider.ts';
+import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import { ok } from '../../util/units.ts';
+import { asItIs, invalid, partial, podSetting } from './parts.ts';
+
+const answer = () =>
+  z.object({
+    preview: z.boolean().default(false),
+    messages: z.array(z.object({ type: z.string(), text: z.string() })).default([]),
+    results: z.array(
+      z.object({
+        cr_query: z.string(),
+        cr_at: z.string(),
+        cr_pod: z.string().optional(),
+        cr_value: z.string().optional(),
+      }),
+    ),
+  });
+
+const STATS = /\|\s*stats\s+\w+(?:\([\w.]+\))?$/i;
+/** Others send mail, write and delete, and a pull request can change a query. Macros and subsearches could hide them. */
+const NOT_ONLY_READING = /[`[\]"\\]|\|(?!\s*(?:search|where|regex|rex|eval|spath|fields|rename)\s|\s*spath$)/i;
+
+const search = ({ queries, bucketMs, settings: { pod } }: StoreQuestion): string => {
+  const bucket = `eval cr_at=floor(_time/${bucketMs / 1000})*${bucketMs / 1000}`;
+  const all = queries.map(
+    ({ text }, index) => `search ${text.replace(/^search\s+/i, '').replace(STATS, '')} | eval cr_query=${index}`,
+  );
+  const events = all.length === 1 ? all.join('') : `| multisearch ${all.map((one) => `[${one}]`).join(' ')}`;
+  const stats = STATS.exec(queries[0]?.text ?? '')?.[0];
+  if (stats !== undefined) return `${events} | ${bucket} ${stats} as cr_value by cr_query cr_at`;
+  const [named, by] = pod ? [`, cr_pod=coalesce('${pod}', "-")`, ' cr_pod'] : ['', ''];
+  return `${events} | ${bucket}${named} | stats count as cr_value by cr_query cr_at${by}`;
+};
+
+export const splunk: CountStore = {
+  name: 'splunk',
+  title: 'Splunk',
+  // Each look is a search job, of which a user may run few.
+  bucketMs: 60_000,
+  finestMs: 10_000,
+  delayMs: 60_000,
+  language: {
+    quotes: '"',
+    bare: asItIs,
+    pattern: {
+      within: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
+      isWhole: false,
+      example: '| regex k8s.pod.name="{{pods}}"',
+    },
+    partly: /(?:^|[^=,\s]\s+)"?$/,
+  },
+  settings: { pod: podSetting('k8s.pod.name') },
+  headers: ['Authorization'],
+  emptyHint:
+    "Splunk's OpenTelemetry Collector writes `k8s.namespace.name` and `k8s.pod.name`; Splunk Connect for Kubernetes writes `namespace` and `pod`",
+  perRequest: 20,
+  isAlone: ({ use }) => use === 'value',
+  problemOf: ({ text, use }) => {
+    if (use === 'value' && !STATS.test(text))
+      return 'must end in one function without `as` or `by`, such as `| stats p99(duration)`';
+    const plain = outsideQuotes(use === 'value' ? text.replace(STATS, '') : text, '"');
+    if (/\b(?:earliest|latest)\s*=/i.test(plain)) return 'leave `earliest` and `latest` out: the time is added';
+    return NOT_ONLY_READING.test(plain)
+      ? 'must select events, which are counted here: after `|` only `search`, `where`, `regex`, `rex`, `eval`, `spath`, `fields` and `rename` are taken, and no macro or subsearch'
+      : null;
+  },
+  ask: (question) => {
+    const time = { earliest_time: `${question.from / 1000}`, latest_time: `${question.to / 1000}` };
+    const form = new URLSearchParams({
+      search: search(question),
+      exec_mode: 'oneshot',
+      output_mode: 'json',
+      count: '0',
+      ...time,
+    });
+    return {
+      path: '/services/search/jobs',
+      body: { type: 'application/x-www-form-urlencoded', text: form.toString() },
+    };
+  },
+  read: (body) => {
+    const { preview, messages, results } = answer().parse(JSON.parse(body));
+    const said = messages.find(({ type }) => ['FATAL', 'ERROR', 'WARN'].includes(type));
+    if (said !== undefined) return (said.type === 'FATAL' ? invalid : partial)(said.text);
+    if (preview) return partial('the results are a preview');
+    return ok(
+      results.map((row) => ({
+        query: Number(row.cr_query),
+        pod: row.cr_pod ?? null,
+        at: Number(row.cr_at) * 1000,
+        value: row.cr_value ? Number(row.cr_value) : null,
+      })),
+    );
+  },
+};

@@ -1,0 +1,45 @@
+import type { Finding } from '../../rollout/model/reason.ts';
+import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import { type Ms, ok, problem, type Result } from '../../util/units.ts';
+import { whereOf } from '../prometheus/findings.ts';
+import type { QueryProblem } from '../prometheus/response.ts';
+
+type Why = Extract<Sample, { kind: 'no-data' }>['why'];
+
+/** Why there is no number: `message` is a clause, and `advice` for who reads it before the start. */
+export type Lack = (QueryProblem | { readonly why: Why; readonly message: string }) & { readonly advice?: string };
+
+export type Reading = Result<Sample, Lack>;
+
+export const TIMEOUT_MS: Ms = 8_000;
+
+export const unreachable = (message: string, retryAfterMs: Ms | null = null): Result<never, Lack> =>
+  problem({ code: 'metrics-unreachable', message, retryAfterMs });
+
+export const invalid = (message: string): Result<never, Lack> =>
+  problem({ code: 'metric-invalid', message, retryAfterMs: null });
+
+/** `what` names what was asked. */
+export const onlyNumber = (numbers: readonly number[], what: string, advice: string): Result<number, Lack> => {
+  const [only, ...others] = numbers;
+  if (only === undefined) return problem({ why: 'empty', message: `${what} finds nothing`, advice });
+  if (others.length > 0)
+    return problem({ why: 'several', message: `${what} finds ${numbers.length} values, where one is needed`, advice });
+  return Number.isFinite(only) ? ok(only) : problem({ why: 'nan', message: `${what} is no number`, advice });
+};
+
+export const sampleOf = ({ metric, arm }: BoundQuery, reading: Reading): Sample => {
+  if (reading.ok) return reading.value;
+  const lack = reading.problem;
+  return 'why' in lack
+    ? { metric, arm, kind: 'no-data', why: lack.why }
+    : { metric, arm, kind: 'error', code: lack.code, message: lack.message, retryAfterMs: lack.retryAfterMs };
+};
+
+/** A ratio is no number while there is no traffic; a counter always is one. */
+export const findingOf = (query: BoundQuery, lack: Lack): Finding => {
+  const told = { where: whereOf(query), message: `Asked about stable, ${lack.message}.`, advice: lack.advice ?? null };
+  if (!('why' in lack)) return { ...told, severity: 'error', code: lack.code };
+  const severity = lack.why === 'nan' && query.kind === 'measured' ? 'warning' : 'error';
+  return { ...told, severity, code: lack.why === 'several' ? 'metric-invalid' : 'metric-not-found' };
+};

@@ -1,0 +1,94 @@
+import type { ErrorKind } from '../analysis/pods/error-lines.ts';
+import { podsText, podsVerdict } from '../analysis/pods.ts';
+import { ROLLED_BACK_PAGE } from '../findings/advice-by-reason.ts';
+import type { Plan } from '../rollout/model/plan.ts';
+import type { Signs, Usage } from '../rollout/model/pod-diagnostics.ts';
+import { PODS } from '../rollout/model/pod-health.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import { formatAmount, formatCount, formatWeight } from '../util/format.ts';
+import { type Section, section } from './document.ts';
+import { cut, markdownFence } from './escape.ts';
+import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from './inline.ts';
+
+const MOST_SHOWN = 5;
+
+/** What stands beside the verdict. `withLines`: the user allowed the pods' output here. */
+export const signSections = (
+  rollout: Rollout,
+  signs: Signs | undefined,
+  withLines: boolean,
+): readonly (Section | null)[] => [
+  errorSection(rollout, signs, withLines),
+  healthSection(rollout, signs),
+  section(null, [rollout.phase === 'rolled-back' ? whatNowLine() : null]),
+];
+
+/** Of a release that went on only what is new is worth a look. */
+export const errorSection = (
+  { phase }: Pick<Rollout, 'phase'>,
+  signs: Signs | undefined,
+  withLines: boolean,
+): Section | null => {
+  const isBack = phase === 'rolled-back';
+  const kinds = (signs?.errors ?? []).filter(({ isNew }) => isBack || isNew === true);
+  if (kinds.length === 0) return null;
+  const hasNew = kinds.some(({ isNew }) => isNew === true);
+  if (!withLines) {
+    const which = hasNew ? 'errors of a kind that stable did not' : 'errors';
+    return section(null, [
+      toMarkdown(say`The canary logged ${which}; ${code('pod-logs')} says where its lines are shown.`),
+    ]);
+  }
+  const title = isBack
+    ? say`${strong(say`The canary's first errors`)}, one line of each kind:`
+    : say`${strong(say`New kinds of errors`)} in the canary's log, which decide nothing:`;
+  const more = kinds.length > MOST_SHOWN ? ['and more kinds'] : [];
+  return section(null, [
+    toMarkdown(title),
+    markdownFence([...kinds.slice(0, MOST_SHOWN).map(kindLine), ...more].join('\n')),
+  ]);
+};
+
+const kindLine = ({ line, count, isNew }: ErrorKind): string =>
+  `(${formatCount(count)}×${isNew === null ? '' : isNew ? ', new' : ', stable too'}) ${cut(line, 1_000)}`;
+
+/** What Kubernetes says of the pods, where it is not the reason of the report. */
+const healthSection = (rollout: Rollout, signs: Signs | undefined): Section | null =>
+  section(
+    null,
+    [troubleLine(rollout), usageLine(signs)].map((line) => line && toMarkdown(line)),
+  );
+
+const troubleLine = ({ pods, plan: { judgement }, reason }: Rollout): Inline | null => {
+  const told = pods === undefined ? null : podsText(pods);
+  if (pods === undefined || told === null || reason?.metric === PODS) return null;
+  const name = strong(say`${PODS}`);
+  const verdict = judgement.pods === 'dry-run' ? podsVerdict(pods, judgement) : null;
+  return verdict === null
+    ? say`${name}: ${prose(told)}.`
+    : say`Dry run: ${name} would have rolled it back: ${prose(verdict)}.`;
+};
+
+const usageText = ({ cpu, memory }: Usage): string =>
+  `${formatAmount('cpu', cpu)} and ${formatAmount('memory', memory)}`;
+
+const usageLine = (signs: Signs | undefined): Inline | null => {
+  if (signs?.usage.canary == null) return null;
+  const { canary, stable } = signs.usage;
+  const beside = stable === null ? '' : `, one of stable ${usageText(stable)}`;
+  return say`At ${formatWeight(signs.weight)} a pod of the canary used ${usageText(canary)}${beside} (means, not judged).`;
+};
+
+/** Whether counters come sooner than the store has them. */
+export const aheadLine = ({ ahead }: Plan): Inline | null => {
+  if (ahead === undefined) return null;
+  if (ahead.metrics.length === 0) return say`The pods are not read beside the store: ${prose(ahead.how)}.`;
+  return say`For ${joined(ahead.metrics.map(code), ', ')} the pods are read every second beside the store, ${prose(ahead.how)}; ${code('scrape: off')} turns that off.`;
+};
+
+export const podsPlanLine = ({ judgement: { pods } }: Plan): Inline | null =>
+  pods === undefined
+    ? null
+    : say`Restarts and failing probes of the canary's pods are compared with stable's${pods === 'dry-run' ? ', and only reported' : ''} (${code(`preset: ${PODS}`)}).`;
+
+export const whatNowLine = (): string => toMarkdown(link('My release was rolled back: what now?', ROLLED_BACK_PAGE));

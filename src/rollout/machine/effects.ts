@@ -1,0 +1,259 @@
+import { heldAtLeast, shortestWindow } from '../../analysis/query-windows.ts';
+import type { Ms } from '../../util/units.ts';
+import { hasUsers } from '../model/cohort.ts';
+import type { Effect, Intent, MetricState, Rollout, StageName } from '../model/rollout.ts';
+import type { MetricSpec } from '../model/spec.ts';
+import { arrivalsDue, arrivalsFrom, readsArrivals } from './arrivals.ts';
+import { outsideDue, outsideFrom, outsideMetrics } from './bypass-traffic.ts';
+import { drainedAt } from './drain.ts';
+import { currentStep } from './phases/progressing.ts';
+import { answered } from './phases/smoke.ts';
+import { askings, withAsked, workflowInstants } from './phases/workflows.ts';
+import { depthOf, lookDue, needsLook } from './polling.ts';
+import { NEVER, SAVE_RETRY_MS } from './record.ts';
+import { isAlone, pointsDue, pointsFrom, valueDue } from './scrapes.ts';
+import { loadReplicas, resizeDue } from './sizing.ts';
+import { isTerminal, ruleOf } from './stage.ts';
+import { clockStands, judgeableAt, missesEnd } from './step-gate.ts';
+
+/** Tallies are saved at the latest after this. */
+const SAVE_EVERY_MS: Ms = 10_000;
+
+type Opening<Kind extends Effect['kind']> = Omit<Extract<Effect, { kind: Kind }>, 'id' | 'since'>;
+
+/** Opens what should be under way and is not. At most one forward write, one way back, one look, one query, one save, one timer. */
+export const withEffects = (rollout: Rollout, now: Ms): Rollout => {
+  if (isTerminal(rollout.phase)) return { ...rollout, open: [] };
+  const all = [
+    openSave,
+    openWrite,
+    openResize,
+    openAcknowledgement,
+    openObserve,
+    openSmoke,
+    openWorkflows,
+    openQuery,
+    openWake,
+  ];
+  return all.reduce((current, open) => open(current, now), rollout);
+};
+
+const openNew = (
+  rollout: Rollout,
+  effect: { [Kind in Effect['kind']]: Opening<Kind> }[Effect['kind']],
+  now: Ms,
+): Rollout => ({
+  ...rollout,
+  open: [...rollout.open, { ...effect, id: rollout.nextEffect, since: now } as Effect],
+  nextEffect: rollout.nextEffect + 1,
+});
+
+const isOpen = (rollout: Rollout, kind: Effect['kind']): boolean => rollout.open.some((effect) => effect.kind === kind);
+
+/** A failed save waits as a failed write does; only while returning traffic, when nothing waits for it, by itself. */
+const saveDue = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
+  const heldBack = stage.name === 'way-back' ? savedAt + SAVE_RETRY_MS : stage.retryAt === NEVER ? 0 : stage.retryAt;
+  return Math.max(heldBack, savedRevision < revision ? 0 : savedAt + SAVE_EVERY_MS);
+};
+
+const openSave = (rollout: Rollout, now: Ms): Rollout => {
+  if (now < saveDue(rollout) || isOpen(rollout, 'save')) return rollout;
+  return openNew(rollout, { kind: 'save', revision: rollout.revision }, now);
+};
+
+const isWayBack = (intent: Intent): boolean => intent.kind === 'way-back' || intent.kind === 'last-resort';
+
+const openWrite = (rollout: Rollout, now: Ms): Rollout => {
+  const intent = ruleOf(rollout)?.intent(rollout) ?? null;
+  const { stage, open } = rollout;
+  if (intent === null || stage.write.kind === 'done' || now < stage.retryAt) return rollout;
+  const lane = isWayBack(intent) ? 'way-back' : 'forward';
+  if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
+  // The old minimum is restored only when no raise of it can land afterwards.
+  if (stage.name === 'release-autoscaler' && isOpen(rollout, 'resize')) return rollout;
+  // The way back is never kept waiting by a save.
+  if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
+  return openNew(marked(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
+};
+
+const openResize = (rollout: Rollout, now: Ms): Rollout =>
+  now < resizeDue(rollout) || isOpen(rollout, 'resize')
+    ? rollout
+    : openNew(rollout, { kind: 'resize', replicas: loadReplicas(rollout.plan) }, now);
+
+/** What is true from the moment a write is sent, whatever its answer. */
+const marked = (rollout: Rollout, intent: Intent, now: Ms): Rollout => {
+  const { traffic } = rollout;
+  if (intent.kind === 'commit') return { ...rollout, committedAt: rollout.committedAt ?? now };
+  if (intent.kind === 'traffic' && hasUsers(rollout, intent.want))
+    return { ...rollout, traffic: { ...traffic, firstAt: traffic.firstAt ?? now } };
+  if (isWayBack(intent)) return { ...rollout, traffic: { ...traffic, wayBackSentAt: traffic.wayBackSentAt ?? now } };
+  return rollout;
+};
+
+/** The annotation goes only when the state says that it was acted on: whoever finds it must not act twice. */
+const openAcknowledgement = (rollout: Rollout, now: Ms): Rollout => {
+  const command = rollout.asked.find(({ acknowledged }) => !acknowledged);
+  if (command === undefined || rollout.savedRevision < rollout.revision || isOpen(rollout, 'acknowledge'))
+    return rollout;
+  const { name, rolloutId, by, id, raw } = command;
+  return openNew(rollout, { kind: 'acknowledge', command: { name, rolloutId, by, id, raw } }, now);
+};
+
+const openObserve = (rollout: Rollout, now: Ms): Rollout => {
+  if (isOpen(rollout, 'observe') || !needsLook(rollout) || now < lookDue(rollout, now)) return rollout;
+  const depth = depthOf(rollout, now);
+  return openNew(
+    rollout,
+    { kind: 'observe', want: rollout.traffic.wanted, stage: ruleOf(rollout)?.watches(rollout) ?? null, depth },
+    now,
+  );
+};
+
+const openSmoke = (rollout: Rollout, now: Ms): Rollout =>
+  rollout.stage.name !== 'smoke' ||
+  answered(rollout) !== null ||
+  now < rollout.stage.retryAt ||
+  isOpen(rollout, 'smoke')
+    ? rollout
+    : openNew(rollout, { kind: 'smoke' }, now);
+
+const openWorkflows = (rollout: Rollout, now: Ms): Rollout => {
+  const asked = withAsked(rollout, now);
+  return askings(asked, now).reduce((current, asking) => openNew(current, asking, now), asked);
+};
+
+// --- queries ----------------------------------------------------------------
+
+const SAMPLED: readonly StageName[] = [
+  'end-cohort',
+  'shift',
+  'smoke',
+  'bake',
+  'scale',
+  'capacity',
+  'all-traffic',
+  'read-stable',
+  'await-stable',
+  'return-some',
+  'return-all',
+  'way-back',
+  'drain',
+];
+/** Only here is a value judged: its window needs a weight that stands. */
+const MEASURED: readonly StageName[] = ['bake', 'return-some', 'return-all'];
+
+const metricDue = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms => {
+  if (spec.kind !== 'measured')
+    return missesEnd(rollout, state) ? Math.min(state.nextAt, rollout.stage.countedUntil) : state.nextAt;
+  if (readsArrivals(rollout)) return Math.max(state.nextAt, arrivalsDue(rollout));
+  const { verifiedAt, name } = rollout.stage;
+  if (verifiedAt === null || !MEASURED.includes(name)) return Number.POSITIVE_INFINITY;
+  return Math.max(state.nextAt, valueDue(rollout, spec, state, verifiedAt));
+};
+
+/** When the store is asked what it has scraped, for values that wait for it. */
+const pointsDues = (rollout: Rollout): readonly (readonly [name: string, due: Ms])[] => {
+  const { verifiedAt, name } = rollout.stage;
+  if (verifiedAt === null || !MEASURED.includes(name) || rollout.observation === null) return [];
+  return rollout.plan.metrics.flatMap((spec) => {
+    const state = rollout.metrics.find((one) => one.name === spec.name);
+    const isAsked = spec.kind === 'measured' && state !== undefined && outsideMetrics(rollout).length === 0;
+    return isAsked ? [[spec.name, pointsDue(rollout, spec, state, verifiedAt)] as const] : [];
+  });
+};
+
+const dues = (rollout: Rollout): readonly (readonly [name: string, due: Ms])[] => {
+  // Whose pods to ask about is known from a look: after a takeover there was none yet.
+  const isAsked = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
+  const isKnown = isAsked && rollout.observation !== null;
+  const outside = outsideMetrics(rollout);
+  if (!isKnown || (outside.length === 0 && !SAMPLED.includes(rollout.stage.name))) return [];
+  return rollout.plan.metrics.flatMap((spec) => {
+    if (outside.length > 0 && !outside.includes(spec.name)) return [];
+    const state = rollout.metrics.find(({ name }) => name === spec.name);
+    if (state === undefined) return [];
+    const due = outside.length > 0 ? Math.max(state.nextAt, outsideDue(rollout)) : metricDue(rollout, spec, state);
+    return [[spec.name, due] as const];
+  });
+};
+
+const openPoints = (rollout: Rollout, now: Ms): Rollout => {
+  const metrics = pointsDues(rollout).flatMap(([name, due]) => (due <= now ? [name] : []));
+  const { minWindowMs } = rollout.plan.timings;
+  return metrics.length === 0
+    ? rollout
+    : openNew(
+        rollout,
+        { kind: 'query', metrics, windowMs: minWindowMs, from: pointsFrom(rollout, now), points: true },
+        now,
+      );
+};
+
+const openQuery = (rollout: Rollout, now: Ms): Rollout => {
+  const metrics = dues(rollout).flatMap(([name, due]) => (due <= now ? [name] : []));
+  if (isOpen(rollout, 'query')) return rollout;
+  const { minWindowMs } = rollout.plan.timings;
+  if (metrics.length === 0) return openPoints(rollout, now);
+  if (outsideMetrics(rollout).length > 0)
+    return openNew(rollout, { kind: 'query', metrics, windowMs: minWindowMs, from: outsideFrom(rollout, now) }, now);
+  if (readsArrivals(rollout))
+    return openNew(rollout, { kind: 'query', metrics, windowMs: minWindowMs, from: arrivalsFrom(rollout) }, now);
+  const interval = rollout.step >= 0 ? currentStep(rollout).intervalMs : minWindowMs;
+  const standing = now - (rollout.stage.verifiedAt ?? now);
+  const least = rollout.plan.metrics.some((spec) => metrics.includes(spec.name) && isAlone(rollout, spec))
+    ? 0
+    : shortestWindow(rollout.plan);
+  const windowMs = Math.min(Math.max(standing, least), Math.max(interval, minWindowMs));
+  const last = rollout.metrics
+    .filter(({ name }) => metrics.includes(name))
+    .map(({ sampledAt }) => sampledAt ?? rollout.stage.since);
+  return openNew(rollout, { kind: 'query', metrics, windowMs, from: Math.min(...last) - minWindowMs }, now);
+};
+
+// --- the timer --------------------------------------------------------------
+
+/** Every instant at which the facts alone would decide something new. */
+const instants = (rollout: Rollout, now: Ms): readonly Ms[] => {
+  const { stage, plan } = rollout;
+  const { timings } = plan;
+  const noData = rollout.metrics.flatMap(({ noDataSince }) =>
+    noDataSince === null ? [] : [noDataSince + timings.noDataMs, noDataSince + timings.minWindowMs],
+  );
+  return [
+    rollout.startedAt + rollout.leftMs + timings.timeoutMs,
+    rollout.paused === null ? Number.POSITIVE_INFINITY : rollout.paused.since + plan.conduct.holdMs,
+    rollout.approval === null ? Number.POSITIVE_INFINITY : rollout.approval.since + plan.conduct.approval.timeoutMs,
+    stage.since + (ruleOf(rollout)?.deadlineMs(plan) ?? 0),
+    (stage.write.kind === 'done' ? stage.write.at : stage.since) + (ruleOf(rollout)?.deadlineMs(plan) ?? 0),
+    stage.retryAt,
+    resizeDue(rollout),
+    ...workflowInstants(rollout),
+    isOpen(rollout, 'save') ? Number.POSITIVE_INFINITY : saveDue(rollout),
+    needsLook(rollout) && !isOpen(rollout, 'observe') ? lookDue(rollout, now) : Number.POSITIVE_INFINITY,
+    ...(isOpen(rollout, 'query') ? [] : [...dues(rollout), ...pointsDues(rollout)].map(([, due]) => due)),
+    ...(stage.name === 'bake'
+      ? [
+          // A clock that stands comes to no end by itself.
+          clockStands(rollout) ? Number.POSITIVE_INFINITY : now + currentStep(rollout).intervalMs - stage.heldMs,
+          judgeableAt(rollout) + timings.noDataMs,
+        ]
+      : []),
+    ...noData,
+    stage.since + timings.settleMs,
+    stage.since + timings.standMs,
+    ...(rollout.checks ? [now + timings.minWindowMs] : []),
+    (stage.write.kind === 'done' ? stage.write.at : stage.since) + timings.settleMs,
+    drainedAt(rollout),
+    (stage.verifiedAt ?? stage.since) + timings.returnMs,
+    (stage.verifiedAt ?? stage.since) + heldAtLeast(plan, 'return'),
+  ];
+};
+
+const openWake = (rollout: Rollout, now: Ms): Rollout => {
+  const at = Math.min(...instants(rollout, now).filter((instant) => instant > now));
+  if (!Number.isFinite(at)) return rollout;
+  const isSet = rollout.open.some((effect) => effect.kind === 'wake' && effect.at === at);
+  const others = rollout.open.filter((effect) => effect.kind !== 'wake' || effect.at === at);
+  return isSet ? { ...rollout, open: others } : openNew({ ...rollout, open: others }, { kind: 'wake', at }, now);
+};

@@ -1,0 +1,227 @@
+import { judgeCohort } from '../../analysis/cohort.ts';
+import { evidenceStep, stepsOf } from '../../analysis/comparing.ts';
+import { type Folded, foldCounted } from '../../analysis/counted.ts';
+import { countedPods, withLives } from '../../analysis/counting.ts';
+import { aheadPace } from '../../analysis/direct-scrape.ts';
+import { inherited } from '../../analysis/inherited-failures.ts';
+import { isQuietStep } from '../../analysis/low-traffic.ts';
+import { type Answers, noData, other, subjectOf, unusable } from '../../analysis/metric-state.ts';
+import { ofOwnPods } from '../../analysis/pod-filter.ts';
+import { withSignals } from '../../analysis/preset-verdicts.ts';
+import { makesUpMin, withoutEarlier } from '../../analysis/query-range.ts';
+import { judgeMeasured, measure } from '../../analysis/threshold.ts';
+import { withUncounted, withUncountedVerdict } from '../../analysis/uncounted-errors.ts';
+import { type Case, judge } from '../../analysis/verdict.ts';
+import { POD_NAME } from '../../analysis/verdict-text.ts';
+import type { Arm, Ms } from '../../util/units.ts';
+import { countsCohort } from '../model/cohort.ts';
+import type { MetricState, Observation, Rollout, StageName } from '../model/rollout.ts';
+import type { Sample } from '../model/sample.ts';
+import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
+import { foldLate, withUntoldHarm } from './lateness.ts';
+
+/** Folds one tick's answers into the metrics it asked for, and judges them. */
+export const foldSamples = (
+  rollout: Rollout,
+  names: readonly string[],
+  samples: readonly Sample[],
+  now: Ms,
+  askedAt: Ms = now,
+): Rollout => {
+  const own = samples.map((sample) => ofOwnPods(sample, rollout.plan.target));
+  const folded = rollout.metrics.map((metric): Folded => {
+    const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
+    if (spec === undefined || !names.includes(metric.name)) return { metric, dropped: [] };
+    const of = (arm: Arm): Sample | undefined =>
+      own.find((sample) => sample.metric === metric.name && sample.arm === arm);
+    const asked: MetricState = { ...metric, nextAt: nextAt(pace(rollout, spec, now), askedAt, now) };
+    const fold = (of: Answers): Folded =>
+      spec.kind === 'measured'
+        ? { metric: foldMeasured(rollout, asked, spec, of, now), dropped: [] }
+        : foldCounted(rollout, asked, spec, of, now);
+    if (spec.store !== undefined) return foldLate(rollout, asked, spec.store, { of, askedAt, now, fold });
+    const { metric: next, dropped } = fold(of);
+    return {
+      metric: { ...withUncounted(rollout, next, spec, of), nextAt: Math.max(next.nextAt, now + askedToWait(samples)) },
+      dropped,
+    };
+  });
+  const counted = withWarning(
+    sooner(
+      { ...withAssumed(withUntoldHarm(rollout), samples, now), metrics: folded.map(({ metric }) => metric) },
+      samples,
+      askedAt,
+      now,
+    ),
+    folded.flatMap(({ dropped }) => dropped),
+  );
+  return { ...counted, metrics: withVerdicts(counted).map((metric) => remembered(counted, metric, now)) };
+};
+
+const CUT = 'its range reaches back to an earlier canary: only the time since this rollout began is read';
+
+const assumedIn = (sample: Sample): readonly string[] => {
+  const read = sample.arm === 'canary' ? withoutEarlier(sample) : sample;
+  if (read?.kind !== 'value') return [];
+  return [...(read === sample ? [] : [CUT]), ...(read.assumed === undefined ? [] : [read.assumed])];
+};
+
+const PRORATED = 'the canary has had traffic for only a part of the range of `rate`, so `min` applies to that part';
+
+const prorated = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
+  const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
+  const read = withoutEarlier(sample);
+  if (sample.arm !== 'canary' || spec?.kind !== 'measured' || read?.kind !== 'value') return [];
+  return makesUpMin(rollout, spec, read.value, read !== sample, now) ? [PRORATED] : [];
+};
+
+/** What a verdict rests on beside its number, once for each metric. */
+const withAssumed = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
+  const told = samples
+    .filter(({ arm }) => arm === subjectOf(rollout))
+    .flatMap((sample) =>
+      [...assumedIn(sample), ...prorated(rollout, sample, now)].map((text) => `metric "${sample.metric}": ${text}`),
+    );
+  const fresh = told.filter((text) => !rollout.warnings.includes(text));
+  return fresh.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...fresh] };
+};
+
+const FELL = 'counters went down although no container began anew';
+
+/** Once: the next pods would say the same. */
+const withWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
+  if (pod === undefined || rollout.warnings.some((text) => text.startsWith(FELL))) return rollout;
+  const whose = POD_NAME.test(pod) ? `those of ${pod}` : 'those without a known pod';
+  const text = `${FELL}: ${whose}; several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only what rises above the highest count is analysed, so the counts are too low`;
+  return { ...rollout, warnings: [...rollout.warnings, text] };
+};
+
+/** What a look that read pods tells about whose counters begin anew. */
+export const foldLives = (metrics: readonly MetricState[], { stable, canary }: Observation): readonly MetricState[] =>
+  metrics.map((metric) =>
+    withLives(withLives(metric, 'stable', stable?.lives ?? null), 'canary', canary?.lives ?? null),
+  );
+
+/** The pace is that of the questions, however long answers take; who answers slowly is left half of it in peace. */
+const nextAt = (every: Ms, askedAt: Ms, now: Ms): Ms => Math.max(askedAt + every, now + every / 2);
+
+/** A weight that is new harms most while it is not yet seen: for so long it is looked at with each scrape. */
+const EAGER_MS: Ms = 10_000;
+/** Where scrapes are seldom, what one brought must not lie there until the next. */
+const SELDOM_MS: Ms = 5_000;
+
+/** Few seconds in all, which end with what a scrape brings. */
+const WAITED_FOR: readonly StageName[] = ['end-cohort', 'return-some', 'return-all', 'drain'];
+
+const pace = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
+  if (spec.kind === 'measured') return spec.everyMs;
+  const { counterMs } = rollout.plan.timings;
+  const sampleMs = Math.min(rollout.plan.timings.sampleMs, SELDOM_MS);
+  const isNew = isNewWeight(rollout, now);
+  if (WAITED_FOR.includes(rollout.stage.name)) return Math.min(sampleMs, Math.max(500, counterMs / 2));
+  return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
+};
+
+/** Not by the plan: pods may stop answering, and another job may have other rights. */
+const sooner = (rollout: Rollout, samples: readonly Sample[], askedAt: Ms, now: Ms): Rollout => {
+  const names = samples.flatMap(({ metric, isAhead }) => (isAhead === true ? [metric] : []));
+  if (names.length === 0 || askedToWait(samples) > 0) return rollout;
+  const next = nextAt(aheadPace(rollout, isNewWeight(rollout, now)), askedAt, now);
+  const metrics = rollout.metrics.map((one) =>
+    names.includes(one.name) ? { ...one, nextAt: Math.min(one.nextAt, next) } : one,
+  );
+  return { ...rollout, metrics };
+};
+
+const isNewWeight = ({ steps }: Rollout, now: Ms): boolean => now - (steps.at(-1)?.startedAt ?? 0) < EAGER_MS;
+
+/** A store that is asked too often says when to come back. */
+const askedToWait = (samples: readonly Sample[]): Ms =>
+  Math.max(0, ...samples.map((sample) => (sample.kind === 'error' ? (sample.retryAfterMs ?? 0) : 0)));
+
+/** All of them are judged anew: what one brought changes what they say together. */
+const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
+  const { plan, metrics, suspectedMs, step } = rollout;
+  const specOf = (state: MetricState): MetricSpec | undefined => plan.metrics.find(({ name }) => name === state.name);
+  if (countsCohort(rollout)) return metrics.map((state) => judgeCohort(specOf(state), state));
+  const subject = subjectOf(rollout);
+  const cases = metrics.flatMap((state): readonly Case[] => {
+    const spec = specOf(state);
+    return spec === undefined || spec.kind === 'measured' || state.subject !== subject
+      ? []
+      : [{ spec, state, isQuiet: isQuietStep(rollout, state) }];
+  });
+  const verdicts = judge(cases, {
+    judgement: plan.judgement,
+    subject,
+    steps: stepsOf(rollout, subject),
+    step: evidenceStep(rollout, subject),
+    isHeldLongEnough: suspectedMs >= plan.timings.noDataMs,
+    isLast: step === plan.steps.length - 1,
+    canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countedPods))),
+  });
+  const byName = new Map(cases.map(({ spec }, index) => [spec.name, verdicts[index]]));
+  return metrics.map((metric) => {
+    const [spec, verdict] = [specOf(metric), byName.get(metric.name)];
+    if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
+    const withErrors = withUncountedVerdict(rollout, spec, metric, verdict);
+    return { ...metric, verdict: withSignals(rollout, spec, metric, withErrors) };
+  });
+};
+
+/** What a metric that may not decide would have done, the first time. */
+const remembered = (rollout: Rollout, metric: MetricState, now: Ms): MetricState => {
+  const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
+  const onlyReports = spec?.dryRun === true || rollout.plan.judgement.mode === 'dry-run';
+  if (!onlyReports || metric.wouldHave !== null || metric.verdict.kind !== 'failed') return metric;
+  return { ...metric, wouldHave: { at: now, step: rollout.step, explanation: metric.verdict.explanation } };
+};
+
+/**
+ * The updated stable has had its users for seconds, in which a good version may miss a limit that is meant for minutes: they
+ * count alone only where the whole range, with the old version in it, is beyond the limit.
+ */
+const toJudge = (spec: MeasuredSpec, answer: Sample | undefined, reference: number | null): Sample | undefined =>
+  answer?.arm === 'stable' && answer.kind === 'value' && measure(spec, answer.value, reference).kind !== 'failed'
+    ? answer
+    : withoutEarlier(answer);
+
+const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec, of: Answers, now: Ms): MetricState => {
+  const subject = subjectOf(rollout);
+  const reference = withoutEarlier(of(other(subject)));
+  const referenceValue = reference?.kind === 'value' ? reference.value : null;
+  const answer = toJudge(spec, of(subject), referenceValue);
+  const why = unusable(answer, subject);
+  if (why !== null || answer?.kind !== 'value')
+    return noData(rollout, metric, why ?? `no value from the ${subject}`, now);
+  const isCut = answer !== of(subject);
+  const limits = makesUpMin(rollout, spec, answer.value, isCut, now) ? { ...spec, min: null } : spec;
+  const result = measure(limits, answer.value, referenceValue, subject);
+  const value = { [subject]: answer.value, [other(subject)]: referenceValue } as Record<Arm, number | null>;
+  // With all traffic back on stable there is no canary left to compare with; its other limits still hold.
+  if (result.kind === 'unknown' && subject === 'canary')
+    return noData(
+      rollout,
+      { ...metric, value },
+      `no value above zero from the ${other(subject)}, which \`max-increase\` needs: add \`max\``,
+      now,
+    );
+  const isFailed = result.kind === 'failed';
+  const excuse = isFailed && subject === 'stable' && !isCut ? inherited(rollout, spec, now) : null;
+  if (excuse !== null) return noData(rollout, { ...metric, value }, excuse, now);
+  const more = Number(isFailed);
+  const [measurements, failed, failedInAll] = [
+    metric.measurements + 1,
+    metric.failed + more,
+    metric.failedInAll + more,
+  ];
+  const verdict = judgeMeasured(spec, {
+    measurements,
+    failed,
+    failedInAll,
+    why: isFailed ? result.why : null,
+    subject,
+  });
+  const counts = { value, measurements, failed, failedInAll, verdict };
+  return { ...metric, ...counts, noDataSince: null, noDataWhy: null, sampledAt: now };
+};

@@ -1,0 +1,140 @@
+import type { BasisPoints, Ms } from '../../../util/units.ts';
+import { hasMatch } from '../../model/cohort.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { ReasonCode } from '../../model/reason.ts';
+import type { Intent, Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
+import { isSameTraffic, type Traffic, weightOnly } from '../../model/traffic.ts';
+
+/** One stage as data: what it writes, when it is over, and what its failure means. */
+export interface StageRule {
+  readonly name: StageName;
+  /** A stage that does not apply is passed over. */
+  readonly applies: (rollout: Rollout) => boolean;
+  /** Traffic that is wanted from here on; null leaves it. */
+  readonly wants: (rollout: Rollout) => Traffic | null;
+  /** What it writes; null for a stage that only waits. */
+  readonly intent: (rollout: Rollout) => Intent | null;
+  /** What the workload adapter is asked to report on meanwhile. */
+  readonly watches: (rollout: Rollout) => WorkloadStage | null;
+  /** null: over. Otherwise what it waits for, in words. */
+  readonly waitingFor: (rollout: Rollout, now: Ms) => string | null;
+  readonly deadlineMs: (plan: Plan) => Ms;
+  /** `go-on`: a leftover is reported as a warning and nothing more. */
+  readonly onFailure: 'roll-back' | 'halt' | 'go-on';
+  readonly code: ReasonCode;
+}
+
+const SHORT: Ms = 60_000;
+
+/** A stage with everything that most have in common. */
+export const stage = (
+  name: StageName,
+  code: ReasonCode,
+  rule: Partial<Omit<StageRule, 'name' | 'code'>>,
+): StageRule => ({
+  name,
+  code,
+  applies: () => true,
+  wants: () => null,
+  intent: () => null,
+  watches: () => null,
+  waitingFor: (rollout) => notWritten(rollout),
+  deadlineMs: () => SHORT,
+  onFailure: 'roll-back',
+  ...rule,
+});
+
+export const notWritten = (rollout: Rollout): string | null =>
+  rollout.stage.write.kind === 'done'
+    ? null
+    : `the write${rollout.stage.trouble === null ? '' : ` (${rollout.stage.trouble})`}`;
+
+/** The last look, if it can show this stage's write, and asked about the traffic that is wanted now. */
+export const freshLook = (rollout: Rollout): NonNullable<Rollout['observation']> | null => {
+  const { stage, traffic, observation } = rollout;
+  return stage.isSeen && observation !== null && isSameTraffic(observation.asked, traffic.wanted) ? observation : null;
+};
+
+/** This share for the canary, and the new version for those who ask for it, until they would meet one that is given up. */
+export const trafficWith = (
+  { plan, step, undoes }: Rollout,
+  canary: BasisPoints,
+  mirror: BasisPoints = 0,
+): Traffic => ({
+  ...weightOnly(canary),
+  mirror,
+  cohort:
+    undoes || (hasMatch(plan.target) && plan.steps[step]?.match !== true)
+      ? null
+      : (plan.target.preview?.cohort ?? null),
+});
+
+/** Whether the traffic wanted is written, and the router has no more to say of it. */
+export const unreached = (rollout: Rollout): string | null => {
+  const unwritten = notWritten(rollout);
+  if (unwritten !== null) return unwritten;
+  const look = freshLook(rollout);
+  if (look === null) return 'a look at the route';
+  const { verification } = look;
+  if (verification === null || verification.kind === 'pending') return verification?.waitingFor ?? 'the router';
+  return verification.kind === 'refused' ? verification.reason : null;
+};
+
+/**
+ * Canary pods that a rollback still waits for where pods are the weight. A pod that has left the Service's endpoints keeps
+ * serving its open connections until it exits.
+ */
+export const lingeringPods = (rollout: Rollout): number =>
+  rollout.stage.name === 'way-back' && !splitsRequests(rollout) ? (freshLook(rollout)?.canaryPods ?? 0) : 0;
+
+/** Whether the traffic wanted is in force, on the highest rung that the router reaches without traffic, or settled. */
+export const unverified = (rollout: Rollout, now: Ms): string | null => {
+  const open = unreached(rollout);
+  const verification = freshLook(rollout)?.verification;
+  if (open !== null || verification?.kind !== 'reached') return open ?? 'the router';
+  if (lingeringPods(rollout) > 0) return 'the canary pods to terminate';
+  // A router that only shows what was written tells nothing about its proxies.
+  if (verification.rung === rollout.plan.abilities.rung && verification.rung !== 'V0') return null;
+  const writtenAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : now;
+  return now - writtenAt >= rollout.plan.timings.settleMs
+    ? null
+    : `the router's settle time (rung ${verification.rung})`;
+};
+
+/** What was wanted is written and as sure as the router can tell: only time has to pass. */
+export const isSettling = (rollout: Rollout, now: Ms): boolean =>
+  unreached(rollout) === null &&
+  freshLook(rollout)?.verification?.kind === 'reached' &&
+  unverified(rollout, now) !== null;
+
+/** Pods ready and, where there is a Service, in its endpoints. */
+export const podsMissing = (rollout: Rollout, wanted: number): string | null => {
+  const look = freshLook(rollout);
+  if (look === null) return 'a look at the pods';
+  const { canary } = look;
+  // Pods of the user's own canary Deployment may be those of the version before: only the adapter tells.
+  if (rollout.plan.target.pair !== null && look.progress?.kind === 'pending') return look.progress.waitingFor;
+  if (canary === null) return 'the canary Deployment';
+  const ready = canary.endpoints === null ? canary.ready : Math.min(canary.ready, canary.endpoints);
+  if (ready >= wanted && canary.replicas >= wanted) return null;
+  const problem = canary.problem === null ? '' : `: ${canary.problem}`;
+  return `${ready} of ${wanted} canary pods ready${problem}`;
+};
+
+/** What is released keeps its versions itself, and the canary is the next stable. */
+export const succeeds = ({ plan }: Rollout): boolean => plan.target.succeeds !== undefined;
+
+/** What the workload still waits for in the stage that it was asked about. */
+export const unfinished = (rollout: Rollout): string | null => {
+  const unwritten = notWritten(rollout);
+  if (unwritten !== null) return unwritten;
+  const progress = freshLook(rollout)?.progress ?? null;
+  if (progress?.kind === 'done') return null;
+  return progress?.kind === 'pending' ? progress.waitingFor : 'a look at what is deployed';
+};
+
+/** The canary has an autoscaler of its own, whose minimum has to follow what is needed, however many pods there are now. */
+export const canaryScalesItself = ({ plan }: Rollout): boolean =>
+  plan.target.companions.some(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
+
+export const splitsRequests = ({ plan }: Rollout): boolean => plan.abilities.unit === 'requests';

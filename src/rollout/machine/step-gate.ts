@@ -1,0 +1,200 @@
+import { formatCount, formatDuration } from '../../util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
+import { countsCohort } from '../model/cohort.ts';
+import type { PlannedStep } from '../model/plan.ts';
+import type { Reason } from '../model/reason.ts';
+import type { MetricState, Rollout, Wait } from '../model/rollout.ts';
+import type { MetricSpec } from '../model/spec.ts';
+import { hasToldOfWeight, isSettlingStill, settledAt, untold } from './lateness.ts';
+import { ENOUGH_REQUESTS, wrongShare } from './share.ts';
+
+/** The canary gets copies of requests, and no user waits for what it answers. */
+const isMirrored = (step: PlannedStep | undefined): boolean => (step?.mirror ?? 0) > 0;
+
+/** A first step that no user meets by chance: there is no evidence to wait for. */
+export const isUnmet = ({ phase, plan, step }: Rollout): boolean =>
+  phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirrored(plan.steps[step]);
+
+/** The metrics that may decide, with their settings. */
+const deciding = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] =>
+  rollout.plan.judgement.mode === 'dry-run' || (isUnmet(rollout) && !countsCohort(rollout))
+    ? []
+    : rollout.plan.metrics.flatMap((spec) => {
+        const state = rollout.metrics.find(({ name }) => name === spec.name);
+        return state === undefined || spec.dryRun ? [] : [[spec, state] as const];
+      });
+
+/**
+ * A counted metric that has seen nobody on stable where there must have been requests by now, in words: a store takes some
+ * scrapes to find new pods, and none of them counted is no sign that they are well.
+ */
+export const uncountedStable = (rollout: Rollout): string | null => {
+  const asked = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  const uncounted = deciding(rollout).find(
+    ([
+      { kind, onNoData },
+      {
+        step: { canary, stable },
+      },
+    ]) => {
+      const due = (canary.requests + stable.requests) * asked;
+      return kind !== 'measured' && onNoData !== 'ignore' && stable.requests === 0 && due >= ENOUGH_REQUESTS;
+    },
+  );
+  return uncounted === undefined ? null : `${uncounted[0].name}: no request to stable was counted yet`;
+};
+
+type BakeWait = Extract<Wait, { metric: string }>;
+
+/** What keeps the weight where it is when the step's time is up. Sampling goes on. */
+export const bakeWaits = (rollout: Rollout): readonly BakeWait[] =>
+  deciding(rollout).flatMap(([spec, state]): readonly BakeWait[] => {
+    if (countsCohort(rollout)) return [];
+    if (state.noDataSince !== null) {
+      if (spec.onNoData === 'ignore') return [];
+      const why = `${spec.name}: ${state.noDataWhy ?? 'no data'}`;
+      return [{ kind: 'no-data', metric: spec.name, since: state.noDataSince, why }];
+    }
+    const late = state.verdict.kind === 'held' ? null : untold(rollout, spec, state);
+    if (late !== null) return [{ kind: 'evidence', metric: spec.name, why: late }];
+    if (state.verdict.kind === 'pass' || state.verdict.kind === 'ignored') return [];
+    // Too little to judge may be ignored; suspicion is not too little.
+    const isPending = state.verdict.kind === 'pending';
+    if (spec.onNoData === 'ignore' && isPending && intervalOver(rollout) && wasAsked(rollout, state)) return [];
+    return [{ kind: 'evidence', metric: spec.name, why: `${spec.name}: ${state.verdict.explanation}` }];
+  });
+
+/** It was asked for what this step showed, and there was too little. */
+const wasAsked = ({ stage }: Rollout, { sampledAt }: MetricState): boolean =>
+  sampledAt !== null && stage.verifiedAt !== null && sampledAt > stage.verifiedAt;
+
+/**
+ * Whether a counted metric was last seen before the clock ran out. The end of an interval is judged like the rest of it,
+ * not in the next one.
+ */
+export const missesEnd = (rollout: Rollout, { sampledAt, noDataSince }: MetricState): boolean =>
+  rollout.stage.name === 'bake' &&
+  intervalOver(rollout) &&
+  noDataSince === null &&
+  (sampledAt ?? 0) < rollout.stage.countedUntil;
+
+export const endUnseen = (rollout: Rollout): boolean =>
+  deciding(rollout).some(
+    ([spec, state]) => (spec.kind !== 'measured' && missesEnd(rollout, state)) || isSettlingStill(rollout, spec, state),
+  );
+
+/** What a store of buckets has not told of this stage yet, in words. */
+export const untoldByStore = (rollout: Rollout): string | null =>
+  deciding(rollout).flatMap(([spec, state]) => untold(rollout, spec, state) ?? [])[0] ?? null;
+
+/** Missing data is asked for again in this time at the latest. */
+const ASKED_AGAIN_MS: Ms = 5_000;
+
+/** Every metric was asked for since this stage began, with an answer or without. */
+export const lookedSince = (rollout: Rollout, now: Ms): boolean =>
+  deciding(rollout).every(
+    ([, { sampledAt, noDataSince }]) =>
+      (sampledAt ?? 0) > rollout.stage.since ||
+      (noDataSince !== null && now - rollout.stage.since >= rollout.plan.timings.minWindowMs + ASKED_AGAIN_MS),
+  );
+
+/**
+ * Whether the canary was ever judged under traffic, by some requests or, where there are few, for an interval. Who promotes
+ * early skips steps, and not the judgement: under all traffic there would be no stable left to compare it with.
+ */
+export const wasJudged = (rollout: Rollout): boolean => {
+  const { step, stage, plan } = rollout;
+  if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
+  if (isUnmet(rollout)) return false;
+  if (stage.name !== 'bake' || isSuspected(rollout)) return false;
+  if (deciding(rollout).some(([spec, state]) => spec.onNoData !== 'ignore' && !hasToldOfWeight(rollout, spec, state)))
+    return false;
+  const scrapedAt = (stage.verifiedAt ?? stage.since) + plan.timings.counterMs;
+  return deciding(rollout).every(
+    ([{ kind, onNoData }, { sampledAt, share }]) =>
+      onNoData === 'ignore' ||
+      (sampledAt !== null &&
+        sampledAt > scrapedAt &&
+        (kind === 'measured' || share.canary >= ENOUGH_REQUESTS || intervalOver(rollout))),
+  );
+};
+
+const isHeld = ({ metrics }: Rollout, metric: string): boolean =>
+  metrics.some(({ name, verdict }) => name === metric && verdict.kind === 'held');
+
+/** Waits on suspicion alone, which hold whatever would raise the weight next. */
+export const suspicions = (rollout: Rollout): readonly BakeWait[] =>
+  bakeWaits(rollout).filter(({ kind, metric }) => kind === 'evidence' && isHeld(rollout, metric));
+
+/** A metric that decides holds the weight on suspicion. */
+export const isSuspected = (rollout: Rollout): boolean =>
+  deciding(rollout).some(([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null);
+
+/**
+ * Waits that stop the clock. Suspicion and too little to judge by matter only when the time is up: most suspicions fade
+ * before, and a good release is not held by them (bench/judgement).
+ */
+export const clockStands = (rollout: Rollout): boolean =>
+  rollout.paused !== null || bakeWaits(rollout).some(({ kind }) => kind === 'no-data');
+
+/** The verdict against the release, if there is one now: a failed metric, missing data for too long, traffic that does not fit. */
+export const badVerdict = (rollout: Rollout, now: Ms): Reason | null => {
+  for (const [spec, state] of deciding(rollout)) {
+    if (state.verdict.kind === 'failed') {
+      const { explanation, cause } = state.verdict;
+      const code = cause === 'no-users' ? 'metric-no-data' : 'metric-failed';
+      return { code, metric: spec.name, text: `${spec.name}: ${explanation}`, ...(cause && { cause }) };
+    }
+  }
+  if (rollout.phase !== 'progressing' || rollout.stage.name !== 'bake') return null;
+  return missingData(rollout, now) ?? (intervalOver(rollout) ? wrongShare(rollout) : null);
+};
+
+const intervalOver = (rollout: Rollout): boolean => {
+  const step = rollout.plan.steps[rollout.step];
+  return step !== undefined && rollout.stage.heldMs >= step.intervalMs;
+};
+
+/** From when on a metric could have been judged: the time is up, and the first query, which the step waits for, was due. */
+export const judgeableAt = (rollout: Rollout): Ms => {
+  const { stage, plan } = rollout;
+  return Math.max(stage.countedUntil, (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs, settledAt(rollout));
+};
+
+const missingData = (rollout: Rollout, now: Ms): Reason | null => {
+  const { noDataMs } = rollout.plan.timings;
+  for (const wait of bakeWaits(rollout)) {
+    if (wait.kind === 'no-data') {
+      const spec = rollout.plan.metrics.find(({ name }) => name === wait.metric);
+      const patience = spec?.onNoData === 'fail' ? rollout.plan.timings.minWindowMs : noDataMs;
+      if (now - wait.since >= patience)
+        return withCauses(rollout, couldNotJudge(wait.metric, wait.why, now - wait.since));
+    }
+    // The clock ran out and there is still too little to judge by: the same patience, counted from then. A suspicion is no
+    // lack of data: it has an end of its own.
+    const since = judgeableAt(rollout);
+    if (wait.kind === 'evidence' && !isHeld(rollout, wait.metric) && intervalOver(rollout) && now - since >= noDataMs) {
+      return couldNotJudge(wait.metric, wait.why, now - since);
+    }
+  }
+  return null;
+};
+
+const couldNotJudge = (metric: string, why: string, waited: Ms): Reason => ({
+  code: 'metric-no-data',
+  metric,
+  text: `could not be judged: ${why}, for ${formatDuration(waited)}`,
+});
+
+/** A preset's selectors are known to be right, so a canary without any series has one of few causes. */
+const withCauses = (rollout: Rollout, reason: Reason): Reason => {
+  const [spec, state] = deciding(rollout).find(([{ name }]) => name === reason.metric) ?? [];
+  const isPreset = spec !== undefined && spec.kind !== 'measured' && spec.signals !== undefined;
+  if (!isPreset || state === undefined || state.total.canary.requests > 0 || state.step.stable.requests === 0)
+    return reason;
+  const causes = 'no user reaches the canary, it answers none, it is not scraped, or its metrics were renamed';
+  return {
+    ...reason,
+    text: `${reason.text}. Stable had ${formatCount(state.step.stable.requests)} requests meanwhile, so ${causes}`,
+  };
+};

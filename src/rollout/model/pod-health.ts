@@ -1,0 +1,55 @@
+import { conditionOf, isTrue } from '../../kube/objects/conditions.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { countOf, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+
+/** What `preset` and reports call the judgement of pods. */
+export const PODS = 'pods';
+
+/** Of an arm: they are saved with the rollout. */
+export const MOST_PODS = 200;
+
+/** What the kubelet says of a pod. */
+export interface PodHealth {
+  readonly name: string;
+  /** By container, sidecars too. */
+  readonly restarts: readonly number[];
+  /** Why each ended last: `OOMKilled`, `exit code 2`; '' where it never did. Hostile text. */
+  readonly ends: readonly string[];
+  readonly isReady: boolean;
+  /** When that last changed, by the node's clock. */
+  readonly changed: string;
+}
+
+const endOf = (status: unknown): string => {
+  const { reason, exitCode } = fieldsOf(fieldsOf(fieldsOf(status)['lastState'])['terminated']);
+  return reason === 'OOMKilled' ? reason : typeof exitCode === 'number' ? `exit code ${exitCode}` : '';
+};
+
+/** Its containers may still run, also while it terminates. */
+export const mayRun = ({ status }: KubeObject): boolean =>
+  !['Failed', 'Succeeded'].includes(textOf(fieldsOf(status)['phase']) ?? '');
+
+/** One that is deleted, evicted or shut down with its node says nothing about its version. */
+const stays = (pod: KubeObject): boolean =>
+  pod.metadata.deletionTimestamp === undefined &&
+  mayRun(pod) &&
+  !isTrue(conditionOf(pod['status'], 'DisruptionTarget'));
+
+export const healthOf = (pods: readonly KubeObject[]): readonly PodHealth[] =>
+  pods
+    .filter(stays)
+    .slice(0, MOST_PODS)
+    .map(({ metadata, status }) => {
+      const { containerStatuses, initContainerStatuses } = fieldsOf(status);
+      const containers = [...listOf(containerStatuses), ...listOf(initContainerStatuses)];
+      // A node that is lost takes `Ready` from its pods, and leaves this one (Kubernetes 1.36.3, `MarkPodsNotReady` in
+      // pkg/controller/util/node/controller_utils.go).
+      const ready = conditionOf(status, 'ContainersReady') ?? conditionOf(status, 'Ready');
+      return {
+        name: metadata.name,
+        restarts: containers.map((one) => Math.max(0, countOf(fieldsOf(one)['restartCount']) ?? 0)),
+        ends: containers.map(endOf),
+        isReady: isTrue(ready),
+        changed: (textOf(ready?.['lastTransitionTime']) ?? '').slice(0, 40),
+      };
+    });

@@ -1,0 +1,103 @@
+import { type Guard, guardOf } from '../../kube/objects/fencing-tokens.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { Cluster } from '../../ports/cluster.ts';
+import type { MetricSource } from '../../ports/metrics-provider.ts';
+import type { Preset } from '../../ports/preset.ts';
+import type { Witness } from '../../ports/receiver.ts';
+import type { RefusedRoute } from '../../ports/refused-route.ts';
+import type { Check } from '../../ports/rule.ts';
+import type { Holder, Store } from '../../ports/state-store.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
+import type { Watchdog } from '../../ports/watchdog.ts';
+import type { Workflows } from '../../ports/workflows.ts';
+import type { Workload } from '../../ports/workload.ts';
+import type { JobCheck } from '../model/checks.ts';
+import type { Entry } from '../model/journal.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+
+/** What a route can be. */
+export interface Routing {
+  readonly routers: readonly TrafficRouter[];
+  readonly refused: readonly RefusedRoute[];
+}
+
+/** Everything the loop reaches the world through. */
+export interface DriveContext {
+  readonly cluster: Cluster;
+  readonly store: Store;
+  readonly router: TrafficRouter;
+  readonly workload: Workload;
+  /** null: no adapter; the plan says whether one is asked for. */
+  readonly watchdog: Watchdog | null;
+  /** null when the plan has no metrics. */
+  readonly source: MetricSource | null;
+  /** Absent: there is no token to start any with. */
+  readonly workflows?: Workflows;
+  /** Those in this job's own `checks`. */
+  readonly jobs?: readonly JobCheck[];
+  readonly clock: Clock;
+  readonly guard: Guard;
+  readonly readsLogs?: boolean;
+  readonly log: (entry: Entry) => void;
+  /** Fires when a person or the runner cancels: the way back is sent at once. */
+  readonly cancelled: AbortSignal;
+}
+
+/** What a job has to work with, whichever rollout it drives. It knows neither GitHub nor a client library. */
+export interface Means extends Routing {
+  readonly holder: Holder;
+  readonly cluster: Cluster;
+  /** For what is released now. */
+  readonly workload: Workload;
+  /** All there are: what was left open may be of another kind. */
+  readonly workloads: readonly Workload[];
+  readonly checks: readonly Check[];
+  /** The dead man's switch; null: there is none to be had. */
+  readonly watchdog: Watchdog | null;
+  readonly source: MetricSource | null;
+  /** false: `pod-logs: off`. */
+  readonly readsLogs?: boolean;
+  readonly presets: readonly Preset[];
+  /** Absent: there is no token to start any with. */
+  readonly workflows?: Workflows;
+  /** Those in this job's own `checks`. */
+  readonly jobs?: readonly JobCheck[];
+  readonly clock: Clock;
+  readonly cancelled: AbortSignal;
+  readonly log: (entry: Entry) => void;
+  /** Called when the lock is taken: from here on a post step has something to do. */
+  readonly locked: (target: { readonly namespace: string; readonly deployment: string }) => void;
+  /** A snapshot after each step and turn. */
+  readonly progress: (rollout: Rollout) => void;
+  readonly witness?: Witness | null;
+}
+
+/** The adapter that a plan was made with; null when this version does not have it. */
+export const workloadFor = (
+  { workloads }: Pick<Means, 'workloads'>,
+  { target }: Pick<Plan, 'target'>,
+): Workload | null => workloads.find(({ name }) => name === (target.succeeds?.workload ?? 'deployment')) ?? null;
+
+/** `token`: of the lock, as it was taken. */
+export const contextOf = (
+  means: Means,
+  store: Store,
+  plan: Plan,
+  router: TrafficRouter,
+  token: string,
+): DriveContext => ({
+  cluster: means.cluster,
+  store,
+  router,
+  workload: workloadFor(means, plan) ?? means.workload,
+  watchdog: means.watchdog,
+  source: means.source,
+  ...(means.workflows === undefined ? {} : { workflows: means.workflows }),
+  jobs: means.jobs ?? [],
+  clock: means.clock,
+  readsLogs: means.readsLogs !== false,
+  guard: guardOf(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),
+  log: means.log,
+  cancelled: means.cancelled,
+});

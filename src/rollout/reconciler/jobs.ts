@@ -1,0 +1,108 @@
+import { checkJobCreation, checkJobRef, checkJobRemoval, podsOfJob } from '../../kube/objects/check-job.ts';
+import { jobOutcome } from '../../kube/objects/job-outcome.ts';
+import { CONFIG_MAP, type KubeObject, objectRef } from '../../kube/objects/objects.ts';
+import { storeName } from '../../kube/objects/state-name.ts';
+import type { CallProblem, Cluster } from '../../ports/cluster.ts';
+import { fieldsOf } from '../../util/shape.ts';
+import {
+  type AskedWorkflow,
+  isJob,
+  type JobPlaceholder,
+  type PlannedWorkflow,
+  type WorkflowOutcome,
+} from '../model/checks.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Effect, Rollout } from '../model/rollout.ts';
+import type { DriveContext } from './context.ts';
+import { inputsFor } from './workflows.ts';
+
+type Context = Pick<DriveContext, 'cluster' | 'jobs'>;
+
+const DEADLINE_MS = 15_000;
+const LONGEST_WHY = 500;
+const GIVE = 'give this job the same `checks`, and a checkout before it';
+
+export const jobValues = (plan: Plan, step: number): Readonly<Record<JobPlaceholder, string>> => ({
+  ...inputsFor(plan, step),
+  image: plan.target.images[0]?.image ?? '',
+});
+
+/** A quota has room again when something else ends. */
+const unasked = ({ kind, message }: CallProblem): WorkflowOutcome => ({
+  kind: 'unasked',
+  why: message.slice(0, LONGEST_WHY),
+  final: kind === 'invalid' || (kind === 'forbidden' && !message.includes('exceeded quota')),
+});
+
+const start = async (
+  { cluster, jobs }: Context,
+  plan: Plan,
+  { file, step }: AskedWorkflow,
+  signal: AbortSignal,
+): Promise<WorkflowOutcome> => {
+  const { target } = plan;
+  const check = jobs?.find((one) => one.file === file);
+  if (check === undefined) return { kind: 'unasked', why: `its file is not known here; ${GIVE}`, final: true };
+  const state = await cluster.read(objectRef(CONFIG_MAP, target.namespace, storeName(target.deployment)), signal);
+  if (state.kind !== 'ok') return unasked(state);
+  const order = { target, step, values: jobValues(plan, step), stateUid: state.value.metadata.uid ?? '' };
+  const sent = await cluster.send(checkJobCreation(check, order), { dryRun: false, signal });
+  return sent.kind === 'ok' || sent.kind === 'conflict' ? { kind: 'job', state: 'asked', why: null } : unasked(sent);
+};
+
+/** Starts a Job unless it is there, looks how it is, or removes it. One that cannot be removed goes with the state. */
+export const askJob = async (
+  context: Context,
+  { plan, workflows = [] }: Pick<Rollout, 'plan' | 'workflows'>,
+  { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
+): Promise<WorkflowOutcome> => {
+  const { cluster } = context;
+  const signal = AbortSignal.timeout(DEADLINE_MS);
+  const ref = checkJobRef(plan.target, file, step);
+  if (cancels) {
+    const sent = await cluster.send(checkJobRemoval(ref), { dryRun: false, signal });
+    return sent.kind === 'ok' || sent.kind === 'missing' ? { kind: 'cancelled' } : unasked(sent);
+  }
+  const job = await cluster.read(ref, signal);
+  if (job.kind === 'ok') {
+    const pods = await cluster.list(podsOfJob(ref), signal);
+    return pods.kind === 'ok' ? jobOutcome(job.value, pods.value) : unasked(pods);
+  }
+  if (job.kind !== 'missing') return unasked(job);
+  const asked = workflows.find((one) => one.file === file && one.step === step);
+  return asked?.state === 'asked'
+    ? start(context, plan, asked, signal)
+    : { kind: 'unasked', why: 'somebody removed it before its end was seen', final: true };
+};
+
+/** Why this job could not start the Jobs of the weights ahead; null: it can. */
+export const lacksJobs = ({ jobs = [] }: Pick<Context, 'jobs'>, rollout: Rollout): string | null => {
+  const { plan, step, phase, reopensAs, workflows = [] } = rollout;
+  if (![phase, reopensAs].some((one) => one === 'preparing' || one === 'progressing')) return null;
+  const isAhead = ({ file, at }: PlannedWorkflow): boolean => {
+    const begun = workflows.filter((one) => one.file === file && one.state !== 'asked');
+    return at === 'start' ? begun.length === 0 && step <= 0 : !begun.some((one) => one.step === plan.steps.length - 1);
+  };
+  const lacking = plan.workflows?.find(
+    (one) => isJob(one) && isAhead(one) && !jobs.some(({ file }) => file === one.file),
+  );
+  return lacking === undefined
+    ? null
+    : `nobody drives this rollout, so this job has to start the Job ${lacking.file}: ${GIVE}`;
+};
+
+/** A pod of the Job that a rollout goes back for, if it does. */
+export const failedJobPods = async (
+  cluster: Cluster,
+  { plan, reason, workflows = [] }: Rollout,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> => {
+  const failed = workflows.findLast(
+    (one) => isJob(one) && reason?.code === 'check-failed' && reason.text.includes(` ${one.file}`),
+  );
+  if (failed === undefined) return [];
+  const pods = await cluster.list(podsOfJob(checkJobRef(plan.target, failed.file, failed.step)), signal);
+  return pods.kind === 'ok'
+    ? pods.value.filter(({ status }) => fieldsOf(status)['phase'] !== 'Succeeded').slice(0, 1)
+    : [];
+};

@@ -1,0 +1,70 @@
+import { errorFinding } from '../../findings/cluster-errors.ts';
+import { type Guard, markField } from '../../kube/objects/fencing-tokens.ts';
+import { isHeld, isMade, MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
+import { type ObjectRef, objectIn, type Request, refText, type Seen } from '../../kube/objects/objects.ts';
+import { fieldsOf, isFields } from '../../util/shape.ts';
+import type { Json } from '../../util/units.ts';
+import type { Target } from '../model/plan.ts';
+import type { Finding } from '../model/reason.ts';
+
+type Makes = Pick<Target, 'made'>;
+
+export const madeRefs = ({ made = [] }: Makes): readonly ObjectRef[] => made;
+
+/** Of the objects that the router makes, those that are there and are this rollout's: only they are ever marked. */
+export const ownMade = (seen: Seen, target: Makes, guard: Guard): readonly ObjectRef[] =>
+  madeRefs(target).filter((ref) => {
+    const object = objectIn(seen, ref);
+    return object !== null && isMade(object, guard);
+  });
+
+/** One that somebody else put where the router would make its own; null: there is none. */
+export const strangeMade = (seen: Seen, target: Makes, guard: Guard): ObjectRef | null =>
+  madeRefs(target).find((ref) => {
+    const object = objectIn(seen, ref);
+    return object !== null && !isHeld(object, guard);
+  }) ?? null;
+
+/** Before the first write nothing of the rollout is there yet: whatever has such a name is in its way. */
+export const occupiedNames = (seen: Seen, target: Makes): readonly Finding[] =>
+  madeRefs(target).flatMap((ref) => {
+    const object = objectIn(seen, ref);
+    if (object === null) return [];
+    const where = refText(ref);
+    const remove = `kubectl -n ${ref.namespace} delete ${ref.plural}.${ref.apiVersion.split('/')[0] ?? ''} ${ref.name}`;
+    if (object.metadata.deletionTimestamp !== undefined)
+      return [errorFinding('object-exists', where, `${where} is still being deleted.`, 'Run again when it is gone.')];
+    return [
+      object.metadata.labels?.[MANAGED_BY] === MANAGER
+        ? errorFinding(
+            'object-exists',
+            where,
+            `${where} was left by another rollout.`,
+            `If none is open, remove it with \`${remove}\`.`,
+          )
+        : errorFinding(
+            'object-exists',
+            where,
+            `${where} exists and is not ours, and the canary's part of the route needs its name.`,
+            `Rename it, or remove it with \`${remove}\` if nothing needs it.`,
+          ),
+    ];
+  });
+
+/** Past the point of no return nothing opens a way back again: what is made then carries the holder's mark alone. */
+export const withoutWayBack = (request: Request, { wayBack }: Guard): Request => {
+  if (request.verb !== 'create' || !isFields(request.body)) return request;
+  const field = markField(request.ref.kind);
+  const metadata = fieldsOf(request.body['metadata']);
+  const marks = Object.entries(fieldsOf(metadata[field])).filter(([key]) => key !== wayBack.key);
+  const body = { ...request.body, metadata: { ...metadata, [field]: Object.fromEntries(marks) } };
+  return { ...request, body: body as Json };
+};
+
+/** Of planned requests, those that can be sent dry: an object that is still to be made cannot be patched. */
+export const sendableDry = (requests: readonly Request[], seen: Seen, target: Makes): readonly Request[] => {
+  const absent = madeRefs(target).filter((ref) => objectIn(seen, ref) === null);
+  const isAbsent = ({ ref }: Request): boolean =>
+    absent.some(({ kind, name, plural }) => kind === ref.kind && plural === ref.plural && name === ref.name);
+  return requests.filter((request) => request.verb === 'create' || !isAbsent(request));
+};

@@ -1,0 +1,302 @@
+import { unmakeRequest } from '../../kube/objects/managed.ts';
+import {
+  DEPLOYMENT,
+  isListRef,
+  type ObjectRef,
+  objectRef,
+  type ReadRef,
+  type Request,
+  refKey,
+  refText,
+  SERVICE,
+  type Seen,
+} from '../../kube/objects/objects.ts';
+import { previewObjects } from '../../kube/objects/preview-objects.ts';
+import { lostRoute, mergeSeen, readAll } from '../../kube/objects/read.ts';
+import type { CallProblem } from '../../ports/cluster.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import type { Target } from '../model/plan.ts';
+import type { ReasonCode } from '../model/reason.ts';
+import type { Intent, Rollout, WriteOutcome } from '../model/rollout.ts';
+import type { Traffic } from '../model/traffic.ts';
+import type { DriveContext } from './context.ts';
+import { claimRequest, commitRequest, lastResortRequest, unmarkRequest, wayBackClosed } from './fencing.ts';
+import { foreignChange, type Left } from './foreign-change.ts';
+import { withLastRelease } from './last-release.ts';
+import { adoptions, adoptLate } from './late-objects.ts';
+import { refsOf } from './observe.ts';
+import { madeRefs, ownMade, strangeMade, withoutWayBack } from './router-objects.ts';
+import { updateBlocked } from './update-check.ts';
+import { watchdogReads, watchdogRequests } from './watchdog.ts';
+
+/** A conflict means: read again, plan again. This often, then it is an answer. */
+const MAX_ROUNDS = 5;
+
+/**
+ * Everything that carries marks, the canary Service first: it is the last resort, and must be closed before any other
+ * way back. Objects that do not exist are passed over, and of what a router makes, what is not ours.
+ */
+const markedObjects = ({ workload, guard }: DriveContext, { plan }: Rollout, seen: Seen): readonly ObjectRef[] => {
+  const { namespace, canaryService, canaryDeployment, routes, companions } = plan.target;
+  const service = canaryService === null ? [] : [objectRef(SERVICE, namespace, canaryService)];
+  const ofPreview = previewObjects(plan.target);
+  const created = [
+    objectRef(DEPLOYMENT, namespace, canaryDeployment),
+    ...ofPreview,
+    ...companions.map(({ ref }) => ref),
+  ];
+  const made = ownMade(seen, plan.target, guard);
+  const all = [...service, ...routes, ...made, ...workload.marked(plan.target), ...created];
+  return [...new Map(all.map((ref) => [refKey(ref), ref])).values()];
+};
+
+/** What a router makes never outlives its rollout. */
+const isMadeRef = (target: Target, ref: ObjectRef): boolean =>
+  madeRefs(target).some((made) => refKey(made) === refKey(ref));
+
+const present = (requests: readonly (Request | null)[]): readonly Request[] =>
+  requests.filter((request) => request !== null);
+
+/** The requests that bring an intent about, given what was seen; [] when it is so already. Pure. */
+export const requestsFor = (
+  context: DriveContext,
+  rollout: Rollout,
+  intent: Intent,
+  seen: Seen,
+): Result<readonly Request[], string> => {
+  const { router, workload, guard } = context;
+  const { target, original } = rollout.plan;
+  const onMarked = (plan: (ref: ObjectRef) => Request | null): Result<readonly Request[], string> =>
+    ok(present(markedObjects(context, rollout, seen).map(plan)));
+  switch (intent.kind) {
+    case 'claim':
+      return onMarked((ref) => claimRequest(seen, ref, [guard.holder, guard.wayBack]));
+    case 'hold':
+      return onMarked((ref) => claimRequest(seen, ref, [guard.holder]));
+    case 'commit':
+      return onMarked((ref) => commitRequest(seen, ref, guard));
+    case 'unclaim':
+      return onMarked((ref) => {
+        const request = isMadeRef(target, ref) ? unmakeRequest(seen, ref, guard) : unmarkRequest(seen, ref, guard);
+        return request && withLastRelease(context, rollout, seen, request);
+      });
+    case 'traffic':
+      return trafficRequests(context, rollout, intent.want, seen);
+    case 'way-back':
+      return ok(router.wayBack(seen, target, guard, original));
+    case 'last-resort':
+      return ok(present([lastResortRequest(seen, target, guard)]));
+    case 'restore-route':
+      return ok(router.restore(seen, target, original, guard));
+    case 'watchdog':
+      return ok(watchdogRequests(context, rollout.plan, seen));
+    case 'workload':
+      return workload.plan(seen, target, intent.stage, guard);
+  }
+};
+
+const trafficRequests = (
+  { router, guard }: DriveContext,
+  { plan: { target, original }, committedAt }: Rollout,
+  want: Traffic,
+  seen: Seen,
+): Result<readonly Request[], string> => {
+  const planned = router.plan(seen, target, want, guard, original);
+  if (!planned.ok || committedAt === null) return planned;
+  return ok(planned.value.map((request) => withoutWayBack(request, guard)));
+};
+
+const isWayBack = (intent: Intent): boolean => intent.kind === 'way-back' || intent.kind === 'last-resort';
+
+const refusedWith = (code: ReasonCode, reason: string, final: boolean): WriteOutcome => ({
+  kind: 'refused',
+  code,
+  reason,
+  final,
+});
+
+/** The requests, or why there can be none. */
+const plannedFor = (
+  context: DriveContext,
+  rollout: Rollout,
+  intent: Intent,
+  { seen, left, isWanted }: { readonly seen: Seen; readonly left: Left; readonly isWanted: () => boolean },
+): Result<readonly Request[], WriteOutcome> => {
+  const strange = intent.kind === 'traffic' ? strangeMade(seen, rollout.plan.target, context.guard) : null;
+  if (strange !== null) {
+    const why = `${refText(strange)} is there and is not this rollout's, and the canary's part of the route needs its name`;
+    return problem(refusedWith('object-exists', why, true));
+  }
+  const planned = requestsFor(context, rollout, intent, seen);
+  const changed = foreignChange(context, rollout, intent, { seen, left, planned });
+  if (changed !== null) return problem(isWanted() ? refusedWith('route-changed', changed, true) : NOT_WANTED);
+  return planned.ok ? planned : problem(refusedWith('refused-by-cluster', planned.problem, !isWayBack(intent)));
+};
+
+/** What others did to what we write, which the rollout lives with: told once. */
+const notesOf = (
+  { router, workload }: DriveContext,
+  { plan, warnings }: Rollout,
+  intent: Intent,
+  seen: Seen,
+): readonly string[] => {
+  if (intent.kind === 'workload')
+    return (workload.notes?.(seen, plan.target, intent.stage) ?? []).filter((message) => !warnings.includes(message));
+  if (intent.kind !== 'traffic') return [];
+  return router
+    .check(seen, plan.target, plan.original)
+    .flatMap(({ severity, code, message }) => (severity === 'warning' && code === 'route-changed' ? [message] : []))
+    .filter((message) => !warnings.includes(message));
+};
+
+/**
+ * Carries out one write. Forward writes plan from a fresh read; the way back uses what was seen last, so that nothing
+ * stands between the evidence and the request, and reads only after a conflict, or
+ * when it would have nothing to send. `remember` keeps what the reads showed.
+ */
+export const write = async (
+  context: DriveContext,
+  rollout: Rollout,
+  intent: Intent,
+  seen: Seen,
+  options: {
+    readonly signal: AbortSignal;
+    readonly remember: (seen: Seen) => void;
+    /** Asked right before each forward request: a cancel or a lost lock since must stop it. */
+    readonly isWanted?: () => boolean;
+    /** Absent: nothing is known of what was set before. */
+    readonly left?: Left;
+  },
+): Promise<WriteOutcome> => {
+  let known = seen;
+  for (let round = 0; round < MAX_ROUNDS; round += 1) {
+    if (round > 0 || !isWayBack(intent) || !isKnown(context, rollout, known)) {
+      const { routes } = rollout.plan.target;
+      const fresh = await readAll(context.cluster, refsFor(context, rollout, intent), options.signal, routes);
+      if (fresh.kind === 'failed') return outcomeOf(fresh.problem, fresh.what, intent);
+      const lost = intent.kind === 'last-resort' ? null : lostRoute(fresh.seen, routes);
+      if (lost !== null) return refusedWith('refused-by-cluster', notServed(lost), false);
+      known = mergeSeen(known, fresh.seen);
+      options.remember(known);
+    }
+    const isWanted = (): boolean => isWayBack(intent) || (options.isWanted?.() ?? true);
+    const late = adoptions(context, rollout, intent, known);
+    if (late.length > 0 && (await adoptLate(context, late, { signal: options.signal, isWanted }))) continue;
+    const blocked = intent.kind === 'commit' ? await updateBlocked(context, rollout, known, options.signal) : null;
+    if (blocked !== null) return refusedWith('stable-changed', `stable cannot be updated: ${blocked}`, true);
+    const planned = plannedFor(context, rollout, intent, { seen: known, left: options.left ?? null, isWanted });
+    if (!planned.ok) return planned.problem;
+    // Nothing to return by what was seen last: a write that landed since would be missed.
+    if (isWayBack(intent) && round === 0 && planned.value.length === 0) continue;
+    const closed = isWayBack(intent) && round > 0 ? closedWayBack(context, rollout, planned.value, known) : null;
+    if (closed !== null) return closed;
+    const sent = await sendAll(context, planned.value, { atOnce: isWayBack(intent), signal: options.signal, isWanted });
+    if (sent === 'unwanted') return NOT_WANTED;
+    if (sent === null) return { kind: 'done', notes: notesOf(context, rollout, intent, known) };
+    if (sent.problem.kind !== 'conflict') return outcomeOf(sent.problem, sent.what, intent);
+  }
+  return refusedWith('refused-by-cluster', `others kept changing the object (${MAX_ROUNDS} conflicts)`, false);
+};
+
+const notServed = (route: ObjectRef): string =>
+  `${refText(route)} cannot be read any more: this cluster serves ${route.plural} in other versions than ${route.apiVersion} now`;
+
+/** The traffic must not have to wait for a policy that cannot be read. */
+const isAboutCopies = (intent: Intent): boolean => {
+  if (intent.kind === 'workload')
+    return intent.stage.kind === 'companions' || intent.stage.kind === 'remove-companions';
+  return ['claim', 'hold', 'commit', 'unclaim'].includes(intent.kind);
+};
+
+const refsFor = (context: DriveContext, { plan }: Rollout, intent: Intent): readonly ReadRef[] => [
+  ...refsOf(context, plan, 'full'),
+  ...(isAboutCopies(intent) ? plan.target.companions.map(({ ref }) => ref) : []),
+  ...(intent.kind === 'watchdog' ? watchdogReads(context, plan) : []),
+];
+
+/** Whether the routes were ever read: a way back planned from nothing would write nothing. */
+const isKnown = ({ router }: DriveContext, { plan }: Rollout, seen: Seen): boolean =>
+  router.reads(plan.target).every((ref) => isListRef(ref) || seen.objects.has(refKey(ref)));
+
+const closedWayBack = (
+  context: DriveContext,
+  { plan: { target } }: Rollout,
+  requests: readonly Request[],
+  seen: Seen,
+): WriteOutcome | null => {
+  const [unread] = requests.length > 0 ? [] : (context.router.unread?.(seen, target) ?? []);
+  if (unread !== undefined)
+    return refusedWith('refused-by-cluster', `${refText(unread)} cannot be read any more, and names the canary`, false);
+  const closed = requests.find(({ ref }) => wayBackClosed(seen.objects.get(refKey(ref)) ?? null, context.guard));
+  if (closed === undefined) return null;
+  return {
+    kind: 'refused',
+    code: 'lock-lost',
+    reason: `the way-back mark on ${refText(closed.ref)} is gone`,
+    final: true,
+  };
+};
+
+interface SendProblem {
+  readonly problem: CallProblem;
+  readonly what: string;
+}
+
+const NOT_WANTED: WriteOutcome = {
+  kind: 'failed',
+  code: 'cancelled',
+  reason: 'it was given up before it was sent',
+};
+
+/** Forward in order, stopping at the first problem; back all at once, because every route that returns traffic counts. */
+const sendAll = async (
+  context: DriveContext,
+  requests: readonly Request[],
+  {
+    atOnce,
+    signal,
+    isWanted,
+  }: { readonly atOnce: boolean; readonly signal: AbortSignal; readonly isWanted: () => boolean },
+): Promise<SendProblem | 'unwanted' | null> => {
+  if (atOnce) {
+    const answers = await Promise.all(requests.map((request) => sendOne(context, request, signal)));
+    return answers.find((answer) => answer !== null) ?? null;
+  }
+  for (const request of requests) {
+    if (!isWanted()) return 'unwanted';
+    const answer = await sendOne(context, request, signal);
+    if (answer !== null) return answer;
+  }
+  return null;
+};
+
+const sendOne = async (
+  { cluster }: DriveContext,
+  request: Request,
+  signal: AbortSignal,
+): Promise<SendProblem | null> => {
+  const answer = await cluster.send(request, { dryRun: false, signal });
+  if (answer.kind === 'ok') return null;
+  // What should go is gone; what should be patched and is gone is for the next plan to judge.
+  if (answer.kind === 'missing' && request.verb === 'delete') return null;
+  if (answer.kind === 'missing')
+    return { problem: { kind: 'conflict', message: answer.message }, what: refText(request.ref) };
+  return { problem: answer, what: `${request.verb} ${refText(request.ref)}` };
+};
+
+const outcomeOf = (problem: CallProblem, what: string, intent: Intent): WriteOutcome => {
+  const reason = `${what}: ${problem.message}`;
+  switch (problem.kind) {
+    case 'forbidden':
+      return { kind: 'refused', code: 'forbidden', reason, final: !isWayBack(intent) };
+    case 'invalid':
+      return { kind: 'refused', code: 'refused-by-cluster', reason, final: !isWayBack(intent) };
+    case 'conflict':
+    case 'missing':
+      return { kind: 'refused', code: 'refused-by-cluster', reason, final: false };
+    case 'unauthorised':
+    case 'throttled':
+    case 'unreachable':
+      return { kind: 'failed', code: 'cluster-unreachable', reason };
+  }
+};

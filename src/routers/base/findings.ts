@@ -1,0 +1,91 @@
+import { guardOf, MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
+import { type KubeObject, type ObjectRef, refText } from '../../kube/objects/objects.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import { someOf } from '../../util/nearest.ts';
+
+interface Found {
+  readonly ref: ObjectRef;
+  readonly object: KubeObject;
+}
+
+export const routeFinding = (
+  severity: Finding['severity'],
+  code: ReasonCode,
+  { ref }: Pick<Found, 'ref'>,
+  message: string,
+  advice: string | null = null,
+): Finding => ({ severity, code, message: `${refText(ref)}${message}`, where: refText(ref), advice });
+
+/** `backends`: where it leads instead. */
+export const leadsElsewhere = (
+  route: Pick<Found, 'ref'>,
+  service: string | null,
+  backends: readonly string[],
+): Finding => {
+  const names = [...new Set(backends)]
+    .filter((name) => name !== '')
+    .map((name) => (name === service ? `another ${name}` : name));
+  const key = /^(?:HTTP|GRPC)Route$/.test(route.ref.kind) ? 'the `backendRefs`' : 'the backends';
+  const fields = key === 'the backends' ? 'kind and namespace' : '`kind`, `group` and `namespace`';
+  const ifRight = backends.some((name) => name === service)
+    ? `its backend ${service} has only the name of that Service: see to its ${fields}`
+    : `name Service ${service} in ${key} of a rule`;
+  return routeFinding(
+    'error',
+    'route-not-found',
+    route,
+    ` has no rule that leads to Service ${service}: it ${names.length === 0 ? 'names no backend' : `leads to ${someOf(names)}`}`,
+    `If it is the right route, ${ifRight}. Else leave \`route\` out: the one that leads to the Service is looked for.`,
+  );
+};
+
+/** Of a route that does not see requests. */
+export const splitsConnections = (route: Pick<Found, 'ref'>): Finding =>
+  routeFinding(
+    'warning',
+    'route-unsupported',
+    route,
+    ' splits connections when they are made: open ones stay with the version that they have',
+    'Set `drain` to how long they may last: pods of the canary are not taken away before.',
+  );
+
+/** What other tools leave on a route that they write themselves. */
+const ownerOf = ({ object }: Pick<Found, 'object'>): string | null => {
+  if (object.metadata.annotations?.['argo-rollouts.argoproj.io/managed-by-rollouts'] !== undefined)
+    return 'Argo Rollouts writes its weights (annotation managed-by-rollouts)';
+  const owner = object.metadata.ownerReferences?.find(
+    ({ controller, kind, apiVersion }) =>
+      controller === true || kind === 'Canary' || kind === 'Rollout' || /(^|\.)knative\.dev\//.test(apiVersion),
+  );
+  return owner === undefined ? null : `it belongs to ${owner.kind} ${owner.name}`;
+};
+
+const marksOf = ({ object }: Pick<Found, 'object'>): readonly string[] =>
+  Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(MARK_PREFIX));
+
+const ownKeys = (target: Target): readonly string[] => {
+  const { holder, wayBack } = guardOf(target.namespace, target.deployment, '', '');
+  return [holder.key, wayBack.key];
+};
+
+/** Whether this rollout has claimed the route: entries of the canary are its own then. */
+export const isClaimed = (route: Pick<Found, 'object'>, target: Target): boolean =>
+  marksOf(route).some((key) => ownKeys(target).includes(key));
+
+/** Whether another rollout of this action has claimed it. */
+export const isShared = (route: Pick<Found, 'object'>, target: Target): boolean =>
+  marksOf(route).some((key) => !ownKeys(target).includes(key));
+
+/** What is wrong with a route whatever it holds: another controller writes it, or it is going. */
+export const objectFindings = (route: Found): readonly Finding[] => {
+  const owner = ownerOf(route);
+  return [
+    ...(owner === null
+      ? []
+      : [routeFinding('error', 'owned-by-controller', route, ` has another controller: ${owner}`)]),
+    ...(route.object.metadata.deletionTimestamp === undefined
+      ? []
+      : [routeFinding('error', 'route-unsupported', route, ' is being deleted')]),
+  ];
+};

@@ -1,0 +1,31 @@
+import { groupOf, type KubeObject, type ObjectRef, type Permission } from '../../kube/objects/objects.ts';
+import type { ServiceHost } from '../../kube/objects/service-host.ts';
+import type { RouteKind, UnsplitKind } from '../../ports/traffic-router.ts';
+
+/** A kind without weights, with how it names the Services that it leads to. */
+export interface Unsplit {
+  readonly kind: UnsplitKind;
+  readonly leads: (object: KubeObject, service: ServiceHost) => boolean;
+}
+
+export const isOfKind = (object: KubeObject, kind: UnsplitKind): boolean =>
+  object.kind === kind.kind && groupOf(object) === groupOf(kind);
+
+/** The object as a target names it, in the version that it was read in. */
+export const refIn = (object: KubeObject, { kind, plural }: RouteKind, namespace: string): ObjectRef => ({
+  apiVersion: object.apiVersion,
+  kind,
+  plural,
+  namespace: object.metadata.namespace ?? namespace,
+  name: object.metadata.name,
+});
+
+/** Get and patch on each kind, and list to find the routes. */
+export const kindPermissions = (kinds: readonly RouteKind[]): readonly Permission[] =>
+  kinds.flatMap((type) => {
+    const at = { group: groupOf(type), resource: type.plural };
+    return [
+      { ...at, verbs: ['get', 'patch'], why: 'write the weights' },
+      { ...at, verbs: ['list'], why: 'find the route when `route` is not given' },
+    ];
+  });

@@ -1,0 +1,95 @@
+import type { Operation } from '../../../kube/objects/json-patch.ts';
+import { type KubeObject, type ObjectRef, objectIn, refText, type Seen } from '../../../kube/objects/objects.ts';
+import type { TrafficRouter } from '../../../ports/traffic-router.ts';
+import type { Target } from '../../../rollout/model/plan.ts';
+import type { Finding } from '../../../rollout/model/reason.ts';
+import { formatWeight } from '../../../util/format.ts';
+import { ok } from '../../../util/units.ts';
+import { joined, markTest, unchanged } from '../preview/joined.ts';
+import type { MirroredRule, MirrorRules } from './dialect.ts';
+
+interface Route {
+  readonly ref: ObjectRef;
+  readonly object: KubeObject;
+  readonly rules: readonly MirroredRule[];
+}
+
+const refused = (ref: ObjectRef, why: string): Finding => ({
+  severity: 'error',
+  code: 'route-unsupported',
+  where: refText(ref),
+  message: `${refText(ref)} cannot send copies of requests to the canary: ${why}`,
+  advice: 'Leave `mirror` out.',
+});
+
+/**
+ * A router that can send the canary copies of requests. Its entries stand in the user's rules from the start, without any
+ * share, so that whoever has to end the copies later finds them there.
+ */
+export const withMirror = (router: TrafficRouter, dialect: MirrorRules): TrafficRouter => {
+  const routes = (seen: Seen, target: Target): readonly Route[] => {
+    const { service, canaryService } = target;
+    if (target.mirrors !== true || service === null || canaryService === null) return [];
+    return target.routes.flatMap((ref) => {
+      const object = objectIn(seen, ref);
+      return object === null ? [] : [{ ref, object, rules: dialect.rules(object, service, canaryService) }];
+    });
+  };
+  const ended = (rules: readonly MirroredRule[], always: boolean): readonly Operation[] =>
+    rules.flatMap((rule) =>
+      rule.share === null || (rule.share === 0 && !always) ? [] : [...rule.identity, ...rule.put(0)],
+    );
+  return {
+    ...router,
+    abilities: { ...router.abilities, mirror: true },
+    check: (seen, target, original) => [
+      ...router.check(seen, target, original),
+      ...(original !== undefined || target.mirrors !== true
+        ? []
+        : target.routes.flatMap((ref) => {
+            const object = objectIn(seen, ref);
+            const why = object === null ? null : dialect.cannot(object, target.service ?? '');
+            return why === null ? [] : [refused(ref, why)];
+          })),
+    ],
+    current: (seen, target, original) => {
+      const now = router.current(seen, target, original);
+      const shares = routes(seen, target).flatMap(({ rules }) => rules.map(({ share }) => share ?? 0));
+      return now.ok ? ok({ ...now.value, mirror: Math.max(0, ...shares) }) : now;
+    },
+    plan: (seen, target, want, guard, original) => {
+      const weights = router.plan(seen, target, { ...want, mirror: 0 }, guard, original);
+      if (!weights.ok) return weights;
+      return ok(
+        routes(seen, target).reduce((all, { ref, object, rules }) => {
+          const changed = rules.flatMap((rule) => (rule.share === want.mirror ? [] : rule.put(want.mirror)));
+          return joined(all, ref, [...unchanged(object), markTest(ref, guard.holder)], changed);
+        }, weights.value),
+      );
+    },
+    wayBack: (seen, target, guard, original) =>
+      routes(seen, target).reduce(
+        (all, { ref, rules }) => joined(all, ref, [markTest(ref, guard.wayBack)], ended(rules, false)),
+        router.wayBack(seen, target, guard, original),
+      ),
+    returns: (seen, target, guard) =>
+      routes(seen, target).reduce(
+        (all, { ref, rules }) => joined(all, ref, [markTest(ref, guard.wayBack)], ended(rules, true)),
+        router.returns(seen, target, guard),
+      ),
+    restore: (seen, target, original, guard) =>
+      routes(seen, target).reduce(
+        (all, { ref, rules }) => {
+          const removed = rules.flatMap((rule) => (rule.share === null ? [] : [...rule.identity, ...rule.remove]));
+          return joined(all, ref, [markTest(ref, guard.holder)], removed);
+        },
+        router.restore(seen, target, original, guard),
+      ),
+    verify: (seen, target, want, original) => {
+      const other = routes(seen, target).find(({ rules }) => rules.some(({ share }) => (share ?? 0) !== want.mirror));
+      return other === undefined
+        ? router.verify(seen, target, { ...want, mirror: 0 }, original)
+        : { kind: 'pending', waitingFor: `${refText(other.ref)} to copy ${formatWeight(want.mirror)} of the requests` };
+    },
+  };
+};

@@ -1,0 +1,61 @@
+import type { Operation } from '../../../kube/objects/json-patch.ts';
+import type { Made } from '../../../kube/objects/managed.ts';
+import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
+import type { PreviewAbility } from '../../../ports/traffic-router.ts';
+import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
+import type { Json, Result } from '../../../util/units.ts';
+import type { Main } from '../sibling/dialect.ts';
+
+/** Host and path by which users reach the Service through the object; null: it names no host. */
+export type Address = PreviewAbility['address'];
+
+/** A place of an object that names a Service: its JSON Pointer, the name that stands there, and what names another one there. */
+export type ServiceName = readonly [pointer: string, name: string, naming?: (service: string) => Json];
+
+/**
+ * How a route of one kind gets a second one beside it, which outranks it for those who ask for the new version and lets all
+ * others pass. Pure.
+ */
+export interface PreviewRoute {
+  /** `Kind` and group of the route. */
+  readonly isOf: (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => boolean;
+  /** What leads to the Service, with its conditions and one more. It leads there still. The problem: why it cannot. */
+  readonly copy: (object: KubeObject, service: string, cohort: Cohort) => Result<Made, string>;
+  readonly address?: Address;
+  /** Why other routes of the namespace, as far as the router reads them, are in its way; null: none is. */
+  readonly cannot?: (main: Main, cohort: Cohort) => string | null;
+  /** The annotation that holds the condition, where the spec has no place for it: without it the copy would take everybody. */
+  readonly boundBy?: string;
+  /** Where a copy names the Service that it leads to. */
+  readonly names: (copy: KubeObject) => readonly ServiceName[];
+  /** What the controller says of the copy; null: it has taken it, or says nothing. */
+  readonly status?: (route: { readonly ref: ObjectRef; readonly object: KubeObject }) => Verification | null;
+}
+
+/** A rule of ours in a user's route. */
+export interface PreviewRule {
+  /** The Service that it leads to now; null: where another of them does. */
+  readonly service: string | null;
+  /** That it still is where it was found. */
+  readonly identity: readonly Operation[];
+  readonly point: (service: string) => readonly Operation[];
+  readonly remove: readonly Operation[];
+}
+
+/** How rules for those who ask for the new version stand in the user's own route. Pure. */
+export interface PreviewRules {
+  /** Puts one before each rule that leads to `service`, with its conditions and one more, leading to `to`. The problem: why it cannot. */
+  readonly open: (
+    object: KubeObject,
+    service: string,
+    to: string,
+    cohort: Cohort,
+  ) => Result<readonly Operation[], string>;
+  readonly address?: Address;
+  /** They are written with the canary's entry, leading to stable: the proxy learns of their Service before it is needed. */
+  readonly standsClosedFirst?: true;
+  /** Those of the Service's rollout, in their order; `preview` is the Service that they may lead to: the canary's with `match`. */
+  readonly rules: (object: KubeObject, service: string, preview: string, cohort?: Cohort) => readonly PreviewRule[];
+  /** Where they stand, as a reader would look for them: `spec.http[NAME]`. */
+  readonly fields: (object: KubeObject, service: string) => readonly string[];
+}

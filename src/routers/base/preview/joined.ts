@@ -1,0 +1,29 @@
+import { type Mark, markPath } from '../../../kube/objects/fencing-tokens.ts';
+import { jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
+import { type KubeObject, type ObjectRef, type Request, refKey } from '../../../kube/objects/objects.ts';
+
+/** Adds operations to what is written to the object anyway: one write, so that no proxy sees half of it. */
+export const joined = (
+  requests: readonly Request[],
+  ref: ObjectRef,
+  guards: readonly Operation[],
+  operations: readonly Operation[],
+): readonly Request[] => {
+  if (operations.length === 0) return requests;
+  const isHere = (request: Request): boolean => refKey(request.ref) === refKey(ref) && Array.isArray(request.body);
+  return requests.some(isHere)
+    ? requests.map((request) =>
+        isHere(request) && Array.isArray(request.body)
+          ? { ...request, body: [...request.body, ...operations] }
+          : request,
+      )
+    : [...requests, jsonPatch(ref, [...guards, ...operations])];
+};
+
+export const markTest = (ref: ObjectRef, mark: Mark): Operation => testOf(markPath(ref.kind, mark), mark.value);
+
+/** That nobody wrote the object's spec since it was read. */
+export const unchanged = ({ metadata: { uid, generation } }: KubeObject): readonly Operation[] => [
+  ...(uid === undefined ? [] : [testOf('/metadata/uid', uid)]),
+  ...(generation === undefined ? [] : [testOf('/metadata/generation', generation)]),
+];

@@ -1,0 +1,237 @@
+import { fitName, type Guard, type Mark, markPath } from '../../../kube/objects/fencing-tokens.ts';
+import { addAt, annotationPath, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
+import { isMade, MANAGED_BY, MANAGER, type Made, makeRequest, unmakeRequest } from '../../../kube/objects/managed.ts';
+import {
+  groupOf,
+  type KubeObject,
+  type ObjectRef,
+  objectIn,
+  type Permission,
+  type Request,
+  refKey,
+  refText,
+  type Seen,
+} from '../../../kube/objects/objects.ts';
+import { copiedAnnotations } from '../../../kube/objects/tracking.ts';
+import type { RouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
+import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
+import type { Target } from '../../../rollout/model/plan.ts';
+import type { Finding } from '../../../rollout/model/reason.ts';
+import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
+import { ok, problem, type Result } from '../../../util/units.ts';
+import { isClaimed } from '../findings.ts';
+import { mainOf } from '../sibling/copies.ts';
+import { leastSure } from '../status.ts';
+import type { PreviewRoute } from './dialect.ts';
+import { cannotPreview } from './findings.ts';
+
+const NAME_LIMIT = 253;
+
+/** A route of the target, and the one beside it. */
+interface Pair {
+  readonly dialect: PreviewRoute;
+  readonly ref: ObjectRef;
+  readonly main: KubeObject | null;
+  readonly madeRef: ObjectRef;
+  readonly made: KubeObject | null;
+}
+
+/** `preview-checkout` for the route `checkout`, `preview-shop-checkout` for `shop`: rollouts of several Services may share one. */
+const madeRefOf = (ref: ObjectRef, service: string | null): ObjectRef => ({
+  ...ref,
+  name: fitName(`preview-${ref.name}${service === null || ref.name === service ? '' : `-${service}`}`, NAME_LIMIT),
+});
+
+const dialectOf = (dialects: readonly PreviewRoute[], ref: ObjectRef): PreviewRoute | null =>
+  dialects.find(({ isOf }) => isOf(ref)) ?? null;
+
+/** A preview that shares the canary's pods is not led there by a route of its own. */
+const pairsIn = (dialects: readonly PreviewRoute[], seen: Seen, target: Target): readonly Pair[] =>
+  cohortService(target) === null
+    ? []
+    : target.routes.flatMap((ref) => {
+        const dialect = dialectOf(dialects, ref);
+        const madeRef = madeRefOf(ref, target.service);
+        return dialect === null
+          ? []
+          : [{ dialect, ref, main: objectIn(seen, ref), madeRef, made: objectIn(seen, madeRef) }];
+      });
+
+const leadsTo = ({ dialect, made }: Pair, service: string): boolean => {
+  const names = made === null ? [] : dialect.names(made);
+  return names.length > 0 && names.every(([, name]) => name === service);
+};
+
+/** null: the condition is in the spec. */
+const conditionIn = ({ dialect }: Pair, annotations: Made['annotations']): readonly Operation[] | null =>
+  dialect.boundBy === undefined
+    ? null
+    : [testOf(annotationPath(dialect.boundBy), annotations?.[dialect.boundBy] ?? 'nothing')];
+
+const isBound = ({ dialect, made }: Pair): boolean =>
+  dialect.boundBy === undefined || made?.metadata.annotations?.[dialect.boundBy] !== undefined;
+
+/** Makes the route beside the user's lead to another Service, whatever it leads to now. */
+const pointed = (
+  { dialect, madeRef }: Pair,
+  copy: KubeObject,
+  service: string,
+  mark: Mark,
+  condition: readonly Operation[] | null = null,
+): Request =>
+  jsonPatch(madeRef, [
+    testOf(markPath(madeRef.kind, mark), mark.value),
+    ...(condition ?? []),
+    ...dialect.names(copy).map(([pointer, , naming]) => addAt(pointer, naming?.(service) ?? service)),
+  ]);
+
+/**
+ * Creates it as one that leads to stable, always: a creation cannot test who holds the rollout, and one that was long on its
+ * way must not open anything.
+ */
+const opening = (
+  pair: Pair,
+  target: Target,
+  { service, to, cohort }: { readonly service: string; readonly to: string; readonly cohort: Cohort },
+  guard: Guard,
+): Result<readonly Request[], string> => {
+  const { dialect, ref, main, madeRef, made } = pair;
+  if (made !== null) {
+    if (!isBound(pair)) return problem(`${refText(madeRef)} lost its condition`);
+    const condition = conditionIn(pair, made.metadata.annotations);
+    return ok(leadsTo(pair, to) ? [] : [pointed(pair, made, to, guard.holder, condition)]);
+  }
+  if (main === null) return problem(`${refText(ref)} does not exist`);
+  const copy = dialect.copy(main, service, cohort);
+  if (!copy.ok) return problem(`${refText(ref)}: ${copy.problem}`);
+  // Annotations name the controller, and logins such as Kong's plugins.
+  const creation = makeRequest(madeRef, { annotations: copiedAnnotations(main), ...copy.value }, target, guard);
+  const condition = conditionIn(pair, copy.value.annotations);
+  return ok([creation, pointed(pair, { ...main, ...copy.value.fields }, to, guard.holder, condition)]);
+};
+
+const verdictOf = (pair: Pair, service: string): Verification | null => {
+  const { dialect, madeRef, made } = pair;
+  if (made === null || !leadsTo(pair, service))
+    return { kind: 'pending', waitingFor: `${refText(madeRef)} to lead to Service ${service}` };
+  return dialect.status?.({ ref: madeRef, object: made }) ?? null;
+};
+
+const permissionsOf = (kinds: readonly RouteKind[], dialects: readonly PreviewRoute[]): readonly Permission[] =>
+  kinds
+    .filter((kind) => dialects.some(({ isOf }) => isOf(kind)))
+    .map((kind) => ({
+      group: groupOf(kind),
+      resource: kind.plural,
+      verbs: ['get', 'create', 'patch', 'delete'],
+      why: 'make the route of the preview, and remove it',
+    }));
+
+/** A router that leads those who ask for the new version there by a route of its own, beside the user's. */
+export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRoute[]): TrafficRouter => {
+  const pairs = (seen: Seen, target: Target): readonly Pair[] => pairsIn(dialects, seen, target);
+  const creates = (target: Target): readonly ObjectRef[] =>
+    cohortService(target) === null
+      ? []
+      : target.routes.filter((ref) => dialectOf(dialects, ref) !== null).map((ref) => madeRefOf(ref, target.service));
+  const removal = (seen: Seen, target: Target, guard: Guard): readonly Request[] =>
+    creates(target).flatMap((ref) => unmakeRequest(seen, ref, guard) ?? []);
+  /** Back to stable, for whoever asks: guarded as the way back is. */
+  const closing = (seen: Seen, target: Target, guard: Guard, always: boolean): readonly Request[] => {
+    const { service } = target;
+    if (service === null) return [];
+    return pairs(seen, target).flatMap((pair) =>
+      pair.made !== null && isMade(pair.made, guard) && (always || !leadsTo(pair, service))
+        ? [pointed(pair, pair.made, service, guard.wayBack)]
+        : [],
+    );
+  };
+  return {
+    ...router,
+    abilities: { ...router.abilities, header: true, cookie: true },
+    preview: {
+      permissions: permissionsOf(router.kinds, dialects),
+      ownPod: true,
+      address: (object, service) => dialects.find(({ isOf }) => isOf(object))?.address?.(object, service) ?? null,
+    },
+    // One that a lost run left leads to stable too.
+    candidates: (objects, service) =>
+      router.candidates(
+        objects.filter(({ metadata }) => metadata.labels?.[MANAGED_BY] !== MANAGER),
+        service,
+      ),
+    creates: (target) => [...(router.creates?.(target) ?? []), ...creates(target)],
+    reads: (target) => [...router.reads(target), ...creates(target)],
+    check: (seen, target, original) => [
+      ...router.check(seen, target, original),
+      ...(original !== undefined || target.preview === undefined
+        ? []
+        : findingsOf(dialects, seen, target, target.preview.cohort)),
+    ],
+    current: (seen, target, original) => {
+      const now = router.current(seen, target, original);
+      const to = cohortService(target);
+      if (!now.ok || to === null) return now;
+      const isOpen = pairs(seen, target).every((pair) => leadsTo(pair, to) && isBound(pair));
+      return ok({ ...now.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
+    },
+    plan: (seen, target, want, guard, original) => {
+      const weights = router.plan(seen, target, { ...want, cohort: null }, guard, original);
+      const { service } = target;
+      const to = cohortService(target);
+      if (!weights.ok || to === null || service === null) return weights;
+      // A rule that led chosen users to stable would keep them from the weights.
+      if (want.cohort === null && hasMatch(target)) return ok([...removal(seen, target, guard), ...weights.value]);
+      if (want.cohort === null) {
+        const open = pairs(seen, target).filter((pair) => pair.made !== null && !leadsTo(pair, service));
+        const closed = open.flatMap((pair) =>
+          pair.made === null ? [] : [pointed(pair, pair.made, service, guard.holder)],
+        );
+        return ok([...closed, ...weights.value]);
+      }
+      const requests: Request[] = [];
+      for (const pair of pairs(seen, target)) {
+        const opened = opening(pair, target, { service, to, cohort: want.cohort }, guard);
+        if (!opened.ok) return opened;
+        requests.push(...opened.value);
+      }
+      return ok([...weights.value, ...requests]);
+    },
+    wayBack: (seen, target, guard, original) => [
+      ...closing(seen, target, guard, false),
+      ...router.wayBack(seen, target, guard, original),
+    ],
+    returns: (seen, target, guard) => [...closing(seen, target, guard, true), ...router.returns(seen, target, guard)],
+    restore: (seen, target, original, guard) => [
+      ...removal(seen, target, guard),
+      ...router.restore(seen, target, original, guard),
+    ],
+    verify: (seen, target, want, original) => {
+      const weights = router.verify(seen, target, { ...want, cohort: null }, original);
+      const to = cohortService(target);
+      if (want.cohort === null || to === null) return weights;
+      const verdicts = pairs(seen, target).flatMap((pair) => verdictOf(pair, to) ?? []);
+      return leastSure([...verdicts, weights]) ?? weights;
+    },
+    fields: (seen, target) => ({
+      ...router.fields(seen, target),
+      ...Object.fromEntries(creates(target).map((ref) => [refKey(ref), ['spec']])),
+    }),
+  };
+};
+
+const findingsOf = (
+  dialects: readonly PreviewRoute[],
+  seen: Seen,
+  target: Target,
+  cohort: Cohort,
+): readonly Finding[] =>
+  target.routes.flatMap((ref) => {
+    const dialect = dialectOf(dialects, ref);
+    if (dialect === null) return [cannotPreview(ref, `${ref.kind} knows no headers`, cohort)];
+    const object = objectIn(seen, ref);
+    if (object === null || isClaimed({ object }, target)) return [];
+    const copy = dialect.copy(object, target.service ?? '', cohort);
+    const why = copy.ok ? (dialect.cannot?.(mainOf(seen, ref, object), cohort) ?? null) : copy.problem;
+    return why === null ? [] : [cannotPreview(ref, why, cohort)];
+  });

@@ -1,0 +1,148 @@
+import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
+import { applied, type Operation } from '../../../kube/objects/json-patch.ts';
+import {
+  type KubeObject,
+  type ObjectRef,
+  objectIn,
+  type Request,
+  refKey,
+  refText,
+  type Seen,
+} from '../../../kube/objects/objects.ts';
+import type { TrafficRouter } from '../../../ports/traffic-router.ts';
+import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
+import type { Target } from '../../../rollout/model/plan.ts';
+import { ok, problem } from '../../../util/units.ts';
+import { isClaimed } from '../findings.ts';
+import type { PreviewRule, PreviewRules } from './dialect.ts';
+import { cannotPreview } from './findings.ts';
+import { joined, markTest, unchanged } from './joined.ts';
+
+interface Route {
+  readonly ref: ObjectRef;
+  readonly object: KubeObject;
+  readonly rules: readonly PreviewRule[];
+}
+
+const rulesIn = (dialect: PreviewRules, object: KubeObject, target: Target): Route['rules'] =>
+  dialect.rules(object, target.service ?? '', cohortService(target) ?? '', target.preview?.cohort);
+
+const routesIn = (dialect: PreviewRules, seen: Seen, target: Target): readonly Route[] => {
+  if (cohortService(target) === null || target.service === null) return [];
+  return target.routes.flatMap((ref) => {
+    const object = objectIn(seen, ref);
+    return object === null ? [] : [{ ref, object, rules: rulesIn(dialect, object, target) }];
+  });
+};
+
+const pointed = (rules: readonly PreviewRule[], service: string, always = false): readonly Operation[] =>
+  rules.flatMap((rule) =>
+    rule.service === null || (rule.service === service && !always) ? [] : [...rule.identity, ...rule.point(service)],
+  );
+
+const leadsTo = ({ rules }: Route, service: string): boolean =>
+  rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
+
+/** The object once what is written to it anyway is done: entries of the canary that come or go move ours. */
+const afterWrites = (requests: readonly Request[], { ref, object }: Route): KubeObject =>
+  requests
+    .filter((request) => refKey(request.ref) === refKey(ref) && Array.isArray(request.body))
+    .reduce(
+      (now, { body }) => JSON.parse(JSON.stringify(applied(now, body as readonly Operation[]))),
+      JSON.parse(JSON.stringify(object)),
+    );
+
+/**
+ * A router whose routes cannot stand beside each other: those who ask for the new version are led there by rules in the
+ * user's own route, each before the one that it is a copy of.
+ */
+export const withPreviewRules = (router: TrafficRouter, dialect: PreviewRules): TrafficRouter => {
+  const routes = (seen: Seen, target: Target): readonly Route[] => routesIn(dialect, seen, target);
+  const rulesAfter = (requests: readonly Request[], route: Route, target: Target): Route['rules'] =>
+    rulesIn(dialect, afterWrites(requests, route), target);
+  const withRemoval = (requests: readonly Request[], seen: Seen, target: Target, guard: Guard): readonly Request[] =>
+    routes(seen, target).reduce((all, route) => {
+      const removed = rulesAfter(all, route, target)
+        .toReversed()
+        .flatMap((rule) => [...rule.identity, ...rule.remove]);
+      return joined(all, route.ref, [markTest(route.ref, guard.holder)], removed);
+    }, requests);
+  const back = (
+    requests: readonly Request[],
+    { seen, target, guard }: { readonly seen: Seen; readonly target: Target; readonly guard: Guard },
+    always: boolean,
+  ): readonly Request[] =>
+    routes(seen, target).reduce((all, route) => {
+      const operations = pointed(rulesAfter(all, route, target), target.service ?? '', always);
+      return joined(all, route.ref, [markTest(route.ref, guard.wayBack)], operations);
+    }, requests);
+  return {
+    ...router,
+    abilities: { ...router.abilities, header: true, cookie: true },
+    preview: { permissions: [], ownPod: true, address: dialect.address ?? (() => null) },
+    check: (seen, target, original) => [
+      ...router.check(seen, target, original),
+      ...(original !== undefined
+        ? []
+        : routes(seen, target).flatMap(({ ref, object }) => {
+            const { preview, service } = target;
+            if (preview === undefined || service === null || isClaimed({ object }, target)) return [];
+            const opened = dialect.open(object, service, service, preview.cohort);
+            return opened.ok ? [] : [cannotPreview(ref, opened.problem, preview.cohort)];
+          })),
+    ],
+    current: (seen, target, original) => {
+      const now = router.current(seen, target, original);
+      const to = cohortService(target);
+      if (!now.ok || to === null) return now;
+      const isOpen = routes(seen, target).every((route) => leadsTo(route, to));
+      return ok({ ...now.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
+    },
+    plan: (seen, target, want, guard, original) => {
+      const weights = router.plan(seen, target, { ...want, cohort: null }, guard, original);
+      const { service } = target;
+      const to = cohortService(target);
+      if (!weights.ok || to === null || service === null) return weights;
+      // A rule that led chosen users to stable would keep them from the weights.
+      if (want.cohort === null && hasMatch(target)) return ok(withRemoval(weights.value, seen, target, guard));
+      const cohort =
+        want.cohort ?? (dialect.standsClosedFirst && want.canary === 0 ? target.preview?.cohort : undefined);
+      let requests = weights.value;
+      for (const route of routes(seen, target)) {
+        const { ref, object, rules } = route;
+        const guards = [...unchanged(object), markTest(ref, guard.holder)];
+        const opened = cohort === undefined || rules.length > 0 ? ok([]) : dialect.open(object, service, to, cohort);
+        if (!opened.ok) return problem(`${refText(ref)}: ${opened.problem}`);
+        requests = joined(requests, ref, guards, opened.value);
+        if (want.cohort !== null && rules.length === 0) continue;
+        requests = joined(
+          requests,
+          ref,
+          guards,
+          pointed(rulesAfter(requests, route, target), want.cohort === null ? service : to),
+        );
+      }
+      return ok(requests);
+    },
+    wayBack: (seen, target, guard, original) =>
+      back(router.wayBack(seen, target, guard, original), { seen, target, guard }, false),
+    returns: (seen, target, guard) => back(router.returns(seen, target, guard), { seen, target, guard }, true),
+    restore: (seen, target, original, guard) =>
+      withRemoval(router.restore(seen, target, original, guard), seen, target, guard),
+    fields: (seen, target) => {
+      const all = router.fields(seen, target);
+      const rules = routes(seen, target).map(({ ref, object }) => {
+        const key = refKey(ref);
+        return [key, [...(all[key] ?? []), ...dialect.fields(object, target.service ?? '')]] as const;
+      });
+      return { ...all, ...Object.fromEntries(rules) };
+    },
+    verify: (seen, target, want, original) => {
+      const to = cohortService(target);
+      const closed = routes(seen, target).find((route) => to !== null && !leadsTo(route, to));
+      return want.cohort !== null && closed !== undefined
+        ? { kind: 'pending', waitingFor: `${refText(closed.ref)} to lead to Service ${to}` }
+        : router.verify(seen, target, { ...want, cohort: null }, original);
+    },
+  };
+};

@@ -1,0 +1,68 @@
+import { refText, type Seen } from '../../../kube/objects/objects.ts';
+import type { Target } from '../../../rollout/model/plan.ts';
+import type { Finding } from '../../../rollout/model/reason.ts';
+import type { Json } from '../../../util/units.ts';
+import { isClaimed, leadsElsewhere, objectFindings, routeFinding } from '../findings.ts';
+import { addedPlaces, mainOf, named, type Pair, pairsIn } from './copies.ts';
+import type { BesideDialect, Named } from './dialect.ts';
+
+/** What would have refused the start and came since: the rollout lives with it, and whoever caused it is reported. */
+export const cameLater = (findings: readonly Finding[]): readonly Finding[] =>
+  findings.map((finding) => ({ ...finding, severity: 'warning', code: 'route-changed' }));
+
+const missing = (ref: Pair['ref']): Finding => ({
+  severity: 'error',
+  code: 'route-not-found',
+  message: `${refText(ref)} does not exist`,
+  where: refText(ref),
+  advice: null,
+});
+
+const startFindings = (
+  pair: Pair & { readonly main: NonNullable<Pair['main']> },
+  target: Named,
+  dialect: BesideDialect,
+): readonly Finding[] => {
+  const places = dialect.places(pair.main, target.namespace, target.service);
+  if (!places.ok) return [routeFinding('error', 'route-unsupported', pair, `: ${places.problem}`)];
+  return places.value.length > 0 ? [] : [leadsElsewhere(pair, target.service, dialect.backends(pair.main))];
+};
+
+const laterFindings = (
+  pair: Pair,
+  target: Named,
+  dialect: BesideDialect,
+  original: Json | undefined,
+): readonly Finding[] =>
+  (original === undefined ? [] : addedPlaces(pair, target, dialect, original)).map(({ text }) =>
+    routeFinding(
+      'warning',
+      'route-changed',
+      pair,
+      `: ${text} was added during the rollout and is not in ${refText(pair.madeRef)}; its traffic may stay with stable`,
+    ),
+  );
+
+/** Whether every route of the target can be worked with. */
+export const checkPairs = (
+  seen: Seen,
+  target: Target,
+  dialect: BesideDialect,
+  original: Json | undefined,
+): readonly Finding[] => {
+  const known = named(target);
+  if (known === null)
+    return target.routes.map((ref) =>
+      routeFinding('error', 'route-unsupported', { ref }, ' needs a Service that selects the stable pods'),
+    );
+  return pairsIn(seen, target, dialect).flatMap((pair) => {
+    const { ref, main } = pair;
+    if (main === null) return [missing(ref)];
+    const claimed = isClaimed({ object: main }, target);
+    return [
+      ...objectFindings({ ref, object: main }),
+      ...dialect.check(mainOf(seen, ref, main), known, claimed),
+      ...(claimed ? laterFindings(pair, known, dialect, original) : startFindings({ ...pair, main }, known, dialect)),
+    ];
+  });
+};

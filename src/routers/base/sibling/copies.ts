@@ -1,0 +1,144 @@
+import { fitName, type Guard } from '../../../kube/objects/fencing-tokens.ts';
+import { valueAt } from '../../../kube/objects/json-patch.ts';
+import { isMade, MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
+import {
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  type ObjectRef,
+  objectIn,
+  refKey,
+  refText,
+  type Seen,
+} from '../../../kube/objects/objects.ts';
+import type { Target } from '../../../rollout/model/plan.ts';
+import { canonical, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
+import type { BesideDialect, Main, Named, Place, Tie } from './dialect.ts';
+
+/** A route of the target with its copy for the canary. */
+export interface Pair {
+  readonly ref: ObjectRef;
+  /** The user's object; null: it does not exist. */
+  readonly main: KubeObject | null;
+  readonly madeRef: ObjectRef;
+  /** The copy; null: it does not exist. */
+  readonly made: KubeObject | null;
+}
+
+/** null: the router cannot work without Services. */
+export const named = (target: Target): Named | null => {
+  const { service, canaryService } = target;
+  return service === null || canaryService === null ? null : { ...target, service, canaryService };
+};
+
+/**
+ * `checkout-canary` for the object `checkout` of Service `checkout`, `shop-checkout-canary` for the object `shop`: one object
+ * may lead to the Services of several rollouts.
+ */
+const madeRefOf = (ref: ObjectRef, { service, canaryService }: Named, { nameLimit }: BesideDialect): ObjectRef => ({
+  ...ref,
+  name: fitName(ref.name === service ? canaryService : `${ref.name}-${canaryService}`, nameLimit),
+});
+
+export const madeRefsOf = (target: Target, dialect: BesideDialect): readonly ObjectRef[] => {
+  const known = named(target);
+  return known === null ? [] : known.routes.map((ref) => madeRefOf(ref, known, dialect));
+};
+
+export const pairsIn = (seen: Seen, target: Target, dialect: BesideDialect): readonly Pair[] => {
+  const refs = madeRefsOf(target, dialect);
+  return target.routes.flatMap((ref, index) => {
+    const madeRef = refs[index];
+    return madeRef === undefined ? [] : [{ ref, main: objectIn(seen, ref), madeRef, made: objectIn(seen, madeRef) }];
+  });
+};
+
+/** Those with a copy of this rollout: what else has such a name is never written. */
+export const ownPairs = (seen: Seen, target: Target, dialect: BesideDialect, guard: Guard): readonly Copied[] =>
+  pairsIn(seen, target, dialect).flatMap(({ made, ...pair }) =>
+    made !== null && isMade(made, guard) ? [{ ...pair, made }] : [],
+  );
+
+export type Copied = Pair & { readonly made: KubeObject };
+
+export const siblingsRef = (ref: ObjectRef): ListRef => listRef(ref, ref.namespace);
+
+export const mainOf = (seen: Seen, ref: ObjectRef, object: KubeObject): Main => ({
+  ref,
+  object,
+  siblings: listIn(seen, siblingsRef(ref)).filter(
+    ({ metadata }) => metadata.name !== ref.name && metadata.labels?.[MANAGED_BY] !== MANAGER,
+  ),
+});
+
+/** The form in which a route's part of `original` is saved. */
+export const recordOf = (places: readonly Place[]): Json => places.map(({ text, signature }) => ({ text, signature }));
+
+/** The places at the start. The state was in the cluster: what has not the form of a place is none. */
+export const recordedIn = (original: Json | undefined, ref: ObjectRef): readonly Place[] =>
+  listOf(fieldsOf(original)[refKey(ref)]).flatMap((value) => {
+    const signature = textOf(fieldsOf(value)['signature']);
+    return signature === null ? [] : [{ signature, text: textOf(fieldsOf(value)['text']) ?? 'a rule' }];
+  });
+
+/** Values come from the cluster, and messages are read by people. */
+const QUOTED_LIMIT = 80;
+const quoted = (value: unknown): string => (value == null ? 'absent' : canonical(value).slice(0, QUOTED_LIMIT));
+
+/** That another controller may read the copy than the one that reads the user's object; null: nothing says so. */
+export const otherReader = ({ ref, main, madeRef, made }: Pair, dialect: BesideDialect): string | null => {
+  if (main === null || made === null) return null;
+  const isUntied = ({ pointer, value }: Tie): boolean => canonical(valueAt(made, pointer) ?? null) !== canonical(value);
+  const tie = dialect.ties(main).find(isUntied);
+  if (tie === undefined) return null;
+  const [here, there] = [quoted(valueAt(made, tie.pointer)), quoted(tie.value)];
+  return `${refText(madeRef)}: ${tie.text} is ${here}, and ${there} in ${refText(ref)}, so that another controller may read it`;
+};
+
+const lacking = (places: readonly Place[], wanted: readonly Place[]): Place | null =>
+  wanted.find(({ signature }) => !places.some((place) => place.signature === signature)) ?? null;
+
+/** What somebody did to the user's object or to the copy, that the split relies on; null: nothing. */
+export const foreignEdit = (
+  pair: Pair,
+  target: Named,
+  dialect: BesideDialect,
+  original: Json | undefined,
+): string | null => {
+  const { ref, main, madeRef, made } = pair;
+  const { namespace, service, canaryService } = target;
+  if (main === null) return `${refText(ref)} does not exist`;
+  const places = dialect.places(main, namespace, service);
+  if (!places.ok) return `${refText(ref)}: ${places.problem}`;
+  const start = original === undefined ? places.value : recordedIn(original, ref);
+  const gone = lacking(places.value, start);
+  if (gone !== null) return `${refText(ref)}: ${gone.text} does not lead to Service ${service} any more`;
+  if (made === null) return null;
+  const copied = dialect.places(made, namespace, canaryService);
+  if (!copied.ok) return `${refText(madeRef)}: ${copied.problem}`;
+  const lost = lacking(copied.value, start);
+  if (lost !== null) return `${refText(madeRef)}: ${lost.text} does not lead to Service ${canaryService} any more`;
+  return otherReader(pair, dialect);
+};
+
+/** Places that lead to stable and that the copy has not, because they came later. */
+export const addedPlaces = (
+  { ref, main }: Pair,
+  target: Named,
+  dialect: BesideDialect,
+  original: Json,
+): readonly Place[] => {
+  const places = main === null ? null : dialect.places(main, target.namespace, target.service);
+  const start = new Set(recordedIn(original, ref).map(({ signature }) => signature));
+  return places?.ok === true ? places.value.filter(({ signature }) => !start.has(signature)) : [];
+};
+
+/** The share that a copy gives the canary; 0 where there is none. */
+export const shareOf = ({ made, madeRef }: Pair, dialect: BesideDialect): Result<BasisPoints, string> => {
+  const share = made === null ? 0 : dialect.read(made);
+  return share !== null && share <= ALL_TRAFFIC
+    ? ok(share)
+    : problem(`${refText(madeRef)}: ${dialect.field} is no weight of ours any more`);
+};

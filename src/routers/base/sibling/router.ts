@@ -1,0 +1,216 @@
+import { MANAGED_BY, MANAGER, unmakeRequest } from '../../../kube/objects/managed.ts';
+import {
+  groupOf,
+  type KubeObject,
+  type ObjectRef,
+  type Permission,
+  refKey,
+  refText,
+} from '../../../kube/objects/objects.ts';
+import { namesService } from '../../../kube/objects/service-host.ts';
+import type { TrafficRouter } from '../../../ports/traffic-router.ts';
+import type { Target } from '../../../rollout/model/plan.ts';
+import { type Abilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
+import { formatWeight } from '../../../util/format.ts';
+import { type BasisPoints, ok, problem, type Result } from '../../../util/units.ts';
+import { isOfKind, kindPermissions, refIn, type Unsplit } from '../kinds.ts';
+import { checkPairs } from './check.ts';
+import {
+  foreignEdit,
+  madeRefsOf,
+  named,
+  otherReader,
+  ownPairs,
+  type Pair,
+  pairsIn,
+  recordOf,
+  shareOf,
+  siblingsRef,
+} from './copies.ts';
+import type { BesideDialect } from './dialect.ts';
+import { backward, forward } from './write.ts';
+
+/** What is special about a router whose weight is in a second object of the route's kind. */
+export interface BesideRouter {
+  readonly name: string;
+  readonly title: string;
+  readonly dialect: BesideDialect;
+  readonly unsplit?: readonly Unsplit[];
+  readonly settleMs: Abilities['settleMs'];
+  readonly writes: TrafficRouter['writes'];
+}
+
+const permissionsOf = ({ kind, readsSiblings }: BesideDialect): readonly Permission[] => [
+  ...kindPermissions([kind]),
+  {
+    group: groupOf(kind),
+    resource: kind.plural,
+    verbs: [...(readsSiblings ? ['list'] : []), 'create', 'delete'],
+    why: `make the ${kind.kind} of the canary, and remove it`,
+  },
+];
+
+const abilitiesOf = ({ dialect, settleMs }: BesideRouter): Abilities => ({
+  unit: 'requests',
+  granularity: 10_000 / dialect.parts,
+  // No status says that a data plane has taken a weight.
+  rung: 'V0',
+  settleMs,
+  zeroWeightEntry: true,
+  allTraffic: true,
+  header: false,
+  cookie: false,
+  mirror: false,
+});
+
+const candidatesOf =
+  (dialect: BesideDialect): TrafficRouter['candidates'] =>
+  (objects, { namespace, name }) =>
+    objects
+      .filter((object) => isCandidate(object, dialect, namespace, name))
+      .map((object) => refIn(object, dialect.kind, namespace));
+
+const leadsToOf =
+  (dialect: BesideDialect, unsplit: readonly Unsplit[]): TrafficRouter['leadsTo'] =>
+  (object, service) => {
+    const other = unsplit.find(({ kind }) => isOfKind(object, kind));
+    if (other !== undefined) return other.leads(object, service);
+    if (!isOfKind(object, dialect.kind)) return null;
+    const known = dialect.leads(object, service);
+    if (known !== null || dialect.isOf?.(object) === false) return known;
+    const places = dialect.places(object, service.namespace, service.name);
+    return places.ok ? places.value.length > 0 : namesService(object, service);
+  };
+
+const isCandidate = (object: KubeObject, dialect: BesideDialect, namespace: string, service: string): boolean => {
+  if (
+    !isOfKind(object, dialect.kind) ||
+    object.metadata.labels?.[MANAGED_BY] === MANAGER ||
+    dialect.isOf?.(object) === false
+  )
+    return false;
+  const places = dialect.places(object, namespace, service);
+  return places.ok && places.value.length > 0;
+};
+
+const unsupported = ({ canary, cohort, mirror }: Traffic, { parts }: BesideDialect): string | null => {
+  if (cohort !== null || mirror > 0) return 'headers, cookies and mirrors are not in this version';
+  const isWhole = Number.isInteger((canary * parts) / 10_000) && canary >= 0 && canary <= 10_000;
+  return isWhole ? null : `no weight can be ${canary / 100} %`;
+};
+
+const NO_SERVICE = 'it needs a Service that selects the stable pods';
+
+/** What all copies give the canary; the problem names two that disagree. */
+const shareIn = (pairs: readonly Pair[], dialect: BesideDialect): Result<BasisPoints, string> => {
+  let first: { readonly share: BasisPoints; readonly where: string } | null = null;
+  for (const pair of pairs) {
+    const share = shareOf(pair, dialect);
+    if (!share.ok) return share;
+    const where = refText(pair.madeRef);
+    if (first !== null && first.share !== share.value)
+      return problem(
+        `${first.where} gives the canary ${formatWeight(first.share)}, ${where} ${formatWeight(share.value)}`,
+      );
+    first ??= { share: share.value, where };
+  }
+  return first === null ? problem('there is no route') : ok(first.share);
+};
+
+const currentOf =
+  (dialect: BesideDialect): TrafficRouter['current'] =>
+  (seen, target, original) => {
+    const known = named(target);
+    if (known === null) return problem(NO_SERVICE);
+    const pairs = pairsIn(seen, target, dialect);
+    for (const pair of pairs) {
+      const edit = foreignEdit(pair, known, dialect, original);
+      if (edit !== null) return problem(edit);
+    }
+    const share = shareIn(pairs, dialect);
+    return share.ok ? ok(weightOnly(share.value)) : share;
+  };
+
+const planOf =
+  (dialect: BesideDialect): TrafficRouter['plan'] =>
+  (seen, target, want, guard, original) => {
+    const known = named(target);
+    const wrong = known === null ? NO_SERVICE : unsupported(want, dialect);
+    if (known === null || wrong !== null) return problem(wrong ?? NO_SERVICE);
+    const requests = [];
+    for (const pair of pairsIn(seen, target, dialect)) {
+      // Without traffic for the canary nothing relies on what the objects say.
+      const edit = want.canary === 0 ? null : foreignEdit(pair, known, dialect, original);
+      if (edit !== null) return problem(edit);
+      const planned = forward(pair, known, dialect, want.canary, guard);
+      if (!planned.ok) return planned;
+      requests.push(...planned.value);
+    }
+    return ok(requests);
+  };
+
+const verifyOf =
+  (dialect: BesideDialect): TrafficRouter['verify'] =>
+  (seen, target, want) => {
+    const pairs = pairsIn(seen, target, dialect);
+    const share = shareIn(pairs, dialect);
+    const other = pairs.map((pair) => otherReader(pair, dialect)).find((one) => one !== null);
+    if (other != null) return { kind: 'refused', code: 'route-changed', reason: other };
+    if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
+    return share.value === want.canary
+      ? { kind: 'reached', rung: 'V0' }
+      : {
+          kind: 'pending',
+          waitingFor: `the routes to give the canary ${formatWeight(want.canary)} (they give ${formatWeight(share.value)})`,
+        };
+  };
+
+const originalOf =
+  (dialect: BesideDialect): TrafficRouter['original'] =>
+  (seen, target) =>
+    Object.fromEntries(
+      pairsIn(seen, target, dialect).map(({ ref, main }) => {
+        const places = main === null ? null : dialect.places(main, target.namespace, target.service ?? '');
+        return [refKey(ref), recordOf(places?.ok === true ? places.value : [])];
+      }),
+    );
+
+/**
+ * A router that leaves the user's object as it is, and makes a copy of it that leads to the canary and holds the weight. The
+ * copy is removed at the end.
+ */
+export const besideRouter = (definition: BesideRouter): TrafficRouter => {
+  const { name, title, dialect, unsplit = [], writes } = definition;
+  const creates = (target: Target): readonly ObjectRef[] => madeRefsOf(target, dialect);
+  return {
+    name,
+    title,
+    kinds: [dialect.kind],
+    unsplit: unsplit.map(({ kind }) => kind),
+    writes,
+    abilities: abilitiesOf(definition),
+    permissions: permissionsOf(dialect),
+    creates,
+    candidates: candidatesOf(dialect),
+    leadsTo: leadsToOf(dialect, unsplit),
+    reads: (target) => [
+      ...target.routes,
+      ...creates(target),
+      ...(dialect.readsSiblings ? target.routes.slice(0, 1).map(siblingsRef) : []),
+    ],
+    check: (seen, target, original) => checkPairs(seen, target, dialect, original),
+    original: originalOf(dialect),
+    current: currentOf(dialect),
+    plan: planOf(dialect),
+    wayBack: (seen, target, guard) =>
+      ownPairs(seen, target, dialect, guard)
+        .filter(({ made }) => dialect.read(made) !== 0)
+        .map((pair) => backward(pair, dialect, guard)),
+    returns: (seen, target, guard) =>
+      ownPairs(seen, target, dialect, guard).map((pair) => backward(pair, dialect, guard)),
+    restore: (seen, target, _original, guard) =>
+      creates(target).flatMap((ref) => unmakeRequest(seen, ref, guard) ?? []),
+    verify: verifyOf(dialect),
+    fields: (_seen, target) => Object.fromEntries(creates(target).map((ref) => [refKey(ref), [dialect.field]])),
+  };
+};

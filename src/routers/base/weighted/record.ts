@@ -1,0 +1,172 @@
+import { refKey } from '../../../kube/objects/objects.ts';
+import { countOf, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
+import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
+import type { Backend, Limits, Recorded, Role, Route, Rule, RuleRecord, Weights } from './dialect.ts';
+import { ofRole } from './rules.ts';
+import { exact, partsOf, stepsOf, weightIn } from './weights.ts';
+
+const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
+
+/** Counted in the smallest steps that a weight can have. */
+const factorOf = (rule: Rule, parts: number, steps: number): number | null => {
+  const weights = ofRole(rule, 'stable').map(({ weight }) => Math.round(weight * steps));
+  const shared = ofRole(rule, 'foreign').some(({ weight }) => weight > 0);
+  if (!shared && new Set(weights).size === 1) return null;
+  return parts / weights.reduce(divisor, parts);
+};
+
+const recorded = ({ written, weight }: Backend): Recorded => ({ written, counts: weight });
+
+export const recordOf = (rule: Rule, limits: Limits): RuleRecord => {
+  const record = {
+    index: rule.index,
+    text: rule.text,
+    signature: rule.signature,
+    factor: factorOf(rule, partsOf(limits), stepsOf(limits)),
+    stable: ofRole(rule, 'stable').map((backend) => ({ ...recorded(backend), pair: backend.pair })),
+    foreign: ofRole(rule, 'foreign').map((backend) => ({ key: backend.key, ...recorded(backend) })),
+    form: rule.form,
+  };
+  if (limits.relative?.coarser === undefined || fits(record, limits)) return record;
+  const coarser = { ...record, factor: factorOf(rule, limits.relative.coarser, 1) };
+  return fits(coarser, limits) ? coarser : record;
+};
+
+/** Whether tenths of a percent have no whole number in the rule. */
+export const isCoarse = ({ factor, stable }: RuleRecord): boolean =>
+  factor !== null && stable.some(({ counts }) => (counts * factor) % 1000 !== 0);
+
+/** Whether the rule's weights, multiplied, stay within what the API takes. */
+export const fits = ({ factor, stable, foreign }: RuleRecord, { relative, sum }: Limits): boolean => {
+  if (factor === null) return true;
+  if (sum !== undefined && factor !== 1) return false;
+  const largest = relative?.largest ?? sum?.total ?? 0;
+  return [...stable, ...foreign].every(({ counts }) => counts * factor <= largest);
+};
+
+/** The weights of a pair of entries for `canary` of stable's part. `original` is stable's weight before the first write. */
+export const weightsOf = (
+  record: RuleRecord,
+  original: Recorded | undefined,
+  canary: BasisPoints,
+  limits: Limits,
+): Weights => {
+  const steps = stepsOf(limits);
+  const whole = limits.sum?.total ?? (canary % 100 === 0 ? 100 : partsOf(limits));
+  const total = record.factor === null ? whole : (original?.counts ?? 1) * record.factor;
+  const part = Math.round((total * steps * canary) / 10_000) / steps;
+  return { stable: exact(total - part), canary: part };
+};
+
+/**
+ * What each of stable's entries in the rule was before the first write, whatever their order is now: by what pairs it with
+ * the canary's, then by its place among the others. undefined: there are more now.
+ */
+export const originalsOf = (record: RuleRecord, stables: readonly Backend[]): readonly (Recorded | undefined)[] => {
+  const left = [...record.stable];
+  const taken = (at: number): Recorded | undefined => (at < 0 ? undefined : left.splice(at, 1)[0]);
+  const same = stables.map((stable) => taken(left.findIndex(({ pair }) => pair === stable.pair)));
+  return same.map((original) => original ?? left.shift());
+};
+
+/** Where a foreign entry of the rule stands: as it was, multiplied, or changed by somebody. null: it was not there. */
+export const foreignState = (record: RuleRecord, backend: Backend): 'original' | 'multiplied' | 'changed' | null => {
+  const known = record.foreign.find(({ key }) => key === backend.key);
+  if (known === undefined) return null;
+  if (backend.weight === known.counts * (record.factor ?? 1)) return 'multiplied';
+  return backend.weight === known.counts ? 'original' : 'changed';
+};
+
+/** The form in which a route's part of `original` is saved. */
+export const recordsOf = (route: Route, limits: Limits): Json =>
+  route.rules
+    .filter((rule) => ofRole(rule, 'stable').length > 0)
+    .map((rule) => JSON.parse(JSON.stringify(recordOf(rule, limits))));
+
+const recordedIn = (value: unknown): Recorded => {
+  const { written, counts } = fieldsOf(value);
+  return { written: weightIn(written, 2), counts: weightIn(counts, 2) ?? 1 };
+};
+
+/** The records of a route. The state was in the cluster: what has not the form of a record is not one. */
+export const recordsIn = (original: Json | undefined, { ref }: Pick<Route, 'ref'>): readonly RuleRecord[] =>
+  listOf(fieldsOf(original)[refKey(ref)]).flatMap((value) => {
+    const { index, text, signature, factor, stable, foreign, form } = fieldsOf(value);
+    const [number, match] = [countOf(index), textOf(signature)];
+    const multiple = factor === null ? null : countOf(factor);
+    if (number === null || match === null || multiple === 0) return [];
+    const others = listOf(foreign).flatMap((entry) => {
+      const key = textOf(fieldsOf(entry)['key']);
+      return key === null ? [] : [{ key, ...recordedIn(entry) }];
+    });
+    return [
+      {
+        index: number,
+        text: textOf(text) ?? `rule ${number}`,
+        signature: match,
+        factor: multiple,
+        stable: listOf(stable).map((one) => ({ ...recordedIn(one), pair: textOf(fieldsOf(one)['pair']) })),
+        foreign: others,
+        form: (form ?? null) as Json,
+      },
+    ];
+  });
+
+export interface Located {
+  readonly ours: readonly { readonly record: RuleRecord; readonly rule: Rule | null }[];
+  /** Rules with stable and without an entry of ours that were not there at the start. */
+  readonly added: readonly Rule[];
+  /** Rules that got an entry of ours by somebody else's hand: a copied rule. */
+  readonly strange: readonly Rule[];
+}
+
+/** Finds the recorded rules again, wherever foreign edits have moved them: by what they match, then by our entry. */
+export const locate = (route: Route, records: readonly RuleRecord[]): Located => {
+  const has = (role: Role) => (rule: Rule) => ofRole(rule, role).length > 0;
+  const found = new Map<RuleRecord, Rule>();
+  const claim = (fits: (record: RuleRecord, rule: Rule) => boolean): void => {
+    for (const record of records.filter((one) => !found.has(one))) {
+      const taken = new Set(found.values());
+      const rule = route.rules.find((one) => !taken.has(one) && fits(record, one));
+      if (rule !== undefined) found.set(record, rule);
+    }
+  };
+  claim((record, rule) => record.signature === rule.signature && has('canary')(rule));
+  claim((record, rule) => record.signature === rule.signature && has('stable')(rule));
+  claim((_record, rule) => has('canary')(rule));
+  claim((record, rule) => record.signature === rule.signature);
+  const rest = route.rules.filter((rule) => ![...found.values()].includes(rule));
+  return {
+    ours: records.map((record) => ({ record, rule: found.get(record) ?? null })),
+    added: rest.filter((rule) => has('stable')(rule) && !has('canary')(rule)),
+    strange: rest.filter(has('canary')),
+  };
+};
+
+/** The share of the canary that a rule's weights mean; 'absent' when it has no entry of ours. */
+export const shareOf = (
+  rule: Rule,
+  record: RuleRecord | null,
+  pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[],
+): Result<BasisPoints | 'absent', string> => {
+  if (pairs.every(({ canary }) => canary === null)) return ok('absent');
+  const shares = new Set<BasisPoints>();
+  const originals =
+    record === null
+      ? []
+      : originalsOf(
+          record,
+          pairs.map(({ stable }) => stable),
+        );
+  for (const [index, { stable, canary }] of pairs.entries()) {
+    if (canary === null) return problem(`${rule.text} lost an entry of the canary`);
+    const total = exact(stable.weight + canary.weight);
+    const wanted = record?.factor == null ? null : (originals[index]?.counts ?? 1) * record.factor;
+    if (wanted !== null && wanted !== total)
+      return problem(`${rule.text}: the weights of stable and canary add up to ${total} in place of ${wanted}`);
+    if (total > 0) shares.add(Math.round((canary.weight * 10_000) / total));
+  }
+  const [share, other] = [...shares];
+  if (share === undefined) return problem(`${rule.text}: the weights of stable and canary are all 0`);
+  return other === undefined ? ok(share) : problem(`${rule.text}: its entries give the canary different shares`);
+};

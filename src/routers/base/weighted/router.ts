@@ -1,0 +1,243 @@
+import {
+  groupOf,
+  type ObjectRef,
+  objectIn,
+  type Permission,
+  type ReadRef,
+  refKey,
+  refText,
+  type Seen,
+} from '../../../kube/objects/objects.ts';
+import type { TrafficRouter } from '../../../ports/traffic-router.ts';
+import type { Target } from '../../../rollout/model/plan.ts';
+import type { Finding } from '../../../rollout/model/reason.ts';
+import { type Abilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
+import { formatWeight } from '../../../util/format.ts';
+import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
+import { kindPermissions, refIn, type Unsplit } from '../kinds.ts';
+import { leastSure } from '../status.ts';
+import { checkRoutes, fieldsIn } from './check.ts';
+import { currentShare } from './current.ts';
+import { type Dialect, type DialectOf, limitsFor, type Route } from './dialect.ts';
+import { entered } from './entered.ts';
+import { leadsToWith, sidesOf } from './leads.ts';
+import { backwardPatch, changeFor, fixWeight, forwardPatch, type RuleChange, returnFor } from './patch.ts';
+import { locate, recordsIn, recordsOf } from './record.ts';
+import { restoreFor } from './restore.ts';
+import { namesCanary, ofRole, readRoute } from './rules.ts';
+import { isExpressible, partsOf } from './weights.ts';
+
+/** What is special about a router whose routes hold weights. */
+export interface WeightedRouter {
+  readonly name: string;
+  readonly title: string;
+  /** One a kind. */
+  readonly dialects: readonly Dialect[];
+  readonly unsplit?: readonly Unsplit[];
+  readonly rung: Abilities['rung'];
+  readonly settleMs: Abilities['settleMs'];
+  readonly settleOf?: (routes: readonly Route[]) => number;
+  readonly writes: TrafficRouter['writes'];
+  /** Rights beside those on its kinds. */
+  readonly permissions?: readonly Permission[];
+  /** Objects beside the routes that `checkSeen` needs. Each look reads them too, so they are few. */
+  readonly reads?: (target: Target) => readonly ReadRef[];
+  /** Findings that need more than the route itself: before the first write, and during the rollout. */
+  readonly checkSeen?: (seen: Seen, target: Target) => readonly Finding[];
+}
+
+const abilitiesOf = ({ dialects, rung, settleMs }: WeightedRouter): Abilities => ({
+  unit: 'requests',
+  granularity: Math.max(...dialects.map(({ limits }) => 10_000 / partsOf(limits))),
+  rung,
+  settleMs,
+  zeroWeightEntry: dialects.every(({ zeroWeightEntry }) => zeroWeightEntry),
+  allTraffic: true,
+  header: false,
+  cookie: false,
+  mirror: false,
+});
+
+interface Opened {
+  readonly dialect: Dialect;
+  readonly route: Route;
+}
+
+const openAll = (dialectOf: DialectOf, seen: Seen, target: Target): Result<readonly Opened[], string> => {
+  const opened: Opened[] = [];
+  for (const ref of target.routes) {
+    const dialect = dialectOf(ref);
+    const route = readRoute(seen, ref, dialect, target);
+    if (!route.ok) return problem(route.problem.text);
+    if (dialect !== null) opened.push({ dialect, route: route.value });
+  }
+  return ok(opened);
+};
+
+/** The routes that can be read: the way back and the restoring do what they can for each. */
+const readable = (dialectOf: DialectOf, seen: Seen, target: Target): readonly Opened[] =>
+  target.routes.flatMap((ref) => {
+    const dialect = dialectOf(ref);
+    const route = readRoute(seen, ref, dialect, target);
+    return route.ok && dialect !== null ? [{ dialect, route: route.value }] : [];
+  });
+
+const unsupported = ({ canary, cohort, mirror }: Traffic, dialects: readonly Dialect[]): string | null => {
+  if (cohort !== null || mirror > 0) return 'headers, cookies and mirrors are not in this version';
+  return dialects.every(({ limits }) => isExpressible(canary, limits)) ? null : `no weight can be ${canary / 100} %`;
+};
+
+const changesFor = (
+  { dialect, route }: Opened,
+  target: Target,
+  canary: BasisPoints,
+  original: Json,
+): Result<readonly RuleChange[], string> => {
+  const records = recordsIn(original, route);
+  const { ours, strange } = locate(route, records);
+  const [copied] = strange;
+  if (records.length === 0) return problem('the weights it had at the start are not known');
+  if (copied !== undefined) return problem(`${copied.text} was added with an entry of Service ${target.canaryService}`);
+  const changes: RuleChange[] = [];
+  for (const { record, rule } of ours) {
+    if (rule === null) return problem(`the rule that was ${record.text} at the start is gone`);
+    const change = changeFor(route, rule, record, { dialect, sides: target, canary });
+    if (!change.ok) return change;
+    changes.push(change.value);
+  }
+  return ok(changes);
+};
+
+const candidatesOf =
+  (dialectOf: DialectOf): TrafficRouter['candidates'] =>
+  (objects, service) =>
+    objects.flatMap((object): readonly ObjectRef[] => {
+      const dialect = dialectOf(object);
+      if (dialect === null || dialect.isOf?.(object) === false) return [];
+      const rules = dialect.rules(object, sidesOf(service));
+      const leads = rules.ok && rules.value.some((rule) => ofRole(rule, 'stable').length > 0);
+      return leads ? [refIn(object, dialect.kind, service.namespace)] : [];
+    });
+
+const verifyWith =
+  (dialectOf: DialectOf, rung: WeightedRouter['rung']): TrafficRouter['verify'] =>
+  (seen, target, want, original) => {
+    const routes = openAll(dialectOf, seen, target);
+    if (!routes.ok) return { kind: 'pending', waitingFor: routes.problem };
+    const share = currentShare(
+      routes.value.map(({ route }) => route),
+      target,
+      original,
+    );
+    if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
+    if (share.value !== want.canary)
+      return {
+        kind: 'pending',
+        waitingFor: `the routes to give the canary ${formatWeight(want.canary)} (they give ${formatWeight(share.value)})`,
+      };
+    const verdicts = routes.value.flatMap(({ dialect, route }) => dialect.status?.(route) ?? []);
+    return leastSure(verdicts) ?? { kind: 'reached', rung };
+  };
+
+const planWith =
+  (dialectOf: DialectOf, dialects: readonly Dialect[]): TrafficRouter['plan'] =>
+  (seen, target, want, guard, original) => {
+    const wrong = unsupported(want, dialects);
+    const routes = openAll(dialectOf, seen, target);
+    if (wrong !== null) return problem(wrong);
+    if (!routes.ok) return routes;
+    const requests = [];
+    for (const opened of routes.value) {
+      const { dialect, route } = opened;
+      const changes = changesFor(opened, target, want.canary, original);
+      if (!changes.ok) return problem(`${refText(route.ref)}: ${changes.problem}`);
+      requests.push(...forwardPatch(route, dialect, target, guard.holder, changes.value));
+    }
+    return ok(requests);
+  };
+
+const restoreWith =
+  (dialectOf: DialectOf): TrafficRouter['restore'] =>
+  (seen, target, original, guard) =>
+    readable(dialectOf, seen, target).flatMap(({ dialect, route }) => {
+      const { ours, strange } = locate(route, recordsIn(original, route));
+      const rules = [...ours, ...strange.map((rule) => ({ record: null, rule }))];
+      const changes = rules.flatMap(({ record, rule }) =>
+        rule === null ? [] : [restoreFor(route, rule, record, { dialect, sides: target })],
+      );
+      return forwardPatch(route, dialect, target, guard.holder, changes);
+    });
+
+/** A router for objects that hold the weights of their backends, by the dialects of its kinds. */
+export const weightedRouter = (definition: WeightedRouter): TrafficRouter => {
+  const { name, title, dialects, unsplit = [], rung, writes, settleOf } = definition;
+  const kinds = dialects.map(({ kind }) => kind);
+  const dialectOf: DialectOf = (route) =>
+    dialects.find(({ kind }) => kind.kind === route.kind && groupOf(kind) === groupOf(route)) ?? null;
+  return {
+    name,
+    title,
+    kinds,
+    unsplit: unsplit.map(({ kind }) => kind),
+    writes,
+    abilities: abilitiesOf(definition),
+    permissions: [...kindPermissions(kinds), ...(definition.permissions ?? [])],
+    candidates: candidatesOf(dialectOf),
+    leadsTo: leadsToWith(dialectOf, unsplit),
+    reads: (target) => [...target.routes, ...(definition.reads?.(target) ?? [])],
+    check: (seen, target, original) => [
+      ...checkRoutes(dialectOf, seen, target, original),
+      ...(definition.checkSeen?.(seen, target) ?? []),
+    ],
+    original: (seen, target) =>
+      Object.fromEntries(
+        target.routes.map((ref) => {
+          const dialect = dialectOf(ref);
+          const route = readRoute(seen, ref, dialect, target);
+          return [
+            refKey(ref),
+            route.ok && dialect !== null ? recordsOf(route.value, limitsFor(dialect, route.value.object)) : [],
+          ];
+        }),
+      ),
+    current: (seen, target, original) => {
+      const routes = openAll(dialectOf, seen, target);
+      if (!routes.ok) return routes;
+      const share = currentShare(
+        routes.value.map(({ route }) => route),
+        target,
+        original,
+      );
+      return share.ok ? ok(weightOnly(share.value)) : share;
+    },
+    plan: planWith(dialectOf, dialects),
+    wayBack: (seen, target, guard) =>
+      readable(dialectOf, seen, target).flatMap(({ dialect, route }) => {
+        const changes = route.rules.map((rule) => returnFor(route, rule, { dialect, sides: target }));
+        return backwardPatch(route, dialect, guard.wayBack, changes, true);
+      }),
+    returns: (seen, target, guard) =>
+      readable(dialectOf, seen, target).flatMap(({ dialect, route: now }) => {
+        const route = dialect.zeroWeightEntry ? now : entered(now, dialect, target, guard.holder);
+        const changes = route.rules.map((rule) => returnFor(route, rule, { dialect, sides: target, set: fixWeight }));
+        return backwardPatch(route, dialect, guard.wayBack, changes, false);
+      }),
+    restore: restoreWith(dialectOf),
+    unread: (seen, target) =>
+      target.routes.filter((ref) => {
+        const object = objectIn(seen, ref);
+        return object !== null && namesCanary(object, target) && !readRoute(seen, ref, dialectOf(ref), target).ok;
+      }),
+    verify: verifyWith(dialectOf, rung),
+    ...(settleOf === undefined
+      ? {}
+      : { settleMs: (seen, target) => settleOf(readable(dialectOf, seen, target).map(({ route }) => route)) }),
+    fields: (seen, target) =>
+      Object.fromEntries(
+        readable(dialectOf, seen, target).map(({ dialect, route }) => [
+          refKey(route.ref),
+          fieldsIn(route, dialect, target),
+        ]),
+      ),
+  };
+};

@@ -1,0 +1,53 @@
+import { MARK_PREFIX } from '../../../kube/objects/fencing-tokens.ts';
+import { type KubeObject, type ObjectRef, objectIn, refText, type Seen } from '../../../kube/objects/objects.ts';
+import { ok, problem, type Result } from '../../../util/units.ts';
+import type { Backend, Dialect, Role, Route, Rule, Sides } from './dialect.ts';
+
+export interface Unreadable {
+  readonly code: 'route-not-found' | 'route-unsupported';
+  readonly text: string;
+}
+
+/** The route as its dialect understands it. Each problem names the object. */
+export const readRoute = (
+  seen: Seen,
+  ref: ObjectRef,
+  dialect: Dialect | null,
+  sides: Sides,
+): Result<Route, Unreadable> => {
+  const object = objectIn(seen, ref);
+  if (object === null || dialect === null)
+    return problem({ code: 'route-not-found', text: `${refText(ref)} does not exist` });
+  const rules = dialect.rules(object, sides);
+  return rules.ok
+    ? ok({ ref, object, rules: rules.value })
+    : problem({ code: 'route-unsupported', text: `${refText(ref)}: ${rules.problem}` });
+};
+
+const isText = ([key]: readonly [string, string]): boolean =>
+  !key.startsWith(MARK_PREFIX) && key !== 'kubectl.kubernetes.io/last-applied-configuration';
+
+/** Whether the canary's Service stands anywhere in the object: a controller may hold to what it last understood of it. */
+export const namesCanary = ({ spec, metadata }: KubeObject, { canaryService }: Sides): boolean =>
+  canaryService !== null &&
+  JSON.stringify([spec, Object.entries(metadata.annotations ?? {}).filter(isText)]).includes(canaryService);
+
+export const ofRole = (rule: Rule, role: Role): readonly Backend[] =>
+  rule.backends.filter((backend) => backend.role === role);
+
+/** Stable's entries, each with its copy for the canary. */
+export interface Pairing {
+  readonly pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[];
+  /** Entries of the canary that are a copy of none. */
+  readonly strays: readonly Backend[];
+}
+
+export const pairingOf = (rule: Rule): Pairing => {
+  let strays = ofRole(rule, 'canary');
+  const pairs = ofRole(rule, 'stable').map((stable) => {
+    const canary = strays.find(({ pair }) => pair === stable.pair) ?? null;
+    strays = strays.filter((entry) => entry !== canary);
+    return { stable, canary };
+  });
+  return { pairs, strays };
+};

@@ -1,0 +1,201 @@
+import type { FieldPath } from '../../kube/objects/field-managers.ts';
+import { type ObjectRef, objectIn, refKey, refText, type Seen } from '../../kube/objects/objects.ts';
+import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
+import type { Check, CheckRow, Situation } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { formatDuration } from '../../util/format.ts';
+import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import { findKeel, findTriggers, KEEL_ROW, TRIGGERS_ROW } from './image-triggers.ts';
+import { findOwnerReferences, OWNER_REFERENCE_ROW } from './owner-references.ts';
+import { snippetFor } from './snippets.ts';
+
+const TEMPLATE: FieldPath = ['f:spec', 'f:template'];
+
+/** What promotion writes of stable: the images by container, or the whole template. */
+const templatePaths = ({ images, template }: Target): readonly FieldPath[] =>
+  template !== null
+    ? [TEMPLATE]
+    : images.map(({ container }) => [
+        ...TEMPLATE,
+        'f:spec',
+        'f:containers',
+        `k:${JSON.stringify({ name: container })}`,
+        'f:image',
+      ]);
+
+const ownerIn = (seen: Seen, ref: ObjectRef, paths: readonly FieldPath[]): Owner | null => {
+  const object = objectIn(seen, ref);
+  return object === null ? null : ownerOf(object, paths);
+};
+
+const finding = (
+  severity: Finding['severity'],
+  ref: ObjectRef,
+  text: string,
+  advice: string | null,
+  allow?: string,
+): Finding => ({
+  severity,
+  code: 'owned-by-controller',
+  where: refText(ref),
+  message: `${refText(ref)}: ${text}`,
+  advice,
+  ...(allow === undefined ? {} : { allow }),
+});
+
+// --- stable -----------------------------------------------------------------------
+
+/** When the owner's version comes back, as far as the object tells. */
+const RETURNS: Readonly<Record<Exclude<Owner['tool'], 'helm'>, string>> = {
+  'argo-cd': 'at its next sync, and within seconds where it heals by itself, which the object does not tell',
+  kustomization: 'at its next reconciliation',
+  'helm-release': 'at its next upgrade, and earlier with `driftDetection`, which the object does not tell',
+  'config-sync': 'within seconds',
+};
+
+/** The others are those of its Helm operator: https://github.com/fluxcd/flagger/issues/706 */
+const OF_FIRST_FLUX = ['fluxcd.io/sync-checksum', 'flux.weave.works/antecedent', 'helm.fluxcd.io/antecedent'];
+
+/**
+ * Flux 1 applies all of git at each sync, but for what has `fluxcd.io/ignore` (github.com/fluxcd/flux,
+ * pkg/cluster/kubernetes/sync.go). Only a warning: its mark stays where it was removed long ago.
+ */
+const firstFlux = (seen: Seen, ref: ObjectRef): readonly Finding[] => {
+  const annotations = objectIn(seen, ref)?.metadata.annotations ?? {};
+  const mark = OF_FIRST_FLUX.find((key) => annotations[key] !== undefined);
+  if (mark === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
+  const text = 'Flux 1 has applied it: if that still runs, its next sync brings the old version back';
+  const advice = `set \`until: promotion\`, and commit the version to git once the canary has passed (docs/gitops.md); if Flux 1 is gone, remove the annotation ${mark}`;
+  return [finding('warning', ref, text, advice)];
+};
+
+const stableFindings = ({ spec, target, plan }: Situation, seen: Seen): readonly Finding[] => {
+  const [own] = target.succeeds === undefined ? [] : target.routes;
+  const ref = own ?? deploymentRef(target, 'stable');
+  const owner = ownerIn(seen, ref, templatePaths(target));
+  if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : firstFlux(seen, ref);
+  if (owner.tool === 'helm') return [finding('warning', ref, helmText(owner), HELM_ADVICE)];
+  // Then the owner itself updates stable.
+  if (spec.conduct.until?.kind === 'promotion') return [];
+  const what = target.template === null ? 'image' : 'pod template';
+  const text = `${ownerText(owner)} owns its ${what}: after the promotion it would put its own version back, ${RETURNS[owner.tool]}`;
+  const canLeave =
+    own === undefined && (plan === null || (plan.abilities.allTraffic && plan.promoteAt === 'all-traffic'));
+  const leave =
+    '`until: promotion` ends the job with all traffic on the canary: commit the new version to git, and `command: resume` finishes (docs/gitops.md)';
+  const first = 'release through git instead of this step, and let the owner update stable';
+  return [finding('error', ref, text, canLeave ? leave : first, 'drift')];
+};
+
+/**
+ * Helm compares the old chart, the new one and what is there: an image that the chart names is set to the chart's, whether
+ * the chart changed or not (https://helm.sh/docs/faq/changes_since_helm2/#improved-upgrade-strategy-3-way-strategic-merge-patches).
+ */
+const helmText = (owner: Owner): string =>
+  `${ownerText(owner)} owns it: after a promotion, the next \`helm upgrade\` brings the old version back`;
+
+/** The warning is shown after a rollback too, so it does not name the new tag. */
+const HELM_ADVICE =
+  'Update the values of the chart (often `image.tag`) in a step that runs only if the release was promoted (docs/gitops.md).';
+
+// --- what else is written ---------------------------------------------------------
+
+const canaryFindings = ({ target }: Situation, seen: Seen): readonly Finding[] => {
+  if (target.pair === null) return [];
+  const ref = deploymentRef(target, 'canary');
+  const owner = ownerIn(seen, ref, [...templatePaths(target), ['f:spec', 'f:replicas']]);
+  if (owner === null || owner.tool === 'helm') return [];
+  const text = `${ownerText(owner)} owns the canary, whose image and replicas the rollout sets: it may put them back while it has traffic`;
+  return [finding('error', ref, text, 'let it ignore both (docs/gitops.md)', 'drift')];
+};
+
+const routeFindings = ({ target, plan, fields }: Situation, seen: Seen): readonly Finding[] =>
+  routeOwners(seen, target.routes, fields).flatMap(({ route, owner }) => {
+    const snippet = snippetFor(owner, route, fields[refKey(route)] ?? []);
+    if (snippet === null) return [];
+    const stands = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
+    const early =
+      plan?.abilities.unit === 'requests' && !plan.abilities.zeroWeightEntry
+        ? 'The canary has an entry from the first weight on, so that this is found no earlier'
+        : `Before any traffic moves, the new entry has to stand${stands}`;
+    const when =
+      owner.tool === 'argo-cd' || owner.tool === 'config-sync'
+        ? `${early}; whenever it is put back, the traffic returns to stable.`
+        : `${early}, but Flux comes by less often than that; when it puts the entry back, the traffic returns to stable.`;
+    const text = `${ownerText(owner)} owns the entries that the rollout writes, and may put them back. ${when} To have them left alone, add:`;
+    return [finding('warning', route, text, snippet)];
+  });
+
+/** `/spec/minReplicas` → `f:spec`, `f:minReplicas` */
+const pathOfPointer = (pointer: string): FieldPath =>
+  pointer
+    .split('/')
+    .slice(1)
+    .map((part) => `f:${part.replaceAll('~1', '/').replaceAll('~0', '~')}`);
+
+const autoscalerFindings = ({ target: { autoscaler } }: Situation, seen: Seen): readonly Finding[] => {
+  if (autoscaler === null) return [];
+  const pointers = autoscaler.fields.map(({ path }) => path);
+  const owner = ownerIn(seen, autoscaler.ref, pointers.map(pathOfPointer));
+  const snippet = owner === null ? null : snippetFor(owner, autoscaler.ref, pointers);
+  if (owner === null || snippet === null) return [];
+  const text = `${ownerText(owner)} owns what the rollout holds stable's size with, and may put it back: stable could then shrink while it is the way back. To have it left alone, add:`;
+  return [finding('warning', autoscaler.ref, text, snippet)];
+};
+
+// --- the check -------------------------------------------------------------------
+
+const ROWS: readonly CheckRow[] = [
+  {
+    found: 'stable owned by Argo CD, Flux or Config Sync',
+    handling: 'refuses: they would undo the promotion',
+    code: 'owned-by-controller',
+    override: '`until: promotion`, `allow: drift`',
+  },
+  {
+    found: 'a canary Deployment of your own owned by them',
+    handling: 'refuses',
+    code: 'owned-by-controller',
+    override: '`allow: drift`',
+  },
+  {
+    found: 'a route or autoscaler owned by them',
+    handling: "warns, with the lines that make them ignore the rollout's fields",
+    code: null,
+    override: null,
+  },
+  {
+    found: 'stable owned by a Helm release',
+    handling: 'warns: the next `helm upgrade` undoes a promotion',
+    code: null,
+    override: null,
+  },
+  {
+    found: 'stable applied by Flux 1',
+    handling: 'warns: if it still runs, it undoes the promotion',
+    code: null,
+    override: null,
+  },
+  OWNER_REFERENCE_ROW,
+  TRIGGERS_ROW,
+  KEEL_ROW,
+];
+
+/** Tools that put objects back to what stands in git or in a chart. Whether they do is not written on the objects. */
+export const gitops: Check = {
+  name: 'gitops',
+  rows: ROWS,
+  ofAll: true,
+  reads: () => [],
+  permissions: [],
+  find: (situation, seen) => [
+    ...stableFindings(situation, seen),
+    ...findOwnerReferences(situation, seen),
+    ...findTriggers(seen, situation.target),
+    ...findKeel(seen, situation.target),
+    ...canaryFindings(situation, seen),
+    ...routeFindings(situation, seen),
+    ...autoscalerFindings(situation, seen),
+  ],
+};

@@ -1,0 +1,45 @@
+import type { Check } from '../ports/rule.ts';
+import { gitops } from './gitops/gitops.ts';
+import { disruptionBudgets, monitors, networkPolicies } from './policies/copied.ts';
+import { meshPolicies } from './policies/mesh.ts';
+import { networkPlugins } from './policies/network-plugins.ts';
+import { previewPolicies } from './policies/preview.ts';
+import { gatewayPolicies } from './policies/services.ts';
+import { otherPaths } from './routes/bypass-paths.ts';
+import { consul } from './routes/consul.ts';
+import { rounding } from './routes/rounding.ts';
+import { autoscaling } from './workload/autoscaling.ts';
+import { capacity } from './workload/capacity.ts';
+import { hostPorts } from './workload/host-ports.ts';
+import { manifest } from './workload/manifest.ts';
+import { pair } from './workload/pair.ts';
+import { readinessProbe } from './workload/readiness-probe.ts';
+import { sidecars } from './workload/sidecars.ts';
+import { strategy } from './workload/strategy.ts';
+import { verticalAutoscaler } from './workload/vertical-autoscaler.ts';
+import { volumes } from './workload/volumes.ts';
+
+/** Every check that is looked for, in the order of the table. One file each, one line here. */
+export const CHECKS: readonly Check[] = [
+  manifest,
+  strategy,
+  readinessProbe,
+  volumes,
+  hostPorts,
+  capacity,
+  sidecars,
+  autoscaling,
+  verticalAutoscaler,
+  gitops,
+  networkPolicies,
+  disruptionBudgets,
+  monitors,
+  gatewayPolicies,
+  meshPolicies,
+  consul,
+  networkPlugins,
+  previewPolicies,
+  pair,
+  rounding,
+  otherPaths,
+];

@@ -1,0 +1,291 @@
+import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
+import type { Matcher, Selector } from '../../promql/scrape-selector.ts';
+import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { codeOf, listed, MOST_SHOWN, shown } from './shown.ts';
+
+export type Seen = 'now' | 'past' | 'never' | 'unknown';
+export type Asked = Pick<Matcher, 'text' | 'label' | 'matches'>;
+
+/**
+ * What a source tells of all series of a metric, whosever they are: those of stable alone would say nothing about what only
+ * a failure brings.
+ */
+export interface Catalogue {
+  /** When any series satisfied these matchers: `past` is not long ago. `unknown`: not now, and the past is not known. */
+  has(metric: string, matchers: readonly Asked[]): Promise<Seen>;
+  /** Labels as some of the series have them that satisfy the matchers, each with one of its values. */
+  labels(metric: string, matchers: readonly Asked[]): Promise<ReadonlyMap<string, string>>;
+  /** Of the series that satisfy the matchers, most frequent first; null: not all of them are known. */
+  values(metric: string, label: string, matchers: readonly Asked[]): Promise<readonly string[] | null>;
+}
+
+/** A selector without series of stable, beside others that have some. */
+export interface Empty {
+  readonly metric: string;
+  /** What it is to the user: `failures`, or one selector of a `query`. */
+  readonly what: string;
+  /** While nothing matches: `nothing counts as a failure`. */
+  readonly effect: string;
+  readonly selector: Selector;
+  readonly others: readonly Selector[];
+}
+
+export const emptyFailures = (metric: string, selector: Selector, requests: Selector): Empty => ({
+  metric,
+  what: '`failures`',
+  effect: 'nothing counts as a failure',
+  selector,
+  others: [requests],
+});
+
+export interface Unseen {
+  readonly findings: readonly Finding[];
+  /** True, and no trouble: for who reads a plan. */
+  readonly notices: readonly Finding[];
+}
+
+const NOTHING: Unseen = { findings: [], notices: [] };
+
+/**
+ * Whether what a selector asks for can come at all. A series that is not there counts as nothing, which is right before
+ * the first failure and hides every failure where the selector is wrong.
+ */
+export const unseen = async (catalogue: Catalogue, about: Empty): Promise<Unseen> => {
+  const { selector, others } = about;
+  const { metric } = selector;
+  if (metric === null) return NOTHING;
+  const siblings = others.filter((one) => one.metric === metric);
+  const asked = askedOf(selector);
+  const there = new Set(siblings.flatMap((one) => askedOf(one).map(({ label }) => label)));
+  const labels = asked.filter(({ label }) => !there.has(label));
+  // What others are found by too says whose series they are: of stable there may be none yet.
+  const known = others.flatMap(({ matchers }) => matchers);
+  const own = asked.filter((one) => !known.some((other) => isAlike(one, other)));
+  const seen = await catalogue.has(metric, [...own, ...labels.filter((one) => !own.includes(one)).map(anyOf)]);
+  const ownLabels = labels.filter((one) => own.includes(one));
+  const foreign = await onlyOfOthers(catalogue, about, metric, siblings, own);
+  if (foreign.length > 0) return { ...NOTHING, findings: foreign };
+  if (seen === 'now') return NOTHING;
+  if (seen === 'past') return goneLabels(catalogue, about, metric, ownLabels);
+  if (siblings.length === 0 && !isSeen(await catalogue.has(metric, [])))
+    return { ...NOTHING, findings: [await noMetric(catalogue, about, metric)] };
+  const found = await Promise.all(
+    [...new Set([...labels, ...own])].map(async (matcher): Promise<Unseen> => {
+      const rest = asked.filter((one) => one !== matcher);
+      const isOfStable = siblings.length > 0 || isSeen(await catalogue.has(metric, rest));
+      const doubt = { metric, matcher, isOfStable };
+      const has = labels.includes(matcher) ? await catalogue.has(metric, [anyOf(matcher)]) : 'now';
+      if (!isSeen(has) && (isOfStable || others.length > 0))
+        return { ...NOTHING, findings: [await noLabel(catalogue, about, doubt, has)] };
+      const value = isSeen(has) && own.includes(matcher) ? await noValue(catalogue, about, doubt) : NOTHING;
+      // Nothing tells whose pods or Service a matcher names: these may have had no failure yet.
+      return others.length > 0 ? value : { ...value, findings: value.findings.filter(isError) };
+    }),
+  );
+  return joined(found);
+};
+
+/** A matcher that no series satisfies. */
+interface Doubt {
+  readonly metric: string;
+  readonly matcher: Matcher;
+  /** There are series that satisfy all the others. What only other apps have says little: they may use other labels. */
+  readonly isOfStable: boolean;
+}
+
+const isSeen = (seen: Seen): boolean => seen === 'now' || seen === 'past';
+
+/**
+ * What only other apps of the store count by: their failures are found, and those of this one never. A label that others
+ * have on what went well too would be on stable's requests, if it had it.
+ */
+const onlyOfOthers = async (
+  catalogue: Catalogue,
+  about: Empty,
+  metric: string,
+  siblings: readonly Selector[],
+  own: readonly Matcher[],
+): Promise<readonly Finding[]> => {
+  const found = await Promise.all(
+    own.map(async (matcher): Promise<readonly Finding[]> => {
+      const { label } = matcher;
+      const isOfAll = siblings.length > 0 && isSeen(await catalogue.has(metric, [anyOf(matcher), opposite(matcher)]));
+      if (!isOfAll) return [];
+      const ofStable = await Promise.all(
+        siblings.map(async ({ matchers }) => {
+          const has = await catalogue.has(metric, [...matchers, anyOf(matcher)]);
+          return { has, values: (has === 'now' ? await catalogue.values(metric, label, matchers) : null) ?? [] };
+        }),
+      );
+      if (ofStable.every(({ has }) => has === 'never')) {
+        if (comesWithFailure(matcher)) return [];
+        const there = await theyHave(catalogue, about, metric);
+        const message = `can match nothing: of ${shown(metric)} only other apps have the label ${shown(label)}, not stable's series.${there}`;
+        return [finding(about, 'error', message, 'Ask for a label that they have')];
+      }
+      // Only where it is clear what was meant: the pods before these may have had any value.
+      const meant = ofStable.flatMap(({ values }) => {
+        const prospect = prospectOf(matcher, values);
+        const isClear = prospect.kind === 'never' && prospect.instead !== null;
+        return isClear ? [neverHas(about, metric, matcher, values, prospect.instead)] : [];
+      });
+      return meant.slice(0, 1);
+    }),
+  );
+  return found.flat();
+};
+
+/** Series that had the label although they did not match: not only failures have it, so all would have it now. */
+const goneLabels = async (
+  catalogue: Catalogue,
+  about: Empty,
+  metric: string,
+  asked: readonly Matcher[],
+): Promise<Unseen> => {
+  const gone = await Promise.all(
+    asked.map(async (matcher) => {
+      if ((await catalogue.has(metric, [anyOf(matcher)])) !== 'past') return [];
+      const had = await catalogue.has(metric, [anyOf(matcher), opposite(matcher)]);
+      return had === 'past' ? [await noLabel(catalogue, about, { metric, matcher, isOfStable: true }, had)] : [];
+    }),
+  );
+  return { ...NOTHING, findings: gone.flat() };
+};
+
+export const isError = ({ severity }: Finding): boolean => severity === 'error';
+
+export const joined = (found: readonly Unseen[]): Unseen => ({
+  findings: found.flatMap(({ findings }) => findings),
+  notices: found.flatMap(({ notices }) => notices),
+});
+
+const finding = (
+  { metric, what }: Empty,
+  severity: Finding['severity'],
+  message: string,
+  advice: string | null,
+): Finding => ({
+  severity,
+  code: 'metric-not-found',
+  message: `${what} ${message}`,
+  where: `metric "${metric}"`,
+  advice,
+  ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
+});
+
+/** A series without a label has it empty: a matcher that takes this asks for no label. */
+const askedOf = ({ matchers }: Selector): readonly Matcher[] => matchers.filter(({ matches }) => !matches(''));
+
+/** Two metrics may have a pod's name under different labels. */
+const isAlike = (one: Matcher, other: Matcher): boolean => one.operator === other.operator && one.value === other.value;
+
+/** That the label is there, whatever it says. */
+const anyOf = ({ label }: Matcher): Asked => ({
+  text: `${/^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label)}!=""`,
+  label,
+  matches: (value) => value !== '',
+});
+
+const OPPOSITES: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
+
+/** Of the matcher as it is written, whose value may have any quotes. */
+const opposite = ({ text, label, operator, matches }: Matcher): Asked => {
+  const at = text.indexOf(operator, text.indexOf(label) + label.length);
+  const opposed = `${text.slice(0, at)}${OPPOSITES[operator]}${text.slice(at + operator.length)}`;
+  return { text: opposed, label, matches: (value) => !matches(value) };
+};
+
+const TOTAL = '_total';
+
+const noMetric = async (catalogue: Catalogue, about: Empty, metric: string): Promise<Finding> => {
+  // OpenMetrics writes counters with it, and some stores drop it.
+  const other = metric.endsWith(TOTAL) ? metric.slice(0, -TOTAL.length) : `${metric}${TOTAL}`;
+  const isOther = (await catalogue.has(other, [])) === 'now';
+  return finding(
+    about,
+    'warning',
+    `matches nothing yet: there is no metric ${shown(metric)}. Until there is one, ${about.effect}.`,
+    isOther
+      ? `There is ${shown(other)}: see which of them is right.`
+      : 'See that the name is right: a counter that comes with the first failure looks the same as one that does not exist.',
+  );
+};
+
+/**
+ * Whether only failures have the label: `error.type` of OpenTelemetry, which .NET writes too
+ * (https://opentelemetry.io/docs/specs/semconv/http/http-metrics/), and each that is asked for with any value at all. If
+ * what went well had one, that would count as failed.
+ */
+const comesWithFailure = ({ label, matches }: Matcher): boolean =>
+  /^error[._]type$/.test(label) || ['200', 'ok', 'success'].every(matches);
+
+const noLabel = async (
+  catalogue: Catalogue,
+  about: Empty,
+  { metric, matcher, isOfStable }: Doubt,
+  has: Seen,
+): Promise<Finding> => {
+  const { label } = matcher;
+  const isForFailures = comesWithFailure(matcher);
+  if (has === 'never' && (isForFailures || !isOfStable)) {
+    const why = isForFailures ? ', which comes with the first failure' : '';
+    const message = `matches nothing yet: no series of ${shown(metric)} has the label ${shown(label)}${why}. Until one does, ${about.effect}.`;
+    return finding(about, 'warning', message, isForFailures ? null : 'See that the label is right.');
+  }
+  const there = await theyHave(catalogue, about, metric);
+  return finding(
+    about,
+    has === 'never' ? 'error' : 'warning',
+    `can match nothing: no series of ${shown(metric)} has the label ${shown(label)}${has === 'past' ? ' any more' : ''}.${there}`,
+    'Ask for a label that they have',
+  );
+};
+
+/** What to ask for instead: the labels of stable's own series, if it has any, those of statuses first. */
+const theyHave = async (catalogue: Catalogue, { others }: Empty, metric: string): Promise<string> => {
+  const matchers = others.find((one) => one.metric === metric)?.matchers ?? [];
+  const labels = [...(await catalogue.labels(metric, matchers))]
+    .filter(([one]) => one !== '__name__')
+    .sort(([, one], [, other]) => Number(isStatus(other)) - Number(isStatus(one)));
+  const described = await Promise.all(
+    labels.slice(0, MOST_SHOWN).map(async ([one, value]) => {
+      const values = isStatus(value) ? await catalogue.values(metric, one, matchers) : null;
+      return values === null ? shown(one) : `${shown(one)} (${listed(values)})`;
+    }),
+  );
+  const more = labels.length > described.length ? ' and others' : '';
+  return described.length === 0 ? '' : ` They have: ${described.join(', ')}${more}.`;
+};
+
+const noValue = async (catalogue: Catalogue, about: Empty, { metric, matcher, isOfStable }: Doubt): Promise<Unseen> => {
+  if ((await catalogue.has(metric, [matcher])) !== 'never') return NOTHING;
+  const values = await catalogue.values(metric, matcher.label, []);
+  const prospect = values === null ? ({ kind: 'open' } as const) : prospectOf(matcher, values);
+  if (prospect.kind === 'never' && isOfStable)
+    return { ...NOTHING, findings: [neverHas(about, metric, matcher, values ?? [], prospect.instead)] };
+  const there = whatItIs(matcher, values);
+  const message = `matches nothing yet: no series of ${shown(metric)} has ${codeOf(matcher.text)}; ${there}. Until one does, ${about.effect}.`;
+  return prospect.kind === 'will'
+    ? { ...NOTHING, notices: [finding(about, 'warning', message, null)] }
+    : { ...NOTHING, findings: [finding(about, 'warning', message, 'See that the value is right.')] };
+};
+
+const neverHas = (
+  about: Empty,
+  metric: string,
+  matcher: Matcher,
+  values: readonly string[],
+  instead: string | null,
+): Finding => {
+  const message = `can match nothing: in ${shown(metric)} ${whatItIs(matcher, values)}, and never ${codeOf(matcher.text)}.`;
+  return finding(
+    about,
+    'error',
+    message,
+    instead === null ? 'Ask for a value that it can have' : `Write ${codeOf(instead)}`,
+  );
+};
+
+const whatItIs = ({ label }: Matcher, values: readonly string[] | null): string =>
+  `${shown(label)} is ${values === null || values.length === 0 ? 'something else' : listed(values)}`;

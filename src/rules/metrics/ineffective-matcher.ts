@@ -1,0 +1,100 @@
+import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
+import { type Matcher, readSelector } from '../../promql/scrape-selector.ts';
+import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
+import { patternInstead } from '../../promql/statuses.ts';
+import type { LabelledSeries } from '../../providers/prometheus/response.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { codeOf, listed, shown } from './shown.ts';
+
+/**
+ * `code!~"5.."` takes every series that has no such label, or spells its failures otherwise: a share of successes is then
+ * always whole. `found`: what the selector matches of stable.
+ */
+export const nothingLeftOut = (
+  where: string,
+  selector: string,
+  found: readonly LabelledSeries[],
+): readonly Finding[] => {
+  const read = readSelector(selector);
+  const matchers = read.ok && found.length > 0 ? read.value.matchers.filter(isAgainstFailures) : [];
+  const doubts = matchers.flatMap((matcher) => doubtOf(matcher, found) ?? []);
+  // One query may be written for apps with either of two labels.
+  if (doubts.length < matchers.length) return [];
+  return doubts.map(({ text, why, advice }) => ({
+    severity: 'error',
+    code: 'metric-not-found',
+    message: `${codeOf(text)} leaves nothing out, so every failure counts as a success: ${why}.`,
+    where,
+    advice,
+    allow: METRIC_ALLOWANCES.unseen,
+  }));
+};
+
+/** A label for errors comes with the first one. */
+const isAgainstFailures = (matcher: Matcher): boolean => {
+  const { label, operator, matches } = matcher;
+  if (!operator.startsWith('!') || /error/i.test(label)) return false;
+  return patternInstead(matcher) !== null || (['', '200'].every(matches) && !['500', '5xx', '5XX'].every(matches));
+};
+
+const doubtOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
+  const { text, label, matches } = matcher;
+  const values = [...new Set(found.flatMap(({ labels }) => labels[label] ?? []))];
+  if (values.length === 0) {
+    const names = found.flatMap(({ labels }) =>
+      Object.keys(labels).filter((one) => one !== 'le' && isStatus(labels[one] ?? '')),
+    );
+    const advice =
+      names.length === 0
+        ? 'Take a metric that counts by the status'
+        : `They have the status in: ${listed([...new Set(names)])}`;
+    return { text, why: `no series of stable has the label ${shown(label)}`, advice };
+  }
+  const prospect = prospectOf({ ...matcher, matches: (value) => !matches(value) }, values);
+  if (prospect.kind !== 'never' || prospect.instead === null) return null;
+  return {
+    text,
+    why: `${shown(label)} is ${listed(values)}`,
+    advice: `Write ${codeOf(prospect.instead.replace('=~', '!~'))}`,
+  };
+};
+
+/** How a success is spelt, each way with its examples. */
+const SPELLINGS: readonly (readonly string[])[] = [
+  ['200', '201', '204'],
+  ['2xx'],
+  ['2XX'],
+  ['OK'],
+  ['ok'],
+  ['success'],
+  ['SUCCESS'],
+];
+
+/**
+ * `status!="OK"` takes every request where a success is `200`. Only for a query that is above its `max` on stable: another may
+ * mean all requests by it.
+ */
+export const successesLeftIn = (
+  where: string,
+  selector: string,
+  found: readonly LabelledSeries[],
+): readonly Finding[] => {
+  const read = readSelector(selector);
+  return (read.ok ? read.value.matchers : []).flatMap(({ text, label, operator, matches }): readonly Finding[] => {
+    const values = [...new Set(found.flatMap(({ labels }) => labels[label] ?? []))];
+    const theirs = SPELLINGS.find((spelling) => spelling.some((one) => values.includes(one)));
+    const isAgainstSuccesses = operator.startsWith('!') && !SPELLINGS.flat().every(matches);
+    if (!isAgainstSuccesses || theirs === undefined || !theirs.every(matches)) return [];
+    const instead = theirs.length === 1 ? `${label}!="${theirs[0]}"` : `${label}=~"5.."`;
+    return [
+      {
+        severity: 'error',
+        code: 'metric-not-found',
+        message: `${codeOf(text)} leaves no success out, so every request counts as a failure: ${shown(label)} is ${listed(values)}.`,
+        where,
+        advice: `Write ${codeOf(instead)}`,
+        allow: METRIC_ALLOWANCES.unseen,
+      },
+    ];
+  });
+};

@@ -1,0 +1,37 @@
+import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
+import { quantileFactor } from '../../promql/selectors.ts';
+import { whereOf } from '../../providers/prometheus/findings.ts';
+import type { LabelledSeries } from '../../providers/prometheus/response.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import type { BoundQuery } from '../../rollout/model/sample.ts';
+
+/**
+ * A quantile that lies in the bucket `+Inf` is given as the bound before it, however slow the requests were:
+ * https://prometheus.io/docs/prometheus/latest/querying/functions/#histogram_quantile
+ */
+export const beyondLastBucket = (
+  query: BoundQuery,
+  raw: readonly LabelledSeries[],
+  isAlone: boolean,
+): readonly Finding[] => {
+  if (query.kind !== 'measured') return [];
+  const [max, factor] = [query.limits?.max ?? null, quantileFactor(query.query)];
+  const last = raw
+    .map(({ labels }) => Number(labels['le']))
+    .filter(Number.isFinite)
+    .reduce((most, bound) => Math.max(most, bound), 0);
+  if (max === null || factor === null || last === 0 || max < last * factor) return [];
+  const most = Number((last * factor).toPrecision(6));
+  return [
+    {
+      // Beside others that judge, it is no reason to stop a workflow that works.
+      severity: isAlone ? 'error' : 'warning',
+      code: 'metric-invalid',
+      where: whereOf(query),
+      message: `\`max: ${max}\` of ${whereOf(query)} can never be exceeded: the last bucket of stable's histogram ends at ${most}, and so does every quantile.`,
+      advice: `See that the limit is in the unit of the query and below ${most}, or give the histogram more buckets.`,
+      // The new version may bring them.
+      allow: METRIC_ALLOWANCES.unseen,
+    },
+  ];
+};

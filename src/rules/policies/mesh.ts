@@ -1,0 +1,139 @@
+import { COPIED } from '../../kube/objects/copied-kinds.ts';
+import { type KubeObject, listIn, listRef, type ResourceKind, type Seen } from '../../kube/objects/objects.ts';
+import type { Check } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf, isFields } from '../../util/shape.ts';
+import { selectedLabels } from '../../workloads/deployment/canary/attached-policies.ts';
+import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
+import { matches } from '../../workloads/deployment/read/selectors.ts';
+import { type LabelSelector, selectorOf } from '../../workloads/deployment/read/shape.ts';
+import { CONSUL_PERMISSIONS, CONSUL_ROWS, consulReads, findConsul } from './consul.ts';
+import { findDestinationRules, HASHED_CALLERS_ROW } from './destination-rules.ts';
+import { findKuma, KUMA_PERMISSIONS, KUMA_ROW, kumaReads } from './kuma.ts';
+import { alone, coveredIn, listing, rowOf, rowsOf } from './mismatch.ts';
+import { findServiceProfiles, SERVICE_PROFILE, SERVICE_PROFILE_ROW, serviceProfileReads } from './service-profiles.ts';
+import { onStableAlone } from './services.ts';
+import { findMiddlewares, MIDDLEWARE, MIDDLEWARE_ROW, middlewareReads } from './traefik-middlewares.ts';
+import { findUnappliedRoutes, UNAPPLIED_ROUTE_ROWS } from './unapplied-routes.ts';
+import { UNDEFINED_SUBSETS_ROW } from './undefined-subsets.ts';
+
+interface MeshPolicy {
+  readonly type: ResourceKind;
+  /** null: it selects no pods of its own: the whole namespace, or a Service. */
+  readonly selector: (object: KubeObject) => LabelSelector | null;
+  readonly consequence: string;
+}
+
+const istio = (group: string, kind: string, plural: string): ResourceKind => ({
+  apiVersion: `${group}.istio.io/v1`,
+  kind,
+  plural,
+});
+
+/** Of Istio: labels alone. */
+const byLabels = (policy: KubeObject): LabelSelector | null => {
+  const matchLabels = selectedLabels(policy);
+  return matchLabels === null ? null : { matchLabels, matchExpressions: [] };
+};
+
+/** https://linkerd.io/2/reference/authorization-policy/#server */
+const serverSelector = (object: KubeObject): LabelSelector | null => {
+  const { podSelector } = fieldsOf(object['spec']);
+  return isFields(podSelector) ? selectorOf(podSelector) : null;
+};
+
+const POLICIES: readonly MeshPolicy[] = [
+  {
+    type: istio('security', 'AuthorizationPolicy', 'authorizationpolicies'),
+    selector: byLabels,
+    consequence: 'callers of the canary would be let in or refused by other rules than those of stable',
+  },
+  {
+    type: istio('security', 'PeerAuthentication', 'peerauthentications'),
+    selector: byLabels,
+    consequence: 'the canary would ask its callers for mutual TLS in another way than stable, and could refuse them',
+  },
+  {
+    type: istio('security', 'RequestAuthentication', 'requestauthentications'),
+    selector: byLabels,
+    consequence: 'the tokens of requests to the canary would not be checked as those to stable are',
+  },
+  {
+    type: istio('networking', 'Sidecar', 'sidecars'),
+    selector: byLabels,
+    consequence: 'the proxies of the canary would know other Services and ports than those of stable',
+  },
+  {
+    type: { ...istio('networking', 'EnvoyFilter', 'envoyfilters'), apiVersion: 'networking.istio.io/v1alpha3' },
+    selector: byLabels,
+    consequence: 'the proxies of the canary would have other settings than those of stable',
+  },
+  {
+    type: { apiVersion: 'policy.linkerd.io/v1beta3', kind: 'Server', plural: 'servers' },
+    selector: serverSelector,
+    consequence: 'callers of the canary would be let in or refused by other rules than those of stable',
+  },
+];
+
+const DESTINATION_RULE = COPIED.DestinationRule;
+
+const findSelected = (seen: Seen, target: Target, { type, selector, consequence }: MeshPolicy): readonly Finding[] => {
+  const covered = coveredIn(seen, target);
+  if (covered === null) return [];
+  const objects = listIn(seen, listRef(type, target.namespace));
+  const selecting = objects.map((object) => {
+    const labels = selector(object);
+    const coverage = labels === null ? 'neither' : coverageOf((one) => matches(labels, one), covered.pods);
+    return { object, coverage } as const;
+  });
+  return [...alone(target, type.kind, selecting, consequence), ...onStableAlone(target, objects, type, consequence)];
+};
+
+export const meshPolicies: Check = {
+  name: 'mesh-policies',
+  rows: [
+    rowOf('DestinationRule', 'an Istio DestinationRule for stable only'),
+    {
+      ...rowOf('DestinationRule', "a DestinationRule's subset by labels that the new pods lack"),
+      handling: 'refuses',
+      override: '`allow: DestinationRule/NAME`',
+    },
+    HASHED_CALLERS_ROW,
+    UNDEFINED_SUBSETS_ROW,
+    ...rowsOf(
+      POLICIES.map(({ type }) => type.kind),
+      'for one version only, of Istio or Linkerd',
+    ),
+    SERVICE_PROFILE_ROW,
+    ...UNAPPLIED_ROUTE_ROWS,
+    MIDDLEWARE_ROW,
+    KUMA_ROW,
+    ...CONSUL_ROWS,
+  ],
+  reads: ({ target }, seen) => [
+    ...[DESTINATION_RULE, ...POLICIES.map(({ type }) => type)].map((type) => listRef(type, target.namespace)),
+    ...serviceProfileReads(seen, target),
+    ...middlewareReads(target),
+    ...kumaReads(target),
+    ...consulReads(target),
+  ],
+  permissions: [
+    ...[DESTINATION_RULE, ...POLICIES.map(({ type }) => type)].map((type) =>
+      listing(type, 'tell policies that miss the canary'),
+    ),
+    listing(SERVICE_PROFILE, 'tell what Linkerd reads in place of a route'),
+    listing(MIDDLEWARE, 'tell headers that lead past the canary'),
+    ...KUMA_PERMISSIONS,
+    ...CONSUL_PERMISSIONS,
+  ],
+  find: ({ target }, seen) => [
+    ...findDestinationRules(seen, target),
+    ...POLICIES.flatMap((policy) => findSelected(seen, target, policy)),
+    ...findServiceProfiles(seen, target),
+    ...findUnappliedRoutes(seen, target),
+    ...findMiddlewares(seen, target),
+    ...findKuma(seen, target),
+    ...findConsul(seen, target),
+  ],
+};

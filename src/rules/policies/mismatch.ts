@@ -1,0 +1,137 @@
+import { copiedKindOf } from '../../kube/objects/copied-kinds.ts';
+import {
+  type KubeObject,
+  type ObjectRef,
+  objectIn,
+  type ResourceKind,
+  refKey,
+  type Seen,
+} from '../../kube/objects/objects.ts';
+import { copiedLabels } from '../../kube/objects/tracking.ts';
+import type { CheckRow } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { COPIED_KINDS } from '../../rollout/model/spec.ts';
+import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
+import { type Covered, copyRef, isCounterpart } from '../../workloads/deployment/canary/copied-policies.ts';
+import { type Coverage, podLabels } from '../../workloads/deployment/canary/coverage.ts';
+
+/** What policies can select by; null while there is no stable. */
+export const coveredIn = (seen: Seen, target: Target): Covered | null => {
+  const pods = podLabels(seen, target);
+  const { service, canaryService, namespace } = target;
+  const hosts = service === null || canaryService === null ? null : { stable: service, canary: canaryService };
+  const stable = service === null ? null : objectIn(seen, serviceRef(target, service));
+  if (pods === null) return null;
+  if (stable === null || canaryService === null) return { namespace, pods, services: null, hosts };
+  const existing = target.pair === null ? null : objectIn(seen, serviceRef(target, canaryService));
+  const canary = existing?.metadata.labels ?? copiedLabels(stable);
+  return { namespace, pods, services: { stable: stable.metadata.labels ?? {}, canary }, hosts };
+};
+
+export const isCopied = (kind: string): boolean => COPIED_KINDS.some((copied) => copied === kind);
+
+export const isMade = (target: Target, ref: ObjectRef): boolean =>
+  target.companions.some((companion) => refKey(companion.ref) === refKey(ref));
+
+/** Whether the canary gets a copy of this object. */
+export const hasCopy = (target: Target, of: KubeObject): boolean => {
+  const copied = copiedKindOf(of);
+  return copied !== null && isMade(target, copyRef(copied, of, { namespace: target.namespace, hosts: null }));
+};
+
+const labelText = ({ relabel }: Target): string => {
+  const changed = Object.entries(relabel).map(([key, value]) => `${key}=${value}`);
+  return changed.length === 0 ? '' : ` (the canary's have ${changed.join(', ')})`;
+};
+
+export interface Mismatch {
+  readonly kind: ResourceKind['kind'];
+  readonly name: string;
+  /** What it does to stable and not to the canary, as in `selects stable's pods`. */
+  readonly fact: string;
+  /** What would come of it, as in `the canary could not reach what stable may reach`. */
+  readonly consequence: string;
+  readonly advice: string;
+}
+
+export const refuse = (target: Target, { kind, name, fact, consequence, advice }: Mismatch): Finding => ({
+  severity: 'error',
+  code: 'policy-mismatch',
+  where: `${kind} ${target.namespace}/${name}`,
+  message: `${kind} ${target.namespace}/${name} ${fact}: ${consequence}.`,
+  advice,
+  allow: `${kind}/${name}`,
+});
+
+/** What these credentials may copy is copied unasked, and never found. */
+export const copyAdvice = (kind: string): string =>
+  `these credentials may not copy it for the canary: \`copy: ${kind}\` prints the Role that lets them`;
+
+/** A policy that selects the pods of one version only. */
+export const oneSided = (
+  target: Target,
+  kind: string,
+  name: string,
+  coverage: Exclude<Coverage, 'both' | 'neither'>,
+  consequence: string,
+): Finding =>
+  coverage === 'stable'
+    ? refuse(target, {
+        kind,
+        name,
+        fact: `selects the pods of Deployment ${target.deployment} and not the canary's`,
+        consequence,
+        advice: isCopied(kind)
+          ? copyAdvice(kind)
+          : `let it select the pods of both versions by labels that both have${labelText(target)}`,
+      })
+    : refuse(target, {
+        kind,
+        name,
+        fact: `selects the canary's pods and not those of Deployment ${target.deployment}`,
+        consequence: 'the two versions would not run under the same rules',
+        advice: `let it select other pods, or those of both versions${labelText(target)}`,
+      });
+
+/** Policies for one version, unless the other has its own or gets a copy. */
+export const alone = (
+  target: Target,
+  kind: string,
+  policies: readonly { readonly object: KubeObject; readonly coverage: Coverage }[],
+  consequence: string,
+): readonly Finding[] => {
+  const oneArmed = policies.flatMap(({ object, coverage }) =>
+    coverage === 'stable' || coverage === 'canary' ? [{ object, coverage }] : [],
+  );
+  const isEven = (one: KubeObject, of: Coverage): boolean =>
+    oneArmed.some(({ object, coverage }) => coverage !== of && isCounterpart(one, object));
+  return oneArmed
+    .filter(({ object, coverage }) => !isEven(object, coverage) && !hasCopy(target, object))
+    .map(({ object, coverage }) => oneSided(target, kind, object.metadata.name, coverage, consequence));
+};
+
+export const listing = (type: ResourceKind, why: string) => ({
+  group: type.apiVersion.includes('/') ? (type.apiVersion.split('/')[0] ?? '') : '',
+  resource: type.plural,
+  verbs: [],
+  optional: ['list'],
+  why,
+});
+
+/** The row of one kind, or of several, whose place has `KIND` then. */
+export const rowOf = (kind: string, what: string, isOfCopied: boolean = isCopied(kind)): CheckRow => ({
+  found: what,
+  handling: isOfCopied ? 'copies it for the canary; refuses without the rights for that' : 'refuses',
+  code: 'policy-mismatch',
+  override: `${isOfCopied ? 'the rights to copy it, ' : ''}\`allow: ${kind}/NAME\``,
+});
+
+/** One row for those that are copied, one for the others. */
+export const rowsOf = (kinds: readonly string[], what: string): readonly CheckRow[] =>
+  [true, false].flatMap((copied) => {
+    const [first, ...others] = kinds.filter((kind) => isCopied(kind) === copied);
+    return first === undefined
+      ? []
+      : [rowOf(others.length === 0 ? first : 'KIND', `${what}: ${[first, ...others].join(', ')}`, copied)];
+  });

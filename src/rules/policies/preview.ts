@@ -1,0 +1,143 @@
+// A preview is a second way to the app, which anybody can take who sends a header: what guards the first has to guard it too.
+import {
+  groupOf,
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  type ObjectRef,
+  objectIn,
+  type ResourceKind,
+  refKey,
+  type Seen,
+} from '../../kube/objects/objects.ts';
+import { copiedLabels } from '../../kube/objects/tracking.ts';
+import type { Check, Situation } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf } from '../../util/shape.ts';
+import { previewCopyRef } from '../../workloads/deployment/canary/copies.ts';
+import { asCanary } from '../../workloads/deployment/preview/pod.ts';
+import { matches } from '../../workloads/deployment/read/selectors.ts';
+import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';
+import { networkPolicies } from './copied.ts';
+import { meshPolicies } from './mesh.ts';
+import { isMade, listing, refuse } from './mismatch.ts';
+import { networkPlugins } from './network-plugins.ts';
+import { gatewayPolicies } from './services.ts';
+
+const type = (apiVersion: string, kind: string, plural: string): ResourceKind => ({ apiVersion, kind, plural });
+
+/** Those that can put a login before a route of the Gateway API. A newer or older version of a kind is found too. */
+const OF_ROUTES: readonly ResourceKind[] = [
+  // https://gateway.envoyproxy.io/v1.9/concepts/gateway_api_extensions/security-policy/: by `targetRefs` or `targetSelectors`
+  type('gateway.envoyproxy.io/v1alpha1', 'SecurityPolicy', 'securitypolicies'),
+  type('gateway.envoyproxy.io/v1alpha1', 'EnvoyExtensionPolicy', 'envoyextensionpolicies'),
+  // https://github.com/kuadrant/kuadrant-operator/blob/main/doc/auth.md: by `targetRef`
+  type('kuadrant.io/v1', 'AuthPolicy', 'authpolicies'),
+  type('gateway.kgateway.dev/v1alpha1', 'TrafficPolicy', 'trafficpolicies'),
+  type('application-networking.k8s.aws/v1alpha1', 'IAMAuthPolicy', 'iamauthpolicies'),
+];
+
+const UNREAD = 'unread-policies';
+
+/** Each route with the one that is made beside it. */
+const pairsOf = ({ preview, router, routes, made = [] }: Target): readonly (readonly [ObjectRef, ObjectRef])[] =>
+  preview === undefined || router !== 'gateway-api'
+    ? []
+    : routes
+        .filter(({ kind }) => made.some((one) => one.kind === kind))
+        .flatMap((route, index) => (made[index] === undefined ? [] : [[route, made[index]] as const]));
+
+const listsOf = ({ target }: Situation): readonly ListRef[] =>
+  pairsOf(target).length === 0 ? [] : OF_ROUTES.map((one) => listRef(one, target.namespace));
+
+/** The rules of a route that a policy is for, by name; '' stands for all. */
+const sectionsOf = (
+  spec: Fields,
+  { kind, name }: ObjectRef,
+  labels: Readonly<Record<string, string>>,
+): readonly unknown[] =>
+  [
+    ...[fieldsOf(spec['targetRef']), ...items(spec['targetRefs'])].filter((ref) => ref['name'] === name),
+    ...items(spec['targetSelectors']).filter((selector) => matches(selectorOf(selector), labels)),
+  ].flatMap((one) => (one['kind'] === kind ? [one['sectionName'] ?? ''] : []));
+
+const onRouteAlone = (target: Target, seen: Seen, kind: string, policy: KubeObject): readonly Finding[] =>
+  pairsOf(target).flatMap(([route, copy]) => {
+    const [object, spec] = [objectIn(seen, route), fieldsOf(policy['spec'])];
+    if (object === null) return [];
+    const ofCopy = sectionsOf(spec, copy, copiedLabels(object));
+    const ofRoute = sectionsOf(spec, route, object.metadata.labels ?? {});
+    if (ofCopy.includes('') || ofRoute.every((section) => ofCopy.includes(section))) return [];
+    return refuse(target, {
+      kind,
+      name: policy.metadata.name,
+      fact: `is attached to ${route.kind} ${route.name}, and not to ${copy.name}, which the rollout makes beside it`,
+      consequence: `whoever sends the ${target.preview?.cohort.kind} would get past it`,
+      advice: `attach it to ${copy.kind} ${copy.name} too; it may name it before the route is there`,
+    });
+  });
+
+const unread = (ref: ListRef): Finding => ({
+  severity: 'error',
+  code: 'policy-mismatch',
+  where: ref.kind,
+  message: `${ref.plural}.${groupOf(ref)} cannot be listed: a login that is attached to the route would not hold for the one that the rollout makes beside it.`,
+  advice: 'give the runner the right to list them',
+  allow: UNREAD,
+});
+
+const mismatches = (situation: Situation, seen: Seen): readonly Finding[] =>
+  [networkPolicies, networkPlugins, meshPolicies, gatewayPolicies]
+    .flatMap((check) => check.find(situation, seen))
+    .filter(({ severity, code }) => severity === 'error' && code === 'policy-mismatch');
+
+/** What the canary's checks would find if the preview's pod were the canary, and do not find anyway. */
+const missingThePod = (situation: Situation, seen: Seen): readonly Finding[] => {
+  const { target } = situation;
+  const own = target.preview?.own ?? null;
+  if (own === null) return [];
+  // A NetworkPolicy's copy is for both.
+  const companions = target.companions.filter(
+    ({ ref }) => ref.kind === 'NetworkPolicy' || isMade(target, previewCopyRef(ref)),
+  );
+  const known = mismatches(situation, seen).map(({ where }) => where);
+  const labels = Object.entries(own.relabel).map(([key, value]) => `${key}=${value}`);
+  return mismatches({ ...situation, target: { ...asCanary(target, own), companions } }, seen)
+    .filter(({ where }) => !known.includes(where))
+    .map((finding) => ({
+      ...finding,
+      message: `${finding.where} holds for stable and not for the pod of \`preview\`: whoever asks for that would get past it.`,
+      advice: `let it cover Service ${own.service} and the pod with ${labels.join(', ')} too, or leave \`preview\` out`,
+    }));
+};
+
+export const previewPolicies: Check = {
+  name: 'preview-policies',
+  rows: [
+    {
+      found: `with \`preview\` or \`match\`, for the route and not for the one beside it: ${OF_ROUTES.map(({ kind }) => kind).join(', ')}`,
+      handling: 'refuses, also where they cannot be listed',
+      code: 'policy-mismatch',
+      override: `\`allow: KIND/NAME\`, \`allow: ${UNREAD}\``,
+    },
+    {
+      found: 'a policy for stable that misses the pod of `preview`',
+      handling: 'copies it where the canary gets a copy; else refuses',
+      code: 'policy-mismatch',
+      override: '`allow: KIND/NAME`',
+    },
+  ],
+  reads: () => [],
+  optional: listsOf,
+  permissions: OF_ROUTES.map((one) => listing(one, 'tell logins that miss a preview')),
+  find: (situation, seen) => [
+    ...listsOf(situation).flatMap((ref) =>
+      seen.lists.has(refKey(ref))
+        ? listIn(seen, ref).flatMap((policy) => onRouteAlone(situation.target, seen, ref.kind, policy))
+        : [unread(ref)],
+    ),
+    ...missingThePod(situation, seen),
+  ],
+};

@@ -1,0 +1,114 @@
+import { COPIED, copiedKindOf } from '../../kube/objects/copied-kinds.ts';
+import { type KubeObject, listIn, listRef, type ResourceKind, type Seen } from '../../kube/objects/objects.ts';
+import type { Check } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { targetServices } from '../../workloads/deployment/canary/attached-policies.ts';
+import { findUpstreams, UPSTREAM_ROW, upstreamReads } from './gloo-upstreams.ts';
+import { findHashed, HASHED_ROW } from './hashed-weights.ts';
+import { copyAdvice, hasCopy, listing, refuse, rowsOf } from './mismatch.ts';
+import { BALANCERS_ROW, findSharedBalancers } from './traefik-balancers.ts';
+
+interface ServicePolicy {
+  readonly type: ResourceKind;
+  readonly consequence: string;
+}
+
+const type = (apiVersion: string, kind: string, plural: string): ResourceKind => ({ apiVersion, kind, plural });
+
+const BACKEND_TRAFFIC_POLICY = type('gateway.envoyproxy.io/v1alpha1', 'BackendTrafficPolicy', 'backendtrafficpolicies');
+
+const SETTINGS = 'the canary would get its traffic with other settings than stable';
+const HEALTH =
+  'the load balancer would look for the health of the canary in another way than of stable, or find it ill';
+
+/** Policies that name a Service, by the controllers that have them. A newer or older version of a kind is found too. */
+const POLICIES: readonly ServicePolicy[] = [
+  {
+    // https://gateway-api.sigs.k8s.io/api-types/backendtlspolicy/
+    type: type('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
+    consequence: 'the gateway would not speak TLS with the canary as it does with stable, so requests to it could fail',
+  },
+  {
+    type: type('gateway.networking.k8s.io/v1alpha2', 'BackendLBPolicy', 'backendlbpolicies'),
+    consequence: SETTINGS,
+  },
+  {
+    type: type('gateway.networking.x-k8s.io/v1alpha1', 'XBackendTrafficPolicy', 'xbackendtrafficpolicies'),
+    consequence: SETTINGS,
+  },
+  { type: BACKEND_TRAFFIC_POLICY, consequence: SETTINGS },
+  {
+    type: type('gateway.kgateway.dev/v1alpha1', 'BackendConfigPolicy', 'backendconfigpolicies'),
+    consequence: SETTINGS,
+  },
+  {
+    type: type('gateway.nginx.org/v1alpha1', 'UpstreamSettingsPolicy', 'upstreamsettingspolicies'),
+    consequence: SETTINGS,
+  },
+  { type: type('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'), consequence: SETTINGS },
+  { type: type('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'), consequence: HEALTH },
+  // https://learn.microsoft.com/azure/application-gateway/for-containers/custom-health-probe
+  { type: COPIED.AzureHealthCheckPolicy, consequence: HEALTH },
+  { type: COPIED.AzureBackendTLSPolicy, consequence: SETTINGS },
+  {
+    type: type('application-networking.k8s.aws/v1alpha1', 'TargetGroupPolicy', 'targetgrouppolicies'),
+    consequence: HEALTH,
+  },
+  {
+    type: type('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', 'targetgroupconfigurations'),
+    consequence: HEALTH,
+  },
+];
+
+/** Policies of a kind on stable's Service, where none of the kind is on the canary's, nor will be. */
+export const onStableAlone = (
+  target: Target,
+  policies: readonly KubeObject[],
+  type: ResourceKind,
+  consequence: string,
+): readonly Finding[] => {
+  const copied = copiedKindOf(type);
+  const { service, canaryService, namespace } = target;
+  if (service === null || canaryService === null) return [];
+  const isOn = (name: string) => (policy: KubeObject) => targetServices(policy, namespace).includes(name);
+  if (policies.some(isOn(canaryService))) return [];
+  const attach = `attach one to Service ${canaryService} too; it may name it before the Service is there`;
+  const alone = policies.filter((policy) => isOn(service)(policy) && !hasCopy(target, policy));
+  return alone.map(({ metadata }) =>
+    refuse(target, {
+      kind: type.kind,
+      name: metadata.name,
+      fact: `is attached to Service ${service}, and none is to the canary's`,
+      consequence,
+      advice: copied === null ? attach : `${copyAdvice(copied)}; or ${attach}`,
+    }),
+  );
+};
+
+const findIn =
+  (seen: Seen, target: Target) =>
+  ({ type: kind, consequence }: ServicePolicy): readonly Finding[] =>
+    onStableAlone(target, listIn(seen, listRef(kind, target.namespace)), kind, consequence);
+
+export const gatewayPolicies: Check = {
+  name: 'gateway-policies',
+  rows: [
+    ...rowsOf([...new Set(POLICIES.map((one) => one.type.kind))], "for stable's Service only"),
+    HASHED_ROW,
+    UPSTREAM_ROW,
+    BALANCERS_ROW,
+  ],
+  reads: ({ target }, seen) =>
+    target.canaryService === null
+      ? []
+      : [...POLICIES.map((one) => listRef(one.type, target.namespace)), ...upstreamReads(seen, target)],
+  permissions: POLICIES.map((one) => listing(one.type, 'tell policies that miss the canary')),
+  find: ({ target }, seen) => [
+    ...POLICIES.flatMap(findIn(seen, target)),
+    ...findHashed(seen, target, listIn(seen, listRef(BACKEND_TRAFFIC_POLICY, target.namespace))),
+    ...findUpstreams(seen, target),
+    // `other-paths` lists them.
+    ...findSharedBalancers(seen, target),
+  ],
+};

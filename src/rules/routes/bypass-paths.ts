@@ -1,0 +1,296 @@
+import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
+import { isCanary } from '../../kube/objects/nginx-ingress.ts';
+import {
+  groupOf,
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  objectIn,
+  type ResourceKind,
+  SERVICE,
+  type Seen,
+} from '../../kube/objects/objects.ts';
+import type { Check, CheckRow, Situation } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import { fieldsOf, listOf } from '../../util/shape.ts';
+import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
+import { podLabels } from '../../workloads/deployment/canary/coverage.ts';
+import { getsTraffic, isForMetrics } from '../../workloads/deployment/read/ports.ts';
+import { selects } from '../../workloads/deployment/read/selectors.ts';
+import { canariesElsewhere, ELSEWHERE_ROW, ingressesEverywhere } from '../workload/canaries-elsewhere.ts';
+import { LOAD_BALANCER_ROW, ofLoadBalancer } from './load-balancer.ts';
+
+const INGRESS: ResourceKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
+
+/** As many are named; a namespace may hold hundreds. */
+const MOST_NAMED = 5;
+
+const UNSPLIT =
+  'requests that come that way are not split: stable answers them, with the old version until it is updated itself';
+
+// --- what leads to stable -----------------------------------------------------
+
+/** The Services that select stable's pods; those that a rollout made are not the user's. */
+const servicesOf = ({ target }: Situation, seen: Seen): readonly KubeObject[] => {
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null) return [];
+  return listIn(seen, listRef(SERVICE, target.namespace)).filter(
+    (service) =>
+      service.metadata.labels?.[MANAGED_BY] !== MANAGER &&
+      selects(service, stable.labels) &&
+      getsTraffic(service, stable.template['spec']),
+  );
+};
+
+const isNamed = ({ target }: Situation, { metadata }: KubeObject): boolean => metadata.name === target.service;
+
+/** Whatever the controller is, these fields lead to what they name. */
+const backendsOfIngress = (ingress: KubeObject): readonly unknown[] => {
+  const spec = fieldsOf(ingress['spec']);
+  const paths = listOf(spec['rules']).flatMap((rule) => listOf(fieldsOf(fieldsOf(rule)['http'])['paths']));
+  return [spec['defaultBackend'], ...paths.map((path) => fieldsOf(path)['backend'])].map(
+    (backend) => fieldsOf(fieldsOf(backend)['service'])['name'],
+  );
+};
+
+type Kind = Pick<KubeObject, 'apiVersion' | 'kind'>;
+
+const isSameKind = (one: Kind, other: Kind): boolean => one.kind === other.kind && groupOf(one) === groupOf(other);
+
+const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
+
+/**
+ * By what the routers of the kind say, who know where their weights are and what an absent one counts. `candidates` is not
+ * asked: what has no form to be split leads to stable all the same. An Ingress may be of a controller that no router is for.
+ */
+const leadsTo = ({ paths, target }: Situation, object: KubeObject, name: string): boolean => {
+  const { namespace, subsets } = target;
+  const service = { namespace, name, ...(subsets && name === target.service && { subsets }) };
+  const told = paths
+    .filter(({ type }) => isSameKind(type, object))
+    .map((path) => path.leadsTo(object, service))
+    .filter((answer) => answer !== null);
+  return told.length > 0 ? told.includes(true) : isIngress(object) && backendsOfIngress(object).includes(name);
+};
+
+/** What the rollout splits, what a controller made of that, and what this or another rollout made for its canary. */
+const isOurs = ({ routes }: Target, object: KubeObject): boolean => {
+  const isRoute = (one: Kind, name: string): boolean => routes.some((ref) => isSameKind(ref, one) && ref.name === name);
+  const owners = object.metadata.ownerReferences ?? [];
+  return (
+    object.metadata.labels?.[MANAGED_BY] === MANAGER ||
+    isRoute(object, object.metadata.name) ||
+    owners.some((owner) => isRoute(owner, owner.name))
+  );
+};
+
+/** Whether one of the routes takes the object's requests with it. */
+const isSplitToo = ({ paths, target }: Situation, object: KubeObject, seen: Seen): boolean => {
+  const { service: name, namespace, router } = target;
+  const joined = paths.find((path) => path.router === router && isSameKind(path.type, object))?.joined;
+  return (
+    name !== null &&
+    joined !== undefined &&
+    target.routes.some((ref) => {
+      const route = objectIn(seen, ref);
+      return route !== null && joined(route, object, { namespace, name });
+    })
+  );
+};
+
+const typesOf = ({ paths }: Situation): readonly ResourceKind[] => [
+  ...new Map(
+    [INGRESS, ...paths.map(({ type }) => type)].map((type) => [`${type.apiVersion}/${type.plural}`, type]),
+  ).values(),
+];
+
+/** Each object that leads to one of these Services past the routes. */
+const pathsTo = (situation: Situation, services: readonly KubeObject[], seen: Seen): readonly KubeObject[] =>
+  typesOf(situation)
+    .flatMap((type) => listIn(seen, listRef(type, situation.target.namespace)))
+    .filter(
+      (object) =>
+        !isOurs(situation.target, object) && services.some(({ metadata }) => leadsTo(situation, object, metadata.name)),
+    );
+
+// --- findings -----------------------------------------------------------------
+
+const named = (objects: readonly KubeObject[]): string => {
+  const names = objects.slice(0, MOST_NAMED).map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+  const more = objects.length > MOST_NAMED ? ` and ${objects.length - MOST_NAMED} more` : '';
+  return `${names.join(', ')}${more}`;
+};
+
+const warning = (
+  { target }: Situation,
+  objects: readonly KubeObject[],
+  { code, message, advice }: { readonly code: ReasonCode; readonly message: string; readonly advice: string },
+): Finding => ({
+  severity: 'warning',
+  code,
+  where: named(objects.slice(0, 1)),
+  message,
+  advice,
+  beside: objects.map(({ kind, metadata }) => `${kind} ${target.namespace}/${metadata.name}`),
+});
+
+const ofServices = (situation: Situation, services: readonly KubeObject[]): readonly Finding[] => {
+  const { target } = situation;
+  const others = services.filter((service) => !isNamed(situation, service) && !isForMetrics(service));
+  if (others.length === 0 || target.service === null) return [];
+  const verb = others.length === 1 ? 'selects' : 'select';
+  return [
+    warning(situation, others, {
+      code: 'ambiguous-service',
+      message: `${named(others)} ${verb} stable's pods beside Service ${target.service}: ${UNSPLIT}`,
+      advice: `Callers that should be split must come by the route to Service ${target.service}. One that is only scraped, or leads to a port without users, has no such callers.`,
+    }),
+  ];
+};
+
+/** The word before the slash, where the router of the rollout splits the object together with its routes. */
+const wordFor = ({ paths, target }: Situation, object: Kind): string | null =>
+  paths.find(({ router, type }) => router === target.router && isSameKind(type, object))?.word ?? null;
+
+const joins = (situation: Situation, object: KubeObject): boolean => {
+  const { namespace, service: name, router } = situation.target;
+  return (
+    name !== null &&
+    situation.paths.some(
+      (path) => path.router === router && isSameKind(path.type, object) && path.splits(object, { namespace, name }),
+    )
+  );
+};
+
+/** The block to paste. null: nothing of these can be split with the routes. */
+const toPaste = (situation: Situation, found: readonly KubeObject[]): string | null => {
+  const { routes } = situation.target;
+  const joining = found.filter((object) => joins(situation, object));
+  if (routes.length === 0 || joining.length === 0) return null;
+  const lineOf = (object: Kind, name: string): string =>
+    `  ${wordFor(situation, object) ?? object.kind.toLowerCase()}/${name}`;
+  const lines = [
+    ...routes.map((ref) => lineOf(ref, ref.name)),
+    ...joining.slice(0, MOST_NAMED).map((object) => lineOf(object, object.metadata.name)),
+  ];
+  const what =
+    joining.length === found.length
+      ? 'Name all of them to split all of them'
+      : 'Some can be split together with the route, the others cannot';
+  return `${what}:\nroute: |\n${lines.join('\n')}`;
+};
+
+const ofIngresses = (situation: Situation, found: readonly KubeObject[]): readonly Finding[] => {
+  if (found.length === 0) return [];
+  const verb = found.length === 1 ? 'leads' : 'lead';
+  return [
+    warning(situation, found, {
+      code: 'ambiguous-route',
+      message: `${named(found)} ${verb} to stable's pods past the route: ${UNSPLIT}`,
+      advice:
+        toPaste(situation, found) ??
+        'Move its hosts and paths to the route, or count on it that these users are on stable during the release.',
+    }),
+  ];
+};
+
+const ofRoutes = (situation: Situation, found: readonly KubeObject[]): readonly Finding[] => {
+  if (found.length === 0) return [];
+  const verb = found.length === 1 ? 'leads' : 'lead';
+  return [
+    warning(situation, found, {
+      code: 'ambiguous-route',
+      message: `${named(found)} ${verb} to stable's pods too, and ${found.length === 1 ? 'is' : 'are'} not named in \`route\`: their users stay on stable until promotion`,
+      advice:
+        toPaste(situation, found) ??
+        'Only routes to the Service that is released can be split with it, and only those of one router.',
+    }),
+  ];
+};
+
+/** Who names one tenant's Ingress may think that the others are spared. */
+const ofJoined = (found: readonly KubeObject[]): readonly Finding[] =>
+  found.length === 0
+    ? []
+    : [
+        {
+          severity: 'warning',
+          code: 'ambiguous-route',
+          where: named(found.slice(0, 1)),
+          message: `the users of ${named(found)} meet the canary too: the router splits all that leads to one port of a Service`,
+          advice: 'Name them in `route` if that is meant; to spare them, give them a Service of their own.',
+        },
+      ];
+
+// --- the check -----------------------------------------------------------------
+
+const rows: readonly CheckRow[] = [
+  {
+    found: "a second Service that selects stable's pods",
+    handling: 'warns: its callers are not split; not if all its ports have `metrics` in their names',
+    code: null,
+    override: null,
+  },
+  LOAD_BALANCER_ROW,
+  {
+    found: "an Ingress that leads to stable's pods past the route",
+    handling: 'warns: its users stay on stable until promotion',
+    code: null,
+    override: null,
+  },
+  {
+    found: "a route to stable's pods that `route` does not name",
+    handling: 'warns, with the `route:` block to paste; refuses if several lead there and none is named',
+    code: 'ambiguous-route',
+    override: '`route: KIND/NAME`, one per line',
+  },
+  ELSEWHERE_ROW,
+];
+
+const readsOf = (situation: Situation): readonly ListRef[] =>
+  [SERVICE, ...typesOf(situation)].map((type) => listRef(type, situation.target.namespace));
+
+/**
+ * Ways to stable's pods that the route does not split. Who calls the address of the Service itself cannot be seen in any
+ * object: that is only measured (`core/outside.ts`).
+ */
+export const otherPaths: Check = {
+  name: 'other-paths',
+  rows,
+  reads: readsOf,
+  optional: ({ target }) => ingressesEverywhere(target),
+  // To list the other kinds stands in the Role where the cluster serves them (`drive/path-kinds.ts`).
+  permissions: [
+    {
+      group: groupOf(INGRESS),
+      resource: INGRESS.plural,
+      verbs: [],
+      optional: ['list'],
+      why: "warn of Ingresses that lead to stable's pods",
+    },
+  ],
+  find: (situation, seen) => {
+    const services = servicesOf(situation, seen);
+    // Where pods are the weight, whatever leads to the pods of both is split.
+    const canary = podLabels(seen, situation.target)?.canary ?? {};
+    const unsplit =
+      situation.spec.route?.kind === 'replicas'
+        ? services.filter((one) => !isNamed(situation, one) && !selects(one, canary))
+        : services;
+    const all = pathsTo(situation, unsplit, seen);
+    const found = all.filter((object) => !isSplitToo(situation, object, seen));
+    return [
+      ...ofServices(situation, unsplit),
+      ...ofLoadBalancer(situation.target, services),
+      ...ofJoined(all.filter((object) => !found.includes(object) && !isCanary(object))),
+      ...ofRoutes(
+        situation,
+        found.filter((object) => !isIngress(object)),
+      ),
+      ...ofIngresses(situation, found.filter(isIngress)),
+      ...canariesElsewhere(situation.target, seen),
+    ];
+  },
+};

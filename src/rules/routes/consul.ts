@@ -1,0 +1,98 @@
+import { type KubeObject, refText, type Seen } from '../../kube/objects/objects.ts';
+import type { Check } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { deploymentIn, deploymentRef, podsIn } from '../../workloads/deployment/canary/arms.ts';
+import { items, texts } from '../../workloads/deployment/read/shape.ts';
+import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
+
+// How Consul registers pods. Files are of github.com/hashicorp/consul-k8s at a507b1d, below control-plane/.
+
+/** connect-inject/constants/annotations_and_labels.go */
+const CONNECT_SERVICE = 'consul.hashicorp.com/connect-service';
+const KUBERNETES_SERVICE = 'consul.hashicorp.com/kubernetes-service';
+
+/** The canary's pods as they will be, and the Deployment to change if they are wrong. */
+interface Registered {
+  readonly where: string;
+  readonly template: Fields;
+  readonly service: string;
+  readonly isPair: boolean;
+}
+
+const registered = (seen: Seen, target: Target, service: string): Registered | null => {
+  const isPair = target.pair !== null;
+  const arm = isPair ? 'canary' : 'stable';
+  const deployment = deploymentIn(seen, target, arm);
+  if (deployment === null) return null;
+  const { template } = isPair ? deployment : withNewTemplate(deployment, target);
+  return { where: refText(deploymentRef(target, arm)), template, service, isPair };
+};
+
+const refuse = ({ where }: Registered, text: string, advice: string): readonly Finding[] => [
+  { severity: 'error', code: 'policy-mismatch', where, message: `${where} ${text}.`, advice },
+];
+
+/** Pods are registered under the name of each Service that selects them, unless they say another: connect-inject/controllers/endpoints/endpoints_controller.go */
+const ofAnnotations = (pods: Registered): readonly Finding[] => {
+  const annotations = texts(fieldsOf(pods.template['metadata'])['annotations']);
+  const [name, source] = [annotations[CONNECT_SERVICE] || null, annotations[KUBERNETES_SERVICE] || null];
+  return [
+    ...(name === null || name === pods.service
+      ? []
+      : refuse(
+          pods,
+          `has the annotation ${CONNECT_SERVICE}: ${name} in its pod template, so that Consul would take the canary's pods for service ${name}, which gets requests whatever the weight is`,
+          pods.isPair
+            ? `Write \`${pods.service}\` there, or remove the annotation.`
+            : 'Remove the annotation, so that pods are registered by the name of their Service, and let the route name that. Or keep a canary Deployment of your own (`canary-deployment`), with an annotation of its own.',
+        )),
+    ...(source === null || source === pods.service
+      ? []
+      : refuse(
+          pods,
+          `has the annotation ${KUBERNETES_SERVICE}: ${source} in its pod template, so that Consul would register no pod of Service ${pods.service}`,
+          'Remove the annotation, and give the other Services of these pods the label `consul.hashicorp.com/service-ignore: "true"`.',
+        )),
+  ];
+};
+
+/** Of injected pods, where Consul has ACLs: connect-inject/webhook/container_init.go */
+const logsIn = (pod: KubeObject): boolean =>
+  items(fieldsOf(pod['spec'])['initContainers']).some((container) =>
+    items(container['env']).some(({ name }) => name === 'CONSUL_LOGIN_AUTH_METHOD'),
+  );
+
+/** A pod whose account has another name than its service ends in its init container: subcommand/connect-init/command.go */
+const ofAccount = (seen: Seen, target: Target, pods: Registered): readonly Finding[] => {
+  const account = textOf(fieldsOf(pods.template['spec'])['serviceAccountName']) || 'default';
+  if (account === pods.service || !podsIn(seen, target, 'stable').some(logsIn)) return [];
+  return refuse(
+    pods,
+    `runs its pods as ServiceAccount ${account}, and Consul has ACLs: pods of service ${pods.service} start as ServiceAccount ${pods.service} only`,
+    pods.isPair
+      ? `Create that ServiceAccount, and write \`serviceAccountName: ${pods.service}\` in the pod template.`
+      : `Keep a canary Deployment of your own (\`canary-deployment\`), with \`serviceAccountName: ${pods.service}\` in its pod template.`,
+  );
+};
+
+/** Pods of the canary that Consul would register as something else, or not at all. */
+export const consul: Check = {
+  name: 'consul',
+  rows: [
+    {
+      found: "with a route of Consul, pods that it would not register as the canary's",
+      handling: 'refuses before the first write',
+      code: 'policy-mismatch',
+      override: null,
+    },
+  ],
+  reads: () => [],
+  permissions: [],
+  find: ({ target }, seen) => {
+    if (target.router !== 'consul' || target.canaryService === null) return [];
+    const pods = registered(seen, target, target.canaryService);
+    return pods === null ? [] : [...ofAnnotations(pods), ...ofAccount(seen, target, pods)];
+  },
+};

@@ -1,0 +1,28 @@
+import type { Check, Situation } from '../../ports/rule.ts';
+import { fittingWeights, tooCoarse } from '../../rollout/model/pod-share.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+
+const findings = ({ spec, plan }: Situation): readonly Finding[] => {
+  const first = spec.steps[0];
+  if (plan === null || plan.abilities.unit !== 'pods' || first === undefined) return [];
+  const message = tooCoarse(first.weight, plan.stableReplicas);
+  if (message === null) return [];
+  const advice = `write ${fittingWeights(plan.stableReplicas)}, run more stable pods, or use a route that splits requests`;
+  return [{ severity: 'error', code: 'route-unsupported', where: 'weights', message, advice, allow: 'rounding' }];
+};
+
+/** With `route: replicas` a share is a number of pods: few of them cannot express a small one. */
+export const rounding: Check = {
+  name: 'rounding',
+  rows: [
+    {
+      found: '`route: replicas`, and one canary pod gets more than twice the first weight',
+      handling: 'refuses, with the number of pods needed',
+      code: 'route-unsupported',
+      override: '`allow: rounding`: the canary gets that share',
+    },
+  ],
+  reads: () => [],
+  permissions: [],
+  find: findings,
+};

@@ -1,0 +1,65 @@
+import { classOf, isCanary } from '../../kube/objects/nginx-ingress.ts';
+import {
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  objectIn,
+  refText,
+  type Seen,
+} from '../../kube/objects/objects.ts';
+import type { CheckRow } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf, textOf } from '../../util/shape.ts';
+import { items, plain } from '../../workloads/deployment/read/shape.ts';
+
+export const ELSEWHERE_ROW: CheckRow = {
+  found: "a canary Ingress of nginx for the route's host and path in another namespace",
+  handling: 'refuses, if the Ingresses of all namespaces can be read',
+  code: 'route-unsupported',
+  override: '`allow: canary-elsewhere`, if another controller reads it',
+};
+
+/** Those of the whole cluster, which few may read. */
+export const ingressesEverywhere = ({ router, routes }: Target): readonly ListRef[] =>
+  router === 'nginx' ? routes.slice(0, 1).map((ref) => listRef(ref, '')) : [];
+
+const placesOf = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
+  items(fieldsOf(object['spec'])['rules']).flatMap(({ host, http }) =>
+    items(fieldsOf(http)['paths']).map(({ path, backend }) => ({
+      place: `${textOf(host) || '*'}${textOf(path) || '/'}`,
+      service: fieldsOf(fieldsOf(backend)['service'])['name'],
+    })),
+  );
+
+/**
+ * The controller joins a canary to a rule by host and path, whatever their namespaces are
+ * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself sees those of the rollout's.
+ */
+export const canariesElsewhere = (target: Target, seen: Seen): readonly Finding[] => {
+  const canaries = ingressesEverywhere(target)
+    .flatMap((ref) => listIn(seen, ref))
+    .filter((one) => isCanary(one) && one.metadata.namespace !== target.namespace);
+  return target.routes.flatMap((ref) => {
+    const own = objectIn(seen, ref);
+    if (own === null) return [];
+    const ours = placesOf(own).flatMap(({ place, service }) => (service === target.service ? [place] : []));
+    return canaries.flatMap((rival): readonly Finding[] => {
+      const hit =
+        classOf(rival) === classOf(own) ? placesOf(rival).find(({ place }) => ours.includes(place)) : undefined;
+      if (hit === undefined) return [];
+      const name = `Ingress ${rival.metadata.namespace}/${rival.metadata.name}`;
+      return [
+        {
+          severity: 'error',
+          code: 'route-unsupported',
+          where: refText(ref),
+          message: `${refText(ref)}: ${name} is a canary of ${plain(hit.place)} already, and a rule has one at most`,
+          advice: `Remove ${name}: the rollout makes its own`,
+          allow: 'canary-elsewhere',
+        },
+      ];
+    });
+  });
+};

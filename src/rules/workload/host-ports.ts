@@ -1,0 +1,126 @@
+import { predictingRollback } from '../../findings/rollback-risk.ts';
+import { listIn, refKey, refText, type Seen } from '../../kube/objects/objects.ts';
+import type { Check, Situation } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf } from '../../util/shape.ts';
+import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import { canaryLabels } from '../../workloads/deployment/canary/copy.ts';
+import { demandOf, newPodSpec } from '../../workloads/deployment/capacity.ts';
+import { matches } from '../../workloads/deployment/read/selectors.ts';
+import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';
+import { fenceposts } from '../../workloads/deployment/strategy.ts';
+import { NODES, usableNodes } from './nodes.ts';
+
+/** Ports that a pod takes of its node: hostPort, and with hostNetwork every port that it declares. */
+const portsOf = (pod: Fields): readonly number[] =>
+  [...items(pod['containers']), ...items(pod['initContainers']).filter((one) => one['restartPolicy'] === 'Always')]
+    .flatMap((container) => items(container['ports']))
+    .map((port) => port['hostPort'] ?? (pod['hostNetwork'] === true ? port['containerPort'] : 0))
+    .filter((port): port is number => typeof port === 'number' && port > 0);
+
+/** The ports that the new version's pods take of their nodes, and that pod; null without stable. */
+const takenPorts = (seen: Seen, target: Target): { readonly pod: Fields; readonly ports: readonly number[] } | null => {
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null) return null;
+  const pod = newPodSpec(seen, target, stable);
+  return { pod, ports: [...new Set(portsOf(pod))].sort((one, other) => one - other) };
+};
+
+const portFindings = ({ target, plan }: Situation, seen: Seen): readonly Finding[] => {
+  const stable = deploymentIn(seen, target, 'stable');
+  const taken = takenPorts(seen, target);
+  const demand = plan === null ? null : demandOf(seen, plan);
+  if (stable === null || demand === null || taken === null || taken.ports.length === 0) return [];
+  const { pod, ports } = taken;
+  // Where pods may be missing, the update of stable needs no node more.
+  const { unavailable, surge } = fenceposts(stable);
+  const needed = demand.pods - (unavailable > 0 ? surge : 0);
+  const where = refText(deploymentRef(target, 'stable'));
+  const what = `${where} takes ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} of its nodes (${pod['hostNetwork'] === true ? 'hostNetwork' : 'hostPort'}), so no two pods can share one: the plan needs ${needed}`;
+  const found = { code: 'unsafe-strategy', where } as const;
+  if (!seen.lists.has(refKey(NODES))) {
+    const advice = `See that the cluster has ${needed} nodes for it.`;
+    return [{ ...found, severity: 'warning', message: `${what}. Nodes cannot be read.`, advice }];
+  }
+  const nodes = usableNodes(listIn(seen, NODES), pod).length;
+  if (nodes >= needed) return [];
+  return [
+    {
+      ...found,
+      severity: 'error',
+      message: `${what}, and ${nodes} can take it.`,
+      advice: 'Reach the pods through a Service and leave the host port out, or add nodes',
+      allow: 'hostPort',
+    },
+  ];
+};
+
+/**
+ * Whether such a pod must not be on a node with one that has these labels. Terms with `matchLabelKeys` hold within a
+ * version only (https://www.kubernetes.dev/resources/keps/3633/).
+ */
+const keepsFrom = (pod: Fields, labels: Readonly<Record<string, string>>): boolean =>
+  items(fieldsOf(fieldsOf(pod['affinity'])['podAntiAffinity'])['requiredDuringSchedulingIgnoredDuringExecution']).some(
+    ({ topologyKey, labelSelector, matchLabelKeys }) =>
+      topologyKey === 'kubernetes.io/hostname' &&
+      labelSelector !== undefined &&
+      matchLabelKeys === undefined &&
+      matches(selectorOf(labelSelector), labels),
+  );
+
+/** The labels that keep stable's pods from each other may be ones that the canary's have too; null: none keeps them. */
+const apart = (seen: Seen, target: Target): 'all' | 'from stable' | null => {
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null) return null;
+  const pod = newPodSpec(seen, target, stable);
+  if (!keepsFrom(pod, stable.labels)) return null;
+  return keepsFrom(pod, canaryLabels(stable.labels, target.relabel)) ? 'all' : 'from stable';
+};
+
+/** Only a warning: clusters that keep pods apart often add nodes for them. Nothing is said where nodes cannot be read. */
+const affinityFindings = ({ target, plan }: Situation, seen: Seen): readonly Finding[] => {
+  const stable = deploymentIn(seen, target, 'stable');
+  const demand = plan === null ? null : demandOf(seen, plan);
+  const kept = apart(seen, target);
+  if (stable === null || plan === null || demand === null || kept === null || !seen.lists.has(refKey(NODES))) return [];
+  const { unavailable, surge } = fenceposts(stable);
+  const updating = unavailable > 0 ? 0 : surge;
+  const needed = kept === 'all' ? demand.pods - surge + updating : plan.stableReplicas + updating + 1;
+  const nodes = usableNodes(listIn(seen, NODES), newPodSpec(seen, target, stable)).length;
+  if (nodes >= needed) return [];
+  const where = refText(deploymentRef(target, 'stable'));
+  const finding: Finding = {
+    severity: 'warning',
+    code: 'unsafe-strategy',
+    where,
+    message: `${where} lets none of its pods share a node (podAntiAffinity): the plan needs ${needed} nodes, and ${nodes} can take them.`,
+    advice:
+      'Unless nodes are added on demand, new pods find none, and the release ends there: prefer other nodes (preferredDuringSchedulingIgnoredDuringExecution) in place of requiring them.',
+  };
+  return [predictingRollback(finding, 'no-nodes')];
+};
+
+/** Pods that cannot share a node, because they take a port of it or keep from each other. */
+export const hostPorts: Check = {
+  name: 'host-ports',
+  rows: [
+    {
+      found: '`hostPort` or `hostNetwork`, and fewer nodes than pods',
+      handling: 'refuses; warns if nodes cannot be read',
+      code: 'unsafe-strategy',
+      override: '`allow: hostPort`, if nodes are added on demand',
+    },
+    {
+      found: 'a required `podAntiAffinity` by node, and fewer nodes than the plan needs',
+      handling: 'warns, if nodes can be read',
+      code: null,
+      override: null,
+    },
+  ],
+  reads: () => [],
+  optional: ({ target }, seen) =>
+    (takenPorts(seen, target)?.ports ?? []).length > 0 || apart(seen, target) !== null ? [NODES] : [],
+  permissions: [],
+  find: (situation, seen) => [...portFindings(situation, seen), ...affinityFindings(situation, seen)],
+};

@@ -1,0 +1,146 @@
+import {
+  DEPLOYMENT,
+  type KubeObject,
+  listIn,
+  listRef,
+  objectIn,
+  objectRef,
+  refText,
+  SERVICE,
+  type Seen,
+} from '../../kube/objects/objects.ts';
+import type { Check, Situation } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf, listOf } from '../../util/shape.ts';
+import { selects } from '../../workloads/deployment/read/selectors.ts';
+import { deploymentOf } from '../../workloads/deployment/read/shape.ts';
+
+const pods = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
+
+/** Where pods are the weight, the pair's leave the Service before the first one of the new version is there. */
+const capacityFindings = ({ target, plan }: Situation): readonly Finding[] => {
+  const first = plan?.steps[0]?.canaryReplicas;
+  if (target.pair === null || target.canaryService !== null || plan === null || first === undefined) return [];
+  const { replicas } = target.pair;
+  const where = refText(objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+  const text = `${where} runs ${pods(replicas)} of the version before, which leave the Service for the time of the rollout: until the canary grows, the ${pods(plan.stableReplicas)} of stable serve everybody`;
+  const found = { code: 'route-unsupported', where, message: text } as const;
+  if (replicas === 0) return [];
+  if (replicas <= first) return [{ ...found, severity: 'warning', advice: null }];
+  return [
+    {
+      ...found,
+      severity: 'error',
+      message: `${text}. The first weight brings only ${first} of them back`,
+      advice: `Scale it to ${pods(first)} or fewer first, begin with a larger weight, or run more stable pods`,
+      allow: `Deployment/${target.canaryDeployment}`,
+    },
+  ];
+};
+
+/** Services of the user's that select the pair's pods and not stable's. */
+const ownServices = (target: Target, seen: Seen): readonly string[] => {
+  const stable = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.deployment));
+  const pair = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+  if (stable === null || pair === null) return [];
+  return listIn(seen, listRef(SERVICE, target.namespace))
+    .filter((one) => selects(one, deploymentOf(pair).labels) && !selects(one, deploymentOf(stable).labels))
+    .map(({ metadata }) => metadata.name)
+    .filter((name) => name !== target.canaryService);
+};
+
+/** Backends of a route that get requests, however deep they stand in it: an absent weight is 1. */
+const backendsOf = (value: unknown): readonly string[] =>
+  Object.entries(fieldsOf(value)).flatMap(([key, member]) => {
+    const items = Array.isArray(member) ? listOf(member) : [member];
+    if (key !== 'backendRefs') return items.flatMap(backendsOf);
+    return items
+      .map(fieldsOf)
+      .filter(({ weight, kind }) => weight !== 0 && (kind ?? 'Service') === 'Service')
+      .flatMap(({ name }) => (typeof name === 'string' ? [name] : []));
+  });
+
+const splitFindings = (route: KubeObject, target: Target, services: readonly string[]): readonly Finding[] => {
+  const where = `${route.kind} ${target.namespace}/${route.metadata.name}`;
+  return [...new Set(backendsOf(route['spec']))]
+    .filter((name) => services.includes(name))
+    .map((name) => ({
+      severity: 'error',
+      code: 'route-unsupported',
+      where,
+      message: `${where} already sends requests to Service ${name}, which leads to ${target.canaryDeployment} alone: they would meet the new version before it is judged.`,
+      advice: `Set the weight of ${name} to 0, or take it out of the route: the rollout adds an entry of its own.`,
+    }));
+};
+
+/** Two versions kept side by side by hand. What can be seen before a plan is made is found where the target is (workloads/pair). */
+export const pair: Check = {
+  name: 'pair',
+  rows: [
+    {
+      found: 'your own canary Deployment (`canary-deployment`)',
+      handling: 'uses it and gives it back; never deletes it',
+      code: null,
+      override: null,
+    },
+    {
+      found: 'it is paused, being deleted or in the middle of a rollout',
+      handling: 'refuses',
+      code: 'canary-not-ready',
+      override: null,
+    },
+    {
+      found: "it already runs the new version behind stable's Service",
+      handling: 'refuses',
+      code: 'canary-not-ready',
+      override: null,
+    },
+    {
+      found: "its pods have no label that stable's lack",
+      handling: 'refuses',
+      code: 'unsafe-labels',
+      override: null,
+    },
+    {
+      found: "it is behind stable's Service though a route splits requests, or is not with `route: replicas`",
+      handling: 'refuses',
+      code: 'ambiguous-service',
+      override: '`allow: Service/NAME`, if the route does not lead there',
+    },
+    {
+      found: "it is behind stable's Service with more pods than the first weight needs",
+      handling: 'refuses',
+      code: 'route-unsupported',
+      override: '`allow: Deployment/NAME`',
+    },
+    {
+      found: 'the route already sends requests to its own Service',
+      handling: 'refuses, unless the weight is 0',
+      code: 'route-unsupported',
+      override: null,
+    },
+    { found: 'it has an owner', handling: 'refuses', code: 'owned-by-controller', override: null },
+    {
+      found: "another Deployment's rollout uses it",
+      handling: 'refuses',
+      code: 'lock-held',
+      override: null,
+    },
+    {
+      found: 'it has another configuration than stable',
+      handling: 'warns, with the fields',
+      code: null,
+      override: null,
+    },
+  ],
+  reads: ({ target }) => (target.pair === null ? [] : [listRef(SERVICE, target.namespace)]),
+  permissions: [],
+  find: (situation, seen) => {
+    const { target } = situation;
+    if (target.pair === null) return [];
+    const services = ownServices(target, seen);
+    const routes = target.routes.map((ref) => objectIn(seen, ref)).filter((one) => one !== null);
+    return [...capacityFindings(situation), ...routes.flatMap((route) => splitFindings(route, target, services))];
+  },
+};

@@ -1,0 +1,49 @@
+import { listIn, listRef, POD, REPLICA_SET, refText, type Seen } from '../../kube/objects/objects.ts';
+import type { CheckRow } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf, textOf } from '../../util/shape.ts';
+import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import { newPodSpec } from '../../workloads/deployment/capacity.ts';
+import { podsOf } from '../../workloads/deployment/read/discovery.ts';
+import { type Deployment, items, plain } from '../../workloads/deployment/read/shape.ts';
+
+export const GATES_ROW: CheckRow = {
+  found: "`readinessGates` in the template that wait for a target group of stable's Service at AWS",
+  handling: "refuses: the canary's pods would never be ready",
+  code: 'unsafe-strategy',
+  override: '`allow: readinessGates`',
+};
+
+/**
+ * The controller sets such a condition only on the pods of that one target group
+ * (https://github.com/argoproj/argo-rollouts/issues/792).
+ */
+const OF_TARGET_GROUP = /^target-health\.(alb\.ingress|elbv2)\.k8s\.aws\//;
+
+const gatesOf = (spec: unknown): readonly string[] =>
+  items(fieldsOf(spec)['readinessGates']).flatMap(({ conditionType }) => textOf(conditionType) ?? []);
+
+/**
+ * In a namespace with the label the controller takes its old gates out of each new pod (aws-load-balancer-controller,
+ * docs/deploy/pod_readiness_gate.md): only a gate that stable's pods have too is waited for.
+ */
+export const gateFindings = (seen: Seen, target: Target, stable: Deployment): readonly Finding[] => {
+  if (target.canaryService === null || target.pair !== null) return [];
+  const { namespace } = target;
+  const pods = podsOf(stable, listIn(seen, listRef(REPLICA_SET, namespace)), listIn(seen, listRef(POD, namespace)));
+  const kept = new Set(pods.flatMap((pod) => gatesOf(pod['spec'])));
+  const gate = gatesOf(newPodSpec(seen, target, stable)).find((one) => OF_TARGET_GROUP.test(one) && kept.has(one));
+  if (gate === undefined) return [];
+  const where = refText(deploymentRef(target, 'stable'));
+  return [
+    {
+      severity: 'error',
+      code: 'unsafe-strategy',
+      where,
+      message: `${where} has ${plain(gate)} among its readinessGates: the canary's pods are not in that target group, and would never be ready.`,
+      advice: `Take it out of the template, and let the controller give each pod its own: \`kubectl label namespace ${namespace} elbv2.k8s.aws/pod-readiness-gate-inject=enabled\``,
+      allow: 'readinessGates',
+    },
+  ];
+};

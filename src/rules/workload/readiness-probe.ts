@@ -1,0 +1,59 @@
+import { objectIn, refText, type Seen } from '../../kube/objects/objects.ts';
+import type { Check } from '../../ports/rule.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { type Fields, fieldsOf, isFields } from '../../util/shape.ts';
+import { deploymentIn, deploymentRef, serviceRef } from '../../workloads/deployment/canary/arms.ts';
+import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
+import { items, plain } from '../../workloads/deployment/read/shape.ts';
+
+/** A container is not ready before its startup probe has passed (kubernetes v1.34.3, pkg/kubelet/prober/prober_manager.go). */
+const hasProbe = ({ readinessProbe, startupProbe }: Fields): boolean =>
+  isFields(readinessProbe) || isFields(startupProbe);
+
+const declares = (container: Fields, targetPort: unknown): boolean =>
+  items(container['ports']).some(({ name, containerPort }) => name === targetPort || containerPort === targetPort);
+
+/** The containers behind the Service's ports. Ports need not be declared: then it may be any container. */
+const servingContainers = (pod: Fields, service: Fields): readonly Fields[] => {
+  const containers = items(pod['containers']);
+  const targetPorts = items(service['ports']).map(({ targetPort, port }) => targetPort ?? port);
+  const serving = containers.filter((container) => targetPorts.some((port) => declares(container, port)));
+  return serving.length > 0 ? serving : containers;
+};
+
+/** Reads the pod as it is sent, not as admitted: the probe of an injected mesh proxy says nothing about the app. */
+const findings = (target: Target, seen: Seen): readonly Finding[] => {
+  const stable = deploymentIn(seen, target, 'stable');
+  const service = target.service === null ? null : objectIn(seen, serviceRef(target, target.service));
+  if (stable === null || service === null) return [];
+  const pod = fieldsOf(fieldsOf(createSamplePod(stable, target).body)['spec']);
+  const serving = servingContainers(pod, fieldsOf(service['spec']));
+  const [first] = serving;
+  if (first === undefined || serving.some(hasProbe)) return [];
+  const where = refText(deploymentRef(target, 'stable'));
+  return [
+    {
+      severity: 'warning',
+      code: 'unsafe-strategy',
+      where,
+      message: `${where} has no readinessProbe on container ${plain(String(first['name']))}. New pods get traffic before the app listens, and those requests fail`,
+      advice: 'Add a readinessProbe to the container',
+    },
+  ];
+};
+
+export const readinessProbe: Check = {
+  name: 'readiness-probe',
+  rows: [
+    {
+      found: 'no `readinessProbe` or `startupProbe` on the container behind the Service',
+      handling: 'warns: new pods get traffic before the app listens',
+      code: null,
+      override: null,
+    },
+  ],
+  reads: () => [],
+  permissions: [],
+  find: ({ target }, seen) => findings(target, seen),
+};

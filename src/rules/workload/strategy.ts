@@ -1,0 +1,177 @@
+import { refText, type Seen } from '../../kube/objects/objects.ts';
+import type { Check, CheckRow, Situation } from '../../ports/rule.ts';
+import type { Plan } from '../../rollout/model/plan.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { formatDuration } from '../../util/format.ts';
+import { countOf, fieldsOf } from '../../util/shape.ts';
+import { ALL_TRAFFIC } from '../../util/units.ts';
+import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import type { Deployment } from '../../workloads/deployment/read/shape.ts';
+import { fenceposts, isRecreate } from '../../workloads/deployment/strategy.ts';
+import { GATES_ROW, gateFindings } from './readiness-gates.ts';
+
+type Asked = Situation & { readonly stable: Deployment; readonly where: string };
+
+const finding = (
+  asked: Asked,
+  severity: Finding['severity'],
+  message: string,
+  advice: string,
+  allow?: string,
+): Finding => ({
+  severity,
+  code: 'unsafe-strategy',
+  where: asked.where,
+  message: `${asked.where} ${message}`,
+  advice,
+  ...(allow === undefined ? {} : { allow }),
+});
+
+/** Stable is updated while the canary has all traffic: then only those are hurt who reach stable past the route. */
+const isAside = ({ plan }: Situation): boolean =>
+  plan?.abilities.allTraffic === true && plan.promoteAt === 'all-traffic';
+
+const REST = 'who calls stable past the route, or over a connection that is still open, would be answered by nobody';
+
+const allowable = (asked: Asked, name: string): string | undefined => (isAside(asked) ? name : undefined);
+const consequence = (asked: Asked): string => (isAside(asked) ? ` The canary has all traffic then, but ${REST}.` : '');
+
+/** What gives the Deployment a strategy that leaves no gap. */
+const command = ({ target }: Situation): string => {
+  const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
+  return `\`kubectl -n ${target.namespace} patch deployment ${target.deployment} -p '${JSON.stringify({ spec: { strategy } })}'\`, and in the chart or file that it comes from`;
+};
+
+/** Whether it may be allowed depends on the plan. */
+const mayBeAllowed = ({ plan, spec }: Asked): boolean =>
+  plan === null && spec.surroundings.allow.some((one) => one.toLowerCase() === 'recreate');
+
+const recreate = (asked: Asked): readonly Finding[] =>
+  isRecreate(asked.stable) && !mayBeAllowed(asked)
+    ? [
+        finding(
+          asked,
+          'error',
+          `has the strategy Recreate: promotion would stop every stable pod before a new one starts.${consequence(asked)}`,
+          `Use RollingUpdate: ${command(asked)}.`,
+          allowable(asked, 'Recreate'),
+        ),
+      ]
+    : [];
+
+/** Where pods are the weight, the canary's stay until stable is updated: from half of the traffic on they are as many. */
+const isCovered = ({ abilities, steps }: Plan): boolean =>
+  abilities.unit === 'pods' && (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2;
+
+const unavailable = (asked: Asked): readonly Finding[] => {
+  const { stable, plan } = asked;
+  const { unavailable: missing, surge } = fenceposts(stable);
+  if (plan === null || isRecreate(stable) || stable.replicas === 0 || missing < stable.replicas) return [];
+  const pods = stable.replicas === 1 ? 'its only pod' : `all ${stable.replicas} pods`;
+  const allows = `allows ${pods} to be unavailable during an update (maxUnavailable and maxSurge)`;
+  const advice = `Set maxUnavailable: 0 and maxSurge: 1: ${command(asked)}.`;
+  // Without a surge it says what Recreate says: two versions must not run together.
+  if (surge > 0 && isCovered(plan))
+    return [finding(asked, 'warning', `${allows}: the canary's pods may serve alone for that time.`, advice)];
+  return [
+    finding(
+      asked,
+      'error',
+      `${allows}, so promotion could leave none.${consequence(asked)}`,
+      advice,
+      allowable(asked, 'maxUnavailable'),
+    ),
+  ];
+};
+
+const seconds = (stable: Deployment, field: string): number => countOf(fieldsOf(stable.object['spec'])[field]) ?? 0;
+
+/** Pods count once they are available, and `ready-timeout` ends the wait for that. */
+const minReady = (asked: Asked): readonly Finding[] => {
+  const ms = 1_000 * seconds(asked.stable, 'minReadySeconds');
+  const limit = asked.spec.readyTimeoutMs;
+  if (ms === 0 || 2 * ms <= limit) return [];
+  const numbers = `minReadySeconds is ${formatDuration(ms)}, and \`ready-timeout\` is ${formatDuration(limit)}`;
+  const advice = `Give \`ready-timeout\` ${formatDuration(ms)} more than pods take to start.`;
+  return ms >= limit
+    ? [finding(asked, 'error', `could never have new pods in time: ${numbers}.`, advice)]
+    : [finding(asked, 'warning', `leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`, advice)];
+};
+
+/** https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#progress-deadline-seconds */
+const USUAL_DEADLINE_MS = 600_000;
+
+const progressDeadline = (asked: Asked): readonly Finding[] => {
+  const ms = 1_000 * seconds(asked.stable, 'progressDeadlineSeconds');
+  const limit = asked.spec.readyTimeoutMs;
+  // With `until: promotion` a long one is for whoever updates stable, and no wish for pods that start slowly.
+  const isForOthers = asked.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
+  if (ms === 0 || ms >= limit || isForOthers) return [];
+  const message = `gives up on new pods after ${formatDuration(ms)} (progressDeadlineSeconds), before \`ready-timeout\` (${formatDuration(limit)}) does: pods have the shorter of the two.`;
+  return [finding(asked, 'warning', message, 'Raise progressDeadlineSeconds, or lower `ready-timeout` to it.')];
+};
+
+const history = (asked: Asked): readonly Finding[] =>
+  fieldsOf(asked.stable.object['spec'])['revisionHistoryLimit'] === 0
+    ? [
+        finding(
+          asked,
+          'warning',
+          'keeps no earlier version (revisionHistoryLimit: 0): `command: rollback` will find none after this release.',
+          'Set revisionHistoryLimit to 1 or more.',
+        ),
+      ]
+    : [];
+
+const rows: readonly CheckRow[] = [
+  {
+    found: 'the strategy Recreate, or one that may take every pod',
+    handling: "refuses; [warns](workloads.md#how-stable-is-updated) where the canary's pods can stand in",
+    code: 'unsafe-strategy',
+    override: '`allow: Recreate`, `allow: maxUnavailable`; not with `route: replicas` or `promote-at: last-step`',
+  },
+  {
+    found: '`minReadySeconds` as long as `ready-timeout` or longer',
+    handling: 'refuses; warns from half of it on',
+    code: 'unsafe-strategy',
+    override: null,
+  },
+  {
+    found: '`progressDeadlineSeconds` below `ready-timeout`',
+    handling: 'warns: the shorter one holds; with `until: promotion` only below 10 min',
+    code: null,
+    override: null,
+  },
+  {
+    found: '`revisionHistoryLimit: 0`',
+    handling: 'warns: `command: rollback` will find nothing',
+    code: null,
+    override: null,
+  },
+  GATES_ROW,
+  { found: 'stable is paused', handling: 'refuses', code: 'stable-not-healthy', override: null },
+  {
+    found: 'a StatefulSet, DaemonSet, Argo Rollout or Knative Service of that name',
+    handling: 'refuses',
+    code: 'deployment-not-found',
+    override: null,
+  },
+];
+
+/** How stable is updated, and whether users would notice. */
+export const strategy: Check = {
+  name: 'strategy',
+  withoutRoute: true,
+  rows,
+  reads: () => [],
+  permissions: [],
+  find: (situation: Situation, seen: Seen) => {
+    const stable = deploymentIn(seen, situation.target, 'stable');
+    if (stable === null) return [];
+    const asked: Asked = { ...situation, stable, where: refText(deploymentRef(situation.target, 'stable')) };
+    return [
+      ...[recreate, unavailable, minReady, progressDeadline, history].flatMap((check) => check(asked)),
+      ...gateFindings(seen, situation.target, stable),
+    ];
+  },
+};

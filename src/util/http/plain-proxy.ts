@@ -1,0 +1,59 @@
+import { type IncomingMessage, request as requestHttp } from 'node:http';
+import { request as requestHttps } from 'node:https';
+import { percentDecoded } from '../percent.ts';
+
+export interface PlainRequest {
+  readonly method: string;
+  readonly body: string | Buffer | null;
+  readonly url: URL;
+  readonly headers: readonly (readonly [name: string, value: string])[];
+  readonly largestBytes: number;
+  readonly signal: AbortSignal;
+}
+
+export interface PlainAnswer {
+  readonly status: number;
+  readonly body: string;
+  readonly retryAfter: string | null;
+}
+
+/** What node-fetch calls it too. */
+const TOO_LARGE = 'max-size';
+
+/**
+ * Asks a proxy for an `http://` URL, with the whole URL in the request line:
+ * https://www.rfc-editor.org/rfc/rfc9112#name-absolute-form. Tunnels are for TLS, and many proxies refuse one to another port.
+ */
+export const askProxy = async (proxy: string, request: PlainRequest): Promise<PlainAnswer> => {
+  const response = await send(new URL(proxy), request);
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of response) {
+    chunks.push(chunk);
+    size += chunk.length;
+    if (size > request.largestBytes) throw Object.assign(new Error('the answer is too large'), { type: TOO_LARGE });
+  }
+  return {
+    status: response.statusCode ?? 0,
+    body: Buffer.concat(chunks).toString('utf8'),
+    retryAfter: response.headers['retry-after'] ?? null,
+  };
+};
+
+const send = (proxy: URL, { method, body, url, headers, signal }: PlainRequest): Promise<IncomingMessage> => {
+  const user = `${percentDecoded(proxy.username)}:${percentDecoded(proxy.password)}`;
+  const authorization = user === ':' ? {} : { 'proxy-authorization': `Basic ${Buffer.from(user).toString('base64')}` };
+  const options = {
+    host: proxy.hostname.replace(/^\[|\]$/g, ''),
+    port: proxy.port || (proxy.protocol === 'https:' ? 443 : 80),
+    method,
+    path: url.href,
+    headers: { ...Object.fromEntries(headers), host: url.host, ...authorization },
+    signal,
+  };
+  return new Promise((resolve, reject) => {
+    const request = (proxy.protocol === 'https:' ? requestHttps : requestHttp)(options, resolve);
+    request.on('error', reject);
+    request.end(body ?? undefined);
+  });
+};

@@ -1,0 +1,262 @@
+import { repositoryOf } from '../../kube/objects/image-name.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Workload } from '../../ports/workload.ts';
+import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import { suggestion } from '../../util/nearest.ts';
+import { canonical, fieldsOf } from '../../util/shape.ts';
+import { isOfRollout, podsOf, type Survey, surveyOf } from './read/discovery.ts';
+import { getsTraffic } from './read/ports.ts';
+import { selects, serviceSelector } from './read/selectors.ts';
+import { type Deployment, items, plain } from './read/shape.ts';
+
+export interface ServiceChoice {
+  /** null: none is needed, or none was found (then a finding says so). */
+  readonly service: KubeObject | null;
+  readonly findings: readonly Finding[];
+}
+
+const refused = (code: ReasonCode, where: string, message: string, advice: string | null): ServiceChoice => ({
+  service: null,
+  findings: [{ severity: 'error', code, message, where, advice }],
+});
+
+const names = (services: readonly KubeObject[]): string =>
+  services
+    .map(({ metadata }) => metadata.name)
+    .sort()
+    .join(', ');
+
+/** The labels that a Service asks for and these pods lack. */
+export const lacking = (
+  service: KubeObject,
+  { labels }: Deployment,
+): readonly (readonly [key: string, value: string])[] =>
+  Object.entries(serviceSelector(service)?.matchLabels ?? {}).filter(([key, value]) => labels[key] !== value);
+
+export const labelText = (labels: ReturnType<typeof lacking>): string =>
+  plain(labels.map(([key, value]) => `${key}=${value}`).join(', '));
+
+/**
+ * One that would select them but for labels of which they have none at all, as another tool leaves them in a selector:
+ * Argo Rollouts its `rollouts-pod-template-hash`. Where only values differ, the Service is another app's.
+ */
+const nearlyTheirs = (survey: Survey, stable: Deployment): string | null => {
+  const near = survey.services.find((service) => {
+    const labels = lacking(service, stable);
+    const asked = Object.keys(serviceSelector(service)?.matchLabels ?? {}).length;
+    return labels.length > 0 && labels.length < asked && labels.every(([key]) => !(key in stable.labels));
+  });
+  return near === undefined
+    ? ofTheSameName(survey, stable)
+    : `Service ${near.metadata.name} would, but it asks for ${labelText(lacking(near, stable))} too, which the pods lack: take it out of the selector.`;
+};
+
+const ofTheSameName = (survey: Survey, stable: Deployment): string | null => {
+  const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
+  if (service === undefined) return null;
+  const asked = lacking(service, stable);
+  if (asked.length === 0)
+    return `Service ${stable.name} has no selector: give it the labels of the pods (${labelText(Object.entries(stable.labels))}).`;
+  const had = Object.entries(stable.labels).filter(([key]) => asked.some(([other]) => other === key));
+  const instead = had.length === 0 ? 'lack it' : `have ${labelText(had)}`;
+  return `Service ${stable.name} asks for ${labelText(asked)}, and the pods ${instead}: correct its selector, or name the Deployment that it leads to.`;
+};
+
+const findNamed = (
+  survey: Survey,
+  stable: Deployment,
+  name: string,
+  selecting: readonly KubeObject[],
+): ServiceChoice => {
+  const where = `Service ${survey.request.namespace}/${name}`;
+  const service = survey.services.find(({ metadata }) => metadata.name === name);
+  if (service === undefined) {
+    const known = survey.services.map(({ metadata }) => metadata.name);
+    const advice = suggestion(name, known, 'The namespace', 'The namespace has no Service.');
+    return refused('service-not-found', where, `${where} does not exist.`, advice);
+  }
+  if (selects(service, stable.labels)) return { service, findings: [] };
+  const wanted = lacking(service, stable);
+  const none =
+    wanted.length === 0 ? 'None of the namespace does.' : `It asks for ${labelText(wanted)}, and they lack it.`;
+  const others = selecting.length === 0 ? none : `These do: ${names(selecting)}.`;
+  const why = serviceSelector(service) === null ? 'has no selector' : 'does not select';
+  const message =
+    why === 'has no selector'
+      ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
+      : `${where} does not select the pods of Deployment ${stable.name}.`;
+  return refused('service-not-found', where, message, others);
+};
+
+const selectingOf = (survey: Survey, stable: Deployment): readonly KubeObject[] =>
+  survey.services.filter((service) => !isOfRollout(service, survey.request) && selects(service, stable.labels));
+
+export const services: Workload['services'] = (seen, request) => {
+  const survey = surveyOf(seen, request);
+  return survey.stable === null ? [] : selectingOf(survey, survey.stable).map(({ metadata }) => metadata.name);
+};
+
+/** A headless Service names pods for each other or for a scraper: it is meant where there is no other. */
+const isHeadless = (service: KubeObject): boolean => fieldsOf(service['spec'])['clusterIP'] === 'None';
+
+/**
+ * The one that can only be meant, where no route has told (`preflight/meant-service.ts`). Where pods are the weight, all with the
+ * same selector are split alike.
+ */
+const likeliest = (survey: Survey, stable: Deployment, selecting: readonly KubeObject[]): readonly KubeObject[] => {
+  const serving = selecting.filter((service) => !isHeadless(service));
+  const rest = serving.length === 0 ? selecting : serving;
+  const selectors = new Set(rest.map((service) => canonical(serviceSelector(service))));
+  if (survey.request.unit === 'requests' || selectors.size > 1) return rest;
+  const [first] = [...rest].sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1));
+  const [chosen = first] = rest.filter(({ metadata }) => metadata.name === stable.name);
+  return chosen === undefined ? [] : [chosen];
+};
+
+const selectsAny = ({ deployments, pods }: Survey, service: KubeObject): boolean =>
+  [...deployments, ...pods.map(({ metadata }) => metadata)].some(({ labels = {} }) => selects(service, labels));
+
+const FOR_WORKERS = 'Without a Service there is nothing to route: use `route: replicas` for queue workers.';
+const MOST_IDLE = 3;
+
+/** A Service that selects nobody may have been meant for these pods, whatever it is called. */
+const ofIdleServices = (survey: Survey, stable: Deployment): string => {
+  const idle = survey.services
+    .filter((service) => lacking(service, stable).length > 0 && !selectsAny(survey, service))
+    .slice(0, MOST_IDLE)
+    .map(
+      (service) =>
+        `Service ${service.metadata.name} asks for ${labelText(lacking(service, stable))} and selects no pods`,
+    );
+  return idle.length === 0
+    ? FOR_WORKERS
+    : `${idle.join('; ')}. If that is meant for these, correct its selector: they have ${labelText(Object.entries(stable.labels))}. ${FOR_WORKERS}`;
+};
+
+/** Without a Service the pods are taken for workers. One of their name that selects nobody was meant for them. */
+const leadsNowhere = (survey: Survey, stable: Deployment): readonly Finding[] => {
+  const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
+  if (service === undefined || lacking(service, stable).length === 0) return [];
+  if (selectsAny(survey, service)) return [];
+  const where = `Service ${survey.request.namespace}/${stable.name}`;
+  const message = `${where} selects no pods, so neither version gets requests through it.`;
+  return [{ severity: 'warning', code: 'service-not-found', where, message, advice: ofTheSameName(survey, stable) }];
+};
+
+const findByLabels = (survey: Survey, stable: Deployment, selecting: readonly KubeObject[]): ServiceChoice => {
+  const where = `Deployment ${survey.request.namespace}/${stable.name}`;
+  const [only, ...others] = likeliest(survey, stable, selecting);
+  if (only !== undefined && others.length === 0) return { service: only, findings: [] };
+  if (only !== undefined) {
+    const message = `${selecting.length} Services select the pods of ${where}: ${names(selecting)}.`;
+    const without =
+      survey.request.unit === 'pods' ? '' : ' Without a route, split by the number of pods: `route: replicas`.';
+    return refused(
+      'ambiguous-service',
+      where,
+      message,
+      `Name the one that the route leads to with \`service\`.${without}`,
+    );
+  }
+  if (survey.request.unit === 'pods') return { service: null, findings: leadsNowhere(survey, stable) };
+  return refused(
+    'service-not-found',
+    where,
+    `No Service of namespace ${survey.request.namespace} selects the pods of ${where}.`,
+    nearlyTheirs(survey, stable) ?? ofIdleServices(survey, stable),
+  );
+};
+
+/** The Service whose traffic is stable's; found by its selector unless it is named. */
+export const findService = (survey: Survey, stable: Deployment): ServiceChoice => {
+  const selecting = selectingOf(survey, stable);
+  const { service: name } = survey.request;
+  return name === null ? findByLabels(survey, stable, selecting) : findNamed(survey, stable, name, selecting);
+};
+
+/** Pods of finished Jobs keep their labels but are no endpoints. */
+const hasFinished = (pod: KubeObject): boolean => {
+  const phase = fieldsOf(pod['status'])['phase'];
+  return phase === 'Succeeded' || phase === 'Failed';
+};
+
+const isOfJob = ({ metadata }: KubeObject): boolean =>
+  metadata.ownerReferences?.some(({ controller, kind }) => controller === true && kind === 'Job') === true;
+
+/** A second Deployment of the same app, for a share of the pods: what people have where the number of pods is the weight. */
+const isCanaryOf = (stable: Deployment, other: Deployment): boolean =>
+  other.containers.some(({ image }) =>
+    stable.containers.some((one) => repositoryOf(one.image) === repositoryOf(image)),
+  );
+
+const hasPorts = ({ template }: Deployment): boolean =>
+  items(fieldsOf(template['spec'])['containers']).some(({ ports }) => items(ports).length > 0);
+
+const ofDeployments = ({ request }: Survey, stable: Deployment, others: readonly Deployment[]): string => {
+  const own = `the route lead to a Service that selects the pods of this Deployment only; \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\` makes one.`;
+  const [first, ...more] = others;
+  if (first === undefined) return `Let ${own}`;
+  const withImage = request.version.kind === 'manifest' ? ', with `image` in the place of `manifest`' : '';
+  if (more.length === 0 && request.unit === 'pods' && isCanaryOf(stable, first))
+    return `If ${first.name} is your canary, name it, and the release uses it: \`canary-deployment: ${first.name}\`${withImage}.`;
+  if (request.unit === 'requests' && isCanaryOf(stable, first) && hasPorts(first))
+    return `If ${first.name} is another version with users of its own, give each version a backend of its own in the route: a Service, or with Istio a subset. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. If it needs no requests, let ${own}`;
+  return `If ${first.name} only works in the background, name the port in the Service (\`targetPort: http\`) and in the pods that serve. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. Let ${own}`;
+};
+
+const OF_JOBS =
+  "They are a Job's and get a part of the requests, because the Service gives its targetPort as a number. Give the Job's pod template another label, or name the port: `targetPort: http`.";
+
+/** Whom else the Service sends requests: Deployments with replicas, and pods of none of them. */
+export const othersBehind = (
+  survey: Survey,
+  stable: Deployment,
+  service: KubeObject,
+): { readonly others: readonly Deployment[]; readonly strays: readonly KubeObject[] } => {
+  const ours = survey.deployments.filter(
+    ({ name, object }) => isOfRollout(object, survey.request) || name === survey.request.canaryDeployment,
+  );
+  const others = survey.deployments.filter(
+    (one) =>
+      one.name !== stable.name &&
+      !ours.includes(one) &&
+      one.replicas > 0 &&
+      selects(service, one.labels) &&
+      getsTraffic(service, one.template['spec']),
+  );
+  const explained = new Set(
+    [stable, ...ours, ...others].flatMap((one) => podsOf(one, survey.replicaSets, survey.pods)),
+  );
+  const strays = survey.pods.filter(
+    (pod) =>
+      !explained.has(pod) &&
+      pod.metadata.deletionTimestamp === undefined &&
+      !hasFinished(pod) &&
+      selects(service, pod.metadata.labels ?? {}) &&
+      getsTraffic(service, pod['spec']),
+  );
+  return { others, strays };
+};
+
+/**
+ * A Service that also selects pods of others: its traffic is not stable's alone, so neither a share of it nor a
+ * comparison with stable would mean anything.
+ */
+export const sharedServiceFindings = (survey: Survey, stable: Deployment, service: KubeObject): readonly Finding[] => {
+  const { others, strays } = othersBehind(survey, stable, service);
+  const found = [
+    ...others.map(({ name }) => `Deployment ${name}`),
+    ...strays.slice(0, 3).map((pod) => `pod ${pod.metadata.name}`),
+  ];
+  if (found.length === 0) return [];
+  const where = `Service ${survey.request.namespace}/${service.metadata.name}`;
+  return [
+    {
+      severity: 'error',
+      code: 'ambiguous-service',
+      message: `${where} selects not only the pods of Deployment ${stable.name} but also those of ${found.join(', ')}, so its traffic is not stable's alone.`,
+      where,
+      advice: others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(survey, stable, others),
+    },
+  ];
+};

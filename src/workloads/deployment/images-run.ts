@@ -1,0 +1,88 @@
+import { isSameId, pinnedId } from '../../kube/objects/image-id.ts';
+import { type KubeObject, listIn, listRef, NODE, type Seen } from '../../kube/objects/objects.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { ArmSeen } from '../../rollout/model/rollout.ts';
+import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import type { Arm } from '../../util/units.ts';
+import { currentReplicaSet, podsIn, replicaSetsIn } from './canary/arms.ts';
+import { controllerUid } from './read/discovery.ts';
+import { items } from './read/shape.ts';
+
+interface SeenImage {
+  readonly id: string;
+  /** As the node's label has it (`arm64`); null when nothing tells. */
+  readonly platform: string | null;
+}
+
+const ARCH = 'kubernetes.io/arch';
+
+const nodesIn = (seen: Seen): readonly KubeObject[] => listIn(seen, listRef(NODE, ''));
+
+/** What the pod asks for, or what its node says of itself, where nodes were read. */
+const platformOf = (seen: Seen, pod: KubeObject): string | null => {
+  const { nodeSelector, nodeName } = fieldsOf(pod['spec']);
+  const node = nodesIn(seen).find(({ metadata }) => metadata.name === nodeName);
+  return textOf(fieldsOf(nodeSelector)[ARCH]) ?? node?.metadata.labels?.[ARCH] ?? null;
+};
+
+const both = (of: Fields, one: string, other: string): readonly Fields[] => [...items(of[one]), ...items(of[other])];
+
+/** A container that is to run a digest runs that one: its node may know the same image by several. */
+const idOf = (pod: KubeObject, status: Fields): string => {
+  const reported = textOf(status['imageID']) ?? '';
+  const asked = both(fieldsOf(pod['spec']), 'containers', 'initContainers').find(({ name }) => name === status['name']);
+  const pinned = reported === '' ? null : pinnedId(textOf(asked?.['image']) ?? '');
+  return pinned ?? reported.replace(/^[a-z-]+:\/\//, '');
+};
+
+/**
+ * The other digests that a node has for an image, where nodes were read. Builds that differ in their attestations alone are
+ * one image to a runtime, which then answers with the digest of either (`names` of `status.images`: kubelet v1.37.3,
+ * pkg/kubelet/nodestatus/setters.go).
+ */
+const digestsOnNodes = (seen: Seen, id: string): readonly (readonly string[])[] =>
+  nodesIn(seen)
+    .flatMap((node) => items(fieldsOf(node['status'])['images']))
+    .map(({ names }) => listOf(names).flatMap((name) => (typeof name === 'string' && name.includes('@') ? [name] : [])))
+    .filter((names) => names.some((name) => isSameId(name, id)));
+
+const otherDigests = (seen: Seen, { id, platform }: SeenImage): readonly SeenImage[] =>
+  digestsOnNodes(seen, id)
+    .flatMap((names) => names.filter((name) => !isSameId(name, id)))
+    .map((name) => ({ id: name, platform }));
+
+/** Of the containers that the rollout changes, from pods of the current template: others (sidecars that something injects) may differ between the arms for reasons of their own. */
+const seenOf = (seen: Seen, target: Target, arm: Arm): readonly SeenImage[] => {
+  const current = currentReplicaSet(replicaSetsIn(seen, target, arm))?.metadata.uid ?? null;
+  const judged = new Set(target.images.map(({ container }) => container));
+  return podsIn(seen, target, arm)
+    .filter((pod) => pod.metadata.deletionTimestamp === undefined && controllerUid(pod) === current)
+    .flatMap((pod) => {
+      const platform = platformOf(seen, pod);
+      return both(fieldsOf(pod['status']), 'containerStatuses', 'initContainerStatuses')
+        .filter((one) => judged.has(textOf(one['name']) ?? ''))
+        .map((one) => ({ id: idOf(pod, one), platform }));
+    })
+    .filter(({ id }) => id !== '');
+};
+
+/** The ids of an arm's images, and where they run. The canary's are what stable's are compared with: by all their digests. */
+export const imagesRun = (
+  seen: Seen,
+  target: Target,
+  arm: Arm,
+): Pick<ArmSeen, 'imageIds' | 'platforms' | 'aliases'> => {
+  const own = seenOf(seen, target, arm);
+  const run = arm === 'stable' ? own : [...own, ...own.flatMap((one) => otherDigests(seen, one))];
+  const known = run.flatMap(({ id, platform }) => (platform === null ? [] : [{ id, platform }]));
+  const platforms = [...new Map(known.map((one) => [canonical(one), one])).entries()].sort(([a], [b]) =>
+    a < b ? -1 : 1,
+  );
+  const groups = [...new Set(own.map(({ id }) => id))].flatMap((id) => digestsOnNodes(seen, id));
+  const aliases = [...new Map(groups.filter((ids) => ids.length > 1).map((ids) => [ids.join(), ids])).values()];
+  return {
+    ...(aliases.length > 0 && { aliases }),
+    imageIds: [...new Set(run.map(({ id }) => id))].sort(),
+    ...(platforms.length === 0 ? {} : { platforms: platforms.map(([, one]) => one) }),
+  };
+};

@@ -1,0 +1,210 @@
+import { type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
+import { isSameImage } from '../../kube/objects/image-name.ts';
+import { addAt, jsonPatch, type Operation, testOf } from '../../kube/objects/json-patch.ts';
+import { companionsOf, isHeld } from '../../kube/objects/managed.ts';
+import {
+  type KubeObject,
+  type ObjectRef,
+  objectIn,
+  type Request,
+  refText,
+  type Seen,
+} from '../../kube/objects/objects.ts';
+import type { Target } from '../../rollout/model/plan.ts';
+import type { WorkloadStage } from '../../rollout/model/rollout.ts';
+import { canonical } from '../../util/shape.ts';
+import { ok, problem, unreachable } from '../../util/units.ts';
+import { deploymentIn, deploymentRef, serviceRef } from './canary/arms.ts';
+import { planCompanions, removeCompanions } from './canary/companions.ts';
+import { canaryServiceSelector, createCanaryDeployment, createCanaryService } from './canary/copy.ts';
+import { notOurs, planRemoval, type Requests } from './canary/ours.ts';
+import { observeArm } from './observe.ts';
+import { adoptPair, giveBack, pairServiceSelector } from './pair/pair-plan.ts';
+import { planPreview, removePreview } from './preview/pod.ts';
+import { serviceSelector } from './read/selectors.ts';
+import { type Deployment, toJson } from './read/shape.ts';
+import { isNewVersion } from './read/template.ts';
+import { oldVersion } from './revert.ts';
+import { holdAutoscaler, raiseAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling/autoscaler.ts';
+
+const missing = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not exist.`);
+
+const guarded = (object: KubeObject, ref: ObjectRef, guard: Guard, operations: readonly Operation[]): Request =>
+  jsonPatch(ref, [
+    testOf('/metadata/uid', object.metadata.uid ?? ''),
+    testOf(markPath(ref.kind, guard.holder), guard.holder.value),
+    ...operations,
+  ]);
+
+/** Of the canary's Service; null: the user's own canary Deployment is gone. */
+const selectorFor = (seen: Seen, target: Target, stable: KubeObject): Readonly<Record<string, string>> | null => {
+  if (target.pair === null) return canaryServiceSelector(stable, target.relabel);
+  const pair = deploymentIn(seen, target, 'canary');
+  return pair === null ? null : pairServiceSelector(pair, target.relabel);
+};
+
+/** A watchdog has pointed the canary's Service at stable's pods: who went on so would judge stable in the canary's place. */
+const pointBack = (seen: Seen, target: Target, guard: Guard): Requests => {
+  if (target.service === null || target.canaryService === null) return ok([]);
+  const ref = serviceRef(target, target.canaryService);
+  const [own, stable] = [objectIn(seen, ref), objectIn(seen, serviceRef(target, target.service))];
+  if (own === null || stable === null || canonical(serviceSelector(own)) !== canonical(serviceSelector(stable)))
+    return ok([]);
+  const selector = selectorFor(seen, target, stable);
+  return selector === null || (observeArm(seen, target, 'canary')?.ready ?? 0) === 0
+    ? problem(`${refText(ref)} leads to stable, and the canary has no ready pod to take its users again.`)
+    : ok([guarded(own, ref, guard, [addAt('/spec/selector', selector)])]);
+};
+
+const planService = (seen: Seen, target: Target, guard: Guard): Requests => {
+  if (target.service === null || target.canaryService === null) return ok([]);
+  const ref = serviceRef(target, target.canaryService);
+  const existing = objectIn(seen, ref);
+  if (existing !== null) {
+    if (existing.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is still being deleted.`);
+    return isHeld(existing, guard) ? ok([]) : notOurs(ref);
+  }
+  const stableRef = serviceRef(target, target.service);
+  const stable = objectIn(seen, stableRef);
+  if (stable === null) return missing(stableRef);
+  if (serviceSelector(stable) === null) return problem(`${refText(stableRef)} selects no pods any more.`);
+  const selector = selectorFor(seen, target, stable);
+  if (selector === null) return missing(deploymentRef(target, 'canary'));
+  return ok([createCanaryService(stable, { name: target.canaryService, selector }, target, guard)]);
+};
+
+const growCanary = (canary: Deployment, ref: ObjectRef, replicas: number, guard: Guard): Requests => {
+  if (canary.object.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is being deleted.`);
+  if (!isHeld(canary.object, guard)) return notOurs(ref);
+  if (canary.replicas >= replicas) return ok([]);
+  const operations = [testOf('/spec/replicas', canary.replicas), addAt('/spec/replicas', replicas)];
+  return ok([guarded(canary.object, ref, guard, operations)]);
+};
+
+/** Its own autoscaler first: it would scale the canary back down to its minimum. */
+const planCanary = (seen: Seen, target: Target, replicas: number, guard: Guard): Requests => {
+  const sized = planSize(seen, target, replicas, guard);
+  if (!sized.ok) return sized;
+  const pointed = pointBack(seen, target, guard);
+  return pointed.ok
+    ? ok([...raiseCanaryMinimum(seen, target, replicas, guard), ...sized.value, ...pointed.value])
+    : pointed;
+};
+
+const planSize = (seen: Seen, target: Target, replicas: number, guard: Guard): Requests => {
+  if (target.pair !== null) return adoptPair(seen, target, target.pair, replicas, guard);
+  const ref = deploymentRef(target, 'canary');
+  const canary = deploymentIn(seen, target, 'canary');
+  if (canary !== null) return growCanary(canary, ref, replicas, guard);
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null) return missing(deploymentRef(target, 'stable'));
+  return ok([createCanaryDeployment(stable, target, replicas, guard)]);
+};
+
+const planUpdate = (seen: Seen, target: Target, guard: Guard): Requests => {
+  const ref = deploymentRef(target, 'stable');
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null) return missing(ref);
+  if (target.template === null) return planImages(stable, ref, target, guard);
+  if (isNewVersion(stable, target)) return ok([]);
+  const operations = [testOf('/spec/template', toJson(stable.template)), addAt('/spec/template', target.template)];
+  return ok([guarded(stable.object, ref, guard, operations)]);
+};
+
+/** Only a stable that has the new version is written: a hotfix stays. */
+const planRevert = (
+  seen: Seen,
+  target: Target,
+  stage: Extract<WorkloadStage, { kind: 'revert-stable' }>,
+  guard: Guard,
+): Requests => {
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null) return missing(deploymentRef(target, 'stable'));
+  if (!isNewVersion(stable, target)) return ok([]);
+  const old = oldVersion(seen, target, stage);
+  return old === null
+    ? problem(
+        'The ReplicaSet of the old version is gone. Deploy the old version or a fix to stable, then run `command: abort` again.',
+      )
+    : planUpdate(seen, { ...target, ...old }, guard);
+};
+
+/** What keeps the Deployment controller, or our guarded patch, from rolling out the new version. */
+export const cannotUpdate = (seen: Seen, target: Target, { holder }: Guard): string | null => {
+  const name = refText(deploymentRef(target, 'stable'));
+  const stable = deploymentIn(seen, target, 'stable');
+  if (stable === null || stable.object.metadata.deletionTimestamp !== undefined) return `${name} was deleted`;
+  if (stable.paused) return `${name} is paused`;
+  return markOn(stable.object, holder) === null ? `${name} was replaced, or lost the labels of this rollout` : null;
+};
+
+const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: Guard): Requests => {
+  const changes = target.images.map((wanted) => ({
+    wanted,
+    found: stable.containers.find(({ name }) => name === wanted.container),
+  }));
+  const lost = changes.find(({ found }) => found === undefined);
+  if (lost !== undefined) return problem(`${refText(ref)} has no container "${lost.wanted.container}" any more.`);
+  const operations = changes.flatMap(({ wanted, found }) => {
+    if (found === undefined || isSameImage(found.image, wanted.image)) return [];
+    const path = `/spec/template/spec/${found.list}/${found.index}`;
+    return [
+      testOf(`${path}/name`, found.name),
+      testOf(`${path}/image`, found.image),
+      addAt(`${path}/image`, wanted.image),
+    ];
+  });
+  return ok(operations.length === 0 ? [] : [guarded(stable.object, ref, guard, operations)]);
+};
+
+/** Requests that bring the stage about, from this read; [] when it is so, or under way. Only objects with our mark are changed or removed. */
+export const plan = (seen: Seen, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+  switch (stage.kind) {
+    case 'canary-service':
+      return planService(seen, target, guard);
+    case 'canary':
+      return planCanary(seen, target, stage.replicas, guard);
+    case 'update-stable':
+      return planUpdate(seen, target, guard);
+    case 'revert-stable':
+      return planRevert(seen, target, stage, guard);
+    case 'remove-canary':
+      // Its pods have no users any more, and what is left of their grace period is the cluster's to wait for. Only what was
+      // made for them, such as a NetworkPolicy, has to outlive them; a Service does not.
+      return planRemoval(
+        seen,
+        deploymentRef(target, 'canary'),
+        guard,
+        companionsOf(target, false).length === 0 ? 'Background' : 'Foreground',
+      );
+    case 'give-back':
+      return giveBack(seen, target, stage.images, guard);
+    case 'companions':
+      return planCompanions(
+        seen,
+        stage.services === undefined ? target : { ...target, companions: companionsOf(target, stage.services) },
+        guard,
+      );
+    case 'remove-companions':
+      return removeCompanions(seen, target, guard);
+    case 'preview':
+      return planPreview(seen, target, guard);
+    case 'remove-preview':
+      return removePreview(seen, target, guard);
+    case 'hold-autoscaler':
+      return holdAutoscaler(seen, target, guard);
+    case 'raise-autoscaler':
+      return raiseAutoscaler(seen, target, guard);
+    case 'release-autoscaler':
+      return releaseAutoscaler(seen, target, guard);
+    case 'remove-service':
+      return target.canaryService === null
+        ? ok([])
+        : planRemoval(seen, serviceRef(target, target.canaryService), guard, 'Background');
+    case 'pin':
+    case 'withdraw':
+      return ok([]);
+    default:
+      return unreachable(stage);
+  }
+};

@@ -1,0 +1,139 @@
+import { fitName, type Guard } from '../../../kube/objects/fencing-tokens.ts';
+import { isHeld } from '../../../kube/objects/managed.ts';
+import {
+  DEPLOYMENT,
+  type KubeObject,
+  objectIn,
+  objectRef,
+  refText,
+  SERVICE,
+  type Seen,
+} from '../../../kube/objects/objects.ts';
+import { previewObjects } from '../../../kube/objects/preview-objects.ts';
+import type { PreviewPod, Target } from '../../../rollout/model/plan.ts';
+import type { Finding } from '../../../rollout/model/reason.ts';
+import type { Progress } from '../../../rollout/model/rollout.ts';
+import { ok, problem } from '../../../util/units.ts';
+import { deploymentIn, serviceRef } from '../canary/arms.ts';
+import { canaryLabels, canaryServiceSelector, createCanaryDeployment, createCanaryService } from '../canary/copy.ts';
+import { notOurs, planRemoval, type Requests } from '../canary/ours.ts';
+import { observeArm } from '../observe.ts';
+import { isOfRollout, type Survey } from '../read/discovery.ts';
+import { CANARY_DEPLOYMENT_LIMIT, LABEL_LIMIT } from '../read/labels.ts';
+import { matches, serviceSelector } from '../read/selectors.ts';
+import type { Deployment } from '../read/shape.ts';
+
+type Labels = Readonly<Record<string, string>>;
+
+/** In front: queries that people write for `checkout-.*` or `checkout-canary-.*` must not count it in. */
+const previewOf = (name: string, limit: number): string => fitName(`preview-${name}`, limit);
+
+/** The names and labels of the preview, from those by which the canary's pods are told apart. */
+export const previewPod = (next: Deployment, service: KubeObject, relabel: Labels): PreviewPod => ({
+  deployment: previewOf(next.name, CANARY_DEPLOYMENT_LIMIT),
+  service: previewOf(service.metadata.name, LABEL_LIMIT),
+  relabel: Object.fromEntries(
+    Object.keys(relabel).map((key) => {
+      const value = next.labels[key] ?? '';
+      return [key, value === '' ? 'preview' : previewOf(value, LABEL_LIMIT)];
+    }),
+  ),
+});
+
+/** The target as it would be if the preview were its canary: the same version, under other names. */
+export const asCanary = <Named extends Partial<Target>>(target: Named, own: PreviewPod): Named => ({
+  ...target,
+  canaryDeployment: own.deployment,
+  canaryService: own.service,
+  relabel: own.relabel,
+});
+
+/** What keeps the preview's pod from being made, or from being told from others. */
+export const previewFindings = (survey: Survey, next: Deployment, own: PreviewPod): readonly Finding[] => {
+  const { request } = survey;
+  const labels = canaryLabels(next.labels, own.relabel);
+  const taken = [
+    ...survey.deployments
+      .filter(({ name }) => name === own.deployment)
+      .map(({ object }) => [DEPLOYMENT, object] as const),
+    ...survey.services.filter(({ metadata }) => metadata.name === own.service).map((one) => [SERVICE, one] as const),
+  ].filter(([, object]) => !isOfRollout(object, request));
+  const strangers = [
+    ...survey.services.flatMap((one) => {
+      const selector = serviceSelector(one);
+      return selector !== null && matches(selector, labels) ? [`Service ${one.metadata.name}`] : [];
+    }),
+    ...survey.deployments.filter(({ selector }) => matches(selector, labels)).map(({ name }) => `Deployment ${name}`),
+  ].filter((what) => what !== `Service ${own.service}` && what !== `Deployment ${own.deployment}`);
+  return [
+    ...taken.map(
+      ([
+        { kind },
+        {
+          metadata: { name },
+        },
+      ]): Finding => {
+        const where = `${kind} ${request.namespace}/${name}`;
+        const remove = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
+        return {
+          severity: 'error',
+          code: 'object-exists',
+          where,
+          message: `${where} exists, and \`preview\` needs its name.`,
+          advice: `Rename it, or remove it with \`${remove}\` if nothing needs it.`,
+        };
+      },
+    ),
+    ...strangers.slice(0, 1).map(
+      (what): Finding => ({
+        severity: 'error',
+        code: 'unsafe-labels',
+        where: what,
+        message: `${what} would select the pod of \`preview\`, which answers nobody but those who ask for it.`,
+        advice: 'Let it select pods by the value of a label that its own pods have, or leave `preview` out.',
+      }),
+    ),
+  ];
+};
+
+/** One pod, and a Service for it. */
+export const planPreview = (seen: Seen, target: Target, guard: Guard): Requests => {
+  const own = target.preview?.own ?? null;
+  if (own === null || target.service === null) return ok([]);
+  const strange = previewObjects(target).find((ref) => {
+    const object = objectIn(seen, ref);
+    return object !== null && !isHeld(object, guard);
+  });
+  if (strange !== undefined) return notOurs(strange);
+  const stable = deploymentIn(seen, target, 'stable');
+  const service = objectIn(seen, serviceRef(target, target.service));
+  if (stable === null || service === null)
+    return problem(
+      `${stable === null ? `Deployment ${target.deployment}` : `Service ${target.service}`} does not exist.`,
+    );
+  const named = asCanary(target, own);
+  const selector = canaryServiceSelector(service, own.relabel);
+  const requests = [
+    createCanaryService(service, { name: own.service, selector }, named, guard),
+    createCanaryDeployment(stable, named, 1, guard),
+  ];
+  return ok(requests.filter(({ ref }) => objectIn(seen, ref) === null));
+};
+
+export const removePreview = (seen: Seen, target: Target, guard: Guard): Requests => {
+  const planned = previewObjects(target).map((ref) => planRemoval(seen, ref, guard, 'Background'));
+  const failed = planned.find((one) => !one.ok);
+  return failed ?? ok(planned.flatMap((one) => (one.ok ? one.value : [])));
+};
+
+export const previewProgress = (seen: Seen, target: Target): Progress => {
+  const own = target.preview?.own ?? null;
+  if (own === null) return { kind: 'done' };
+  const arm = observeArm(seen, asCanary(target, own), 'canary');
+  const where = refText(objectRef(DEPLOYMENT, target.namespace, own.deployment));
+  if (arm === null) return { kind: 'pending', waitingFor: `${where} to be created` };
+  const problemText = arm.problem === null ? '' : `: ${arm.problem}`;
+  return arm.ready > 0
+    ? { kind: 'done' }
+    : { kind: 'pending', waitingFor: `the pod of ${where} to be ready${problemText}` };
+};

@@ -1,0 +1,148 @@
+import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { isOfOriginal, untracked } from '../../kube/objects/tracking.ts';
+import type { Finding } from '../../rollout/model/reason.ts';
+import { canaryDeploymentSelector, canaryServiceSelector } from './canary/copy.ts';
+import { isLeaving, podsOf, type Survey } from './read/discovery.ts';
+import { CANARY_LABEL, canaryServiceName, findRelabel, type LabelRules, type Relabelling } from './read/labels.ts';
+import { matches, selectorKeys, selectorText, serviceSelector } from './read/selectors.ts';
+import type { Deployment, LabelSelector } from './read/shape.ts';
+
+type Labels = Readonly<Record<string, string>>;
+
+/** What the canary's pods have to be told from: everything but objects of the canary's own names, which `resolve` reports. */
+interface Others {
+  readonly deployments: readonly Deployment[];
+  readonly services: readonly KubeObject[];
+  readonly pods: readonly KubeObject[];
+}
+
+const othersOf = (survey: Survey, service: KubeObject | null): Others => {
+  const canaryService = service === null ? null : canaryServiceName(service.metadata.name);
+  const canaries = survey.deployments.filter(({ name }) => name === survey.canaryDeployment);
+  const canaryPods = new Set(canaries.flatMap((one) => podsOf(one, survey.replicaSets, survey.pods)));
+  return {
+    deployments: survey.deployments.filter((one) => !canaries.includes(one)),
+    services: survey.services.filter(({ metadata }) => metadata.name !== canaryService),
+    pods: survey.pods.filter((pod) => !canaryPods.has(pod) && !isLeaving(pod, survey)),
+  };
+};
+
+const unsafe = (where: string, message: string, advice: string): Finding => ({
+  severity: 'error',
+  code: 'unsafe-labels',
+  message,
+  where,
+  advice,
+});
+
+const isEmpty = (labels: Labels): boolean => Object.keys(labels).length === 0;
+
+/** A copy of a template leaves these labels out, and the Service that both arms share selects by them. */
+const demanded = (stable: Deployment, shared: KubeObject | null): Labels => {
+  const selector = shared === null ? null : serviceSelector(shared);
+  return Object.fromEntries(
+    Object.entries(selector?.matchLabels ?? {}).filter(
+      ([key]) => isOfOriginal(key) && Object.hasOwn(stable.labels, key),
+    ),
+  );
+};
+
+/**
+ * Labels that keep the canary's pods out of every Service that is not meant to have them and, where values can be changed
+ * for it, out of every Deployment's selector. Where they cannot, a label of our own does: a Deployment takes only
+ * ReplicaSets without a controller, and a ReplicaSet only pods without one (kubernetes,
+ * pkg/controller/controller_ref_manager.go). `stable` has the new version's template here and in `strangerFindings`.
+ */
+export const relabelling = (survey: Survey, stable: Deployment, service: KubeObject | null): Relabelling => {
+  const others = othersOf(survey, service);
+  const shared = survey.request.unit === 'pods' ? service : null;
+  const services = others.services.flatMap((one) => {
+    const selector = serviceSelector(one);
+    return selector === null ? [] : [{ one, what: `Service ${one.metadata.name}`, selector }];
+  });
+  const foreign = services.filter(({ one }) => one !== shared);
+  const deployments = [stable, ...others.deployments.filter(({ name }) => name !== stable.name)].map(
+    ({ name, selector }) => ({ what: `Deployment ${name}`, selector }),
+  );
+  const rules: LabelRules = {
+    labels: untracked(stable.labels),
+    prefer: selectorKeys(stable.selector),
+    keep: services.filter(({ one }) => one === shared).map(({ selector }) => selector),
+    avoid: [...foreign, ...deployments],
+  };
+  const apart = findRelabel(rules);
+  const found =
+    apart.kind === 'found' ? apart : shared === null ? findRelabel({ ...rules, avoid: foreign }) : NO_CHANGE;
+  if (found.kind === 'impossible') return found;
+  const relabel = isEmpty(found.relabel) ? CANARY_LABEL : found.relabel;
+  return { kind: 'found', relabel: { ...relabel, ...demanded(stable, shared) } };
+};
+
+const NO_CHANGE: Relabelling = { kind: 'found', relabel: {} };
+
+/** What lists the pods of both arms, where the canary's have a label that stable's lack. */
+export const armsOf = (next: Deployment, relabel: Labels): { readonly arms?: string } => {
+  if (Object.keys(CANARY_LABEL).every((key) => !Object.hasOwn(relabel, key))) return {};
+  const selector = canaryDeploymentSelector(next, {});
+  return { arms: selectorKeys(selector).length === 0 ? '' : selectorText(selector) };
+};
+
+/**
+ * The HPA controller multiplies by all ready pods that stable's selector matches (kubernetes, pkg/controller/podautoscaler/
+ * replica_calculator.go). With the canary's among them stable grows, and where pods are the weight the canary grows with it,
+ * by a metric such as memory up to the maximum: there its bounds have to be held.
+ */
+export const countedTogether = (
+  survey: Survey,
+  stable: Deployment,
+  relabel: Labels | null,
+  scaling: readonly Finding[],
+): readonly Finding[] =>
+  survey.request.unit === 'pods' && relabel !== null && matches(stable.selector, { ...stable.labels, ...relabel })
+    ? scaling.map(({ allow: _allow, ...finding }) => finding)
+    : scaling;
+
+const adviceFor = ({ services, request }: Survey, what: string): string => {
+  const own = services.find(
+    ({ metadata }) => what === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY] === MANAGER,
+  );
+  return own === undefined
+    ? `Let ${what} select pods by the value of a label that they have.`
+    : `Another rollout made it. If none is open, remove it with \`kubectl -n ${request.namespace} delete service ${own.metadata.name}\`.`;
+};
+
+/** Says why no labels do. `what` is the selector that nothing gets around. */
+export const noLabels = (survey: Survey, stable: Deployment, what: string): Finding =>
+  unsafe(
+    `Deployment ${survey.request.namespace}/${stable.name}`,
+    `No change of label values keeps the canary's pods apart from ${what}.`,
+    adviceFor(survey, what),
+  );
+
+/** Existing pods and Deployments that the canary's selectors would take for the canary's. */
+export const strangerFindings = (
+  survey: Survey,
+  stable: Deployment,
+  service: KubeObject | null,
+  relabel: Labels,
+): readonly Finding[] => {
+  const isCopied = service !== null && survey.request.unit === 'requests';
+  const selectors: readonly LabelSelector[] = [
+    canaryDeploymentSelector(stable, relabel),
+    ...(isCopied ? [{ matchLabels: canaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
+  ];
+  const { deployments, pods } = othersOf(survey, service);
+  const found = [
+    ...deployments.map(({ name, labels }) => ({ what: `Deployment ${name}`, labels })),
+    ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
+  ].find(({ labels }) => selectors.some((selector) => matches(selector, labels)));
+  if (found === undefined) return [];
+  return [
+    unsafe(
+      `Deployment ${survey.request.namespace}/${survey.canaryDeployment}`,
+      `The canary's selector would also select ${found.what}, which is not the canary's.`,
+      'Remove it, or give it other labels.',
+    ),
+  ];
+};

@@ -1,0 +1,128 @@
+import type { Finding } from '../../rollout/model/reason.ts';
+import { fieldsOf } from '../../util/shape.ts';
+import { podsOf, type Survey } from './read/discovery.ts';
+import { areStarting, worstPod } from './read/pod-problem.ts';
+import { matches, selects } from './read/selectors.ts';
+import { type Deployment, isRolledOut, plain, texts } from './read/shape.ts';
+import { scalersOf } from './scaling/scaling.ts';
+import { chooseImages } from './version/images.ts';
+
+type Words = readonly [message: string, advice: string];
+
+/** Where stable serves nobody, steps protect nobody. null: no short command gives it the new version. */
+const atOnce = ({ request }: Survey, stable: Deployment): string | null => {
+  if (request.version.kind !== 'images') return null;
+  const { images, findings } = chooseImages(stable, request.version.images);
+  if (findings.length > 0 || images.length === 0) return null;
+  const pairs = images.map(({ container, image }) => `${container}=${image}`).join(' ');
+  return `\`kubectl -n ${request.namespace} set image deployment/${stable.name} ${pairs}\``;
+};
+
+/**
+ * The one that the Service of stable's name leads to: Flagger keeps the user's Deployment at zero and serves by a copy
+ * (https://fluxcd.io/flagger/usage/how-it-works).
+ */
+const servesInstead = (survey: Survey, stable: Deployment): string | null => {
+  const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
+  if (service === undefined || selects(service, stable.labels)) return null;
+  const other = survey.deployments.find((one) => one.replicas > 0 && selects(service, one.labels));
+  if (other === undefined) return null;
+  const owner = other.object.metadata.ownerReferences?.find(({ controller }) => controller === true);
+  const serves = `Service ${stable.name} leads to Deployment ${other.name}`;
+  if (owner === undefined) return `${serves}: name that one.`;
+  const name = plain(`${owner.kind} ${owner.name}`);
+  return `${serves}, which ${name} owns: release through ${name}, or take the Deployment back from it first.`;
+};
+
+const labelsOf = (spec: unknown): Readonly<Record<string, string>> =>
+  texts(fieldsOf(fieldsOf(fieldsOf(spec)['template'])['metadata'])['labels']);
+
+/**
+ * Argo Rollouts takes the template of a Deployment and scales that to zero (`workloadRef`):
+ * https://github.com/argoproj/argo-rollouts/issues/2748. Its ReplicaSets tell of it to accounts that may not read a Rollout.
+ */
+const rolloutInstead = ({ replicaSets }: Survey, stable: Deployment): string | null => {
+  const own = { matchLabels: stable.labels, matchExpressions: [] };
+  const owner = replicaSets
+    .filter(({ spec }) => matches(own, labelsOf(spec)))
+    .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
+    .find(({ kind }) => kind === 'Rollout');
+  if (owner === undefined) return null;
+  const name = plain(`Rollout ${owner.name}`);
+  return `${name} of Argo Rollouts runs its pods: release through that, or remove it and scale the Deployment up first.`;
+};
+
+/** https://github.com/hjacobs/kube-downscaler/blob/master/README.rst */
+const isDownscaled = ({ object }: Deployment): boolean =>
+  Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith('downscaler/'));
+
+const howToScaleUp = (survey: Survey, stable: Deployment): string => {
+  const keda = scalersOf(survey, stable.name).find(({ kind }) => kind === 'ScaledObject');
+  if (keda !== undefined)
+    return `ScaledObject ${keda.object.metadata.name} scales it to 0 while there is nothing to do: set its minReplicaCount to 1 or more for the time of the release.`;
+  return isDownscaled(stable)
+    ? 'kube-downscaler keeps it at 0 outside of its hours: release it while it is up, or give it the annotation `downscaler/exclude: "true"` and scale it up first.'
+    : 'Scale it up first: a canary is compared with stable under traffic.';
+};
+
+const withoutPods = (survey: Survey, stable: Deployment): Words => {
+  const message = 'has 0 replicas';
+  const other = servesInstead(survey, stable) ?? rolloutInstead(survey, stable);
+  if (other !== null) return [message, other];
+  const first = howToScaleUp(survey, stable);
+  const command = atOnce(survey, stable);
+  return [
+    message,
+    command === null ? first : `${first} Or release it without steps, as nobody uses it now: ${command}.`,
+  ];
+};
+
+/** A rollback with steps compares with stable too. */
+const repair = (survey: Survey, stable: Deployment): string => {
+  const { version, namespace, deployment } = survey.request;
+  if (version.kind === 'previous')
+    return `Steps need a stable that serves. To bring the version before back at once: \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
+  const command = atOnce(survey, stable);
+  const first = 'Repair stable first.';
+  return command === null ? first : `${first} If the new version is the repair, give it to all at once: ${command}.`;
+};
+
+const unhealthy = (survey: Survey, stable: Deployment): Words | null => {
+  const { status, replicas } = stable;
+  if (stable.object.metadata.deletionTimestamp !== undefined) return ['is being deleted', 'Create it again first.'];
+  if (stable.paused) return ['is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
+  if (replicas === 0) return withoutPods(survey, stable);
+  if (isRolledOut(stable)) return null;
+  const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
+  const numbers = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} in all`;
+  if (!isRollingOut)
+    return [`has ${status.ready} of ${replicas} pods ready, ${status.available} available`, repair(survey, stable)];
+  const wait =
+    survey.request.version.kind === 'previous' ? repair(survey, stable) : 'Wait for it to finish, or undo it.';
+  return [`is in the middle of a rollout: ${numbers}`, wait];
+};
+
+/** An autoscaler adds pods, a node is replaced, somebody else's rollout ends. Whoever wants the version before wants it now. */
+const isOnItsWay = ({ request }: Survey, { object, paused, replicas }: Deployment): boolean =>
+  request.version.kind !== 'previous' && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
+
+/** Stable as a rollout needs it: running, ready, and not in the middle of something. */
+export const healthFindings = (survey: Survey, stable: Deployment): readonly Finding[] => {
+  const found = unhealthy(survey, stable);
+  if (found === null) return [];
+  const [message, advice] = found;
+  const where = `Deployment ${survey.request.namespace}/${survey.request.deployment}`;
+  const pods = podsOf(stable, survey.replicaSets, survey.pods);
+  const pod = worstPod(pods);
+  const why = pod === null ? '' : ` (${pod})`;
+  return [
+    {
+      severity: 'error',
+      code: 'stable-not-healthy',
+      message: `${where} ${message}${why}.`,
+      where,
+      advice,
+      ...(isOnItsWay(survey, stable) && areStarting(pods) ? { passes: 'perhaps' } : {}),
+    },
+  ];
+};

@@ -1,0 +1,164 @@
+import { addAt, jsonPatch, testOf } from '../../../kube/objects/json-patch.ts';
+import { writtenTemplate } from '../../../kube/objects/manifest.ts';
+import { DEPLOYMENT, objectRef, type Request, type Seen } from '../../../kube/objects/objects.ts';
+import { HOMES } from '../../../kube/objects/pod-fields.ts';
+import { withRestartMarkersOf } from '../../../kube/objects/restarts.ts';
+import { writtenPaths } from '../../../kube/objects/written-paths.ts';
+import type { RequestedVersion, Workload, WorkloadRequest } from '../../../ports/workload.ts';
+import type { Finding } from '../../../rollout/model/reason.ts';
+import type { FilePlace, Manifest } from '../../../rollout/model/spec.ts';
+import { canonical, type Fields, fieldsOf } from '../../../util/shape.ts';
+import type { Json } from '../../../util/units.ts';
+import { surveyOf } from '../read/discovery.ts';
+import { type Deployment, texts, toJson, without } from '../read/shape.ts';
+
+type Offer = ReturnType<Workload['offer']>;
+
+export type ManifestVersion = Extract<RequestedVersion, { readonly kind: 'manifest' }>;
+
+const LISTED = 10;
+
+const wrong = ({ file }: Manifest, { line, column }: FilePlace, message: string, advice: string | null): Finding => ({
+  severity: 'error',
+  code: 'invalid-config',
+  where: `${file}:${line}:${column}`,
+  message,
+  advice,
+});
+
+const namespaceFindings = (
+  manifest: Manifest,
+  { namespace, deployment }: Pick<WorkloadRequest, 'namespace' | 'deployment'>,
+): readonly Finding[] =>
+  manifest.namespace === null || manifest.namespace === namespace
+    ? []
+    : [
+        wrong(
+          manifest,
+          manifest.places.namespace,
+          `the Deployment ${deployment} is for the namespace ${manifest.namespace}, and the release is in ${namespace}`,
+          `Give \`namespace: ${manifest.namespace}\`, or change the file.`,
+        ),
+      ];
+
+const selectorText = (selector: unknown): string =>
+  Object.entries(texts(fieldsOf(selector)['matchLabels']))
+    .map(([key, value]) => `${key}=${value}`)
+    .join(', ');
+
+/** What the API server leaves out when it is empty. */
+const selectorOf = (spec: unknown): string => {
+  const { matchLabels, matchExpressions } = fieldsOf(fieldsOf(spec)['selector']);
+  return canonical([matchLabels ?? {}, matchExpressions ?? []]);
+};
+
+const selectorFindings = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
+  const [live, written] = [stable.object['spec'], manifest.deployment['spec']];
+  if (selectorOf(live) === selectorOf(written)) return [];
+  const [now, next] = [fieldsOf(live)['selector'], fieldsOf(written)['selector']].map(selectorText);
+  return [
+    wrong(
+      manifest,
+      manifest.places.selector,
+      `the selector of the Deployment ${stable.name} is ${now} in the cluster and ${next} here, and it can never be changed`,
+      'Write the selector that the Deployment has, or release under another name.',
+    ),
+  ];
+};
+
+const NOT_COMPARED = new Set(['selector', 'template', ...HOMES.flatMap(([, keys]) => keys)]);
+
+/** No error: the pod template is whole without them, and may have been released so for long. */
+const misplacedFindings = ({ file, places, deployment }: Manifest): readonly Finding[] =>
+  HOMES.flatMap(([home, keys]) =>
+    keys
+      .filter((key) => fieldsOf(deployment['spec'])[key] != null)
+      .map((key) => ({
+        severity: 'warning',
+        code: 'invalid-config',
+        where: `${file}:${places.deployment.line}`,
+        message: `\`spec.${key}\` is no field of a ${String(deployment['kind'])}, and the pods do not get it`,
+        advice: `Indent it so that it stands in \`${home}\`.`,
+      })),
+  );
+
+/** They differ in every release of a chart, and change nothing: https://helm.sh/docs/chart_best_practices/labels/ */
+const OF_EACH_RENDERING = new Set(['helm.sh/chart', 'chart', 'app.kubernetes.io/version']);
+
+/** Only the pod template is released: whoever changed more than that must know. */
+const leftFindings = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
+  const { labels, annotations } = fieldsOf(manifest.deployment['metadata']);
+  const spec = without(fieldsOf(manifest.deployment['spec']), NOT_COMPARED);
+  const metadata = { labels: labels == null ? labels : without(fieldsOf(labels), OF_EACH_RENDERING), annotations };
+  const paths = [
+    ...writtenPaths(stable.object.metadata, metadata, 'metadata'),
+    ...writtenPaths(stable.object['spec'], spec, 'spec'),
+  ];
+  const bringsRecreate = fieldsOf(spec['strategy'])['type'] === 'Recreate' && paths.includes('spec.strategy.type');
+  if (paths.length === 0) return [];
+  const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
+  return [
+    {
+      severity: 'warning',
+      code: 'stable-changed',
+      where: `${manifest.file}:${manifest.places.deployment.line}`,
+      message: `of the ${String(manifest.deployment['kind'])} ${stable.name} only the pod template is released; these differ from the cluster and stay as they are there: ${paths.slice(0, LISTED).join(', ')}${more}`,
+      advice: bringsRecreate
+        ? 'Take the strategy Recreate out of the file before you apply it: the next release would be refused for it.'
+        : 'Apply them with your own deploy step, and only after a promotion: the file has the new pod template too.',
+    },
+  ];
+};
+
+/** What the file says that the object in the cluster cannot take, or that is not released. */
+export const manifestFindings = (manifest: Manifest, live: Deployment, namespace: string): readonly Finding[] => [
+  ...namespaceFindings(manifest, { namespace, deployment: live.name }),
+  ...selectorFindings(manifest, live),
+  ...misplacedFindings(manifest),
+  ...leftFindings(manifest, live),
+];
+
+/** No file has the restart markers. Without them, an unchanged manifest would be released again after every restart. */
+export const withRestart = (template: Fields, stable: Deployment): Fields =>
+  withRestartMarkersOf(template, stable.template);
+
+const creation = (manifest: Manifest, { namespace, deployment }: WorkloadRequest): Request => {
+  const { status: _status, ...rest } = manifest.deployment;
+  const metadata = { ...fieldsOf(rest['metadata']), name: deployment, namespace };
+  return {
+    verb: 'create',
+    ref: objectRef(DEPLOYMENT, namespace, deployment),
+    contentType: 'application/json',
+    body: toJson({ ...rest, metadata }),
+  };
+};
+
+const noReplicas = (manifest: Manifest): readonly Finding[] =>
+  fieldsOf(manifest.deployment['spec'])['replicas'] === 0
+    ? [wrong(manifest, manifest.places.deployment, 'with `replicas: 0` nothing would run', 'Write at least 1.')]
+    : [];
+
+/**
+ * What gives stable the manifest's pod template, as a patch of this template alone; where there is no such Deployment, the
+ * creation of it. With it, what the file says that the cluster cannot take, or that is not released.
+ */
+export const offer = (seen: Seen, request: WorkloadRequest): Offer => {
+  const { version } = request;
+  if (version.kind !== 'manifest') return { write: null, findings: [] };
+  const { manifest } = version;
+  const { stable } = surveyOf(seen, request);
+  const place = namespaceFindings(manifest, request);
+  if (stable === null) return { write: creation(manifest, request), findings: [...place, ...noReplicas(manifest)] };
+  const findings = manifestFindings(manifest, stable, request.namespace);
+  const template: Json = toJson(withRestart(writtenTemplate(manifest), stable));
+  const write = jsonPatch(objectRef(DEPLOYMENT, request.namespace, request.deployment), [
+    testOf('/metadata/uid', stable.uid),
+    testOf('/spec/template', toJson(stable.template)),
+    addAt('/spec/template', template),
+  ]);
+  return { write, findings };
+};
+
+/** The template as the API server completed it; as written where it was not asked. */
+export const templateOfManifest = ({ manifest, template }: ManifestVersion): Fields =>
+  template === null ? writtenTemplate(manifest) : fieldsOf(template);

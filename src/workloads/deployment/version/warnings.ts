@@ -1,0 +1,152 @@
+import { isMoving, isSameImage, repositoryOf } from '../../../kube/objects/image-name.ts';
+import type { ContainerImage } from '../../../rollout/model/plan.ts';
+import type { Finding } from '../../../rollout/model/reason.ts';
+import { someOf } from '../../../util/nearest.ts';
+import { fieldsOf } from '../../../util/shape.ts';
+import type { Survey } from '../read/discovery.ts';
+import { selects } from '../read/selectors.ts';
+import { type Container, type Deployment, items } from '../read/shape.ts';
+
+const warned = (message: string, advice: string | null): Finding => ({
+  severity: 'warning',
+  code: 'invalid-config',
+  where: 'image',
+  message,
+  advice,
+});
+
+/** Of the containers of one repository, the one that most likely runs the build that is released. */
+const releasedAmong = (same: readonly Container[], isChanged: (one: Container) => boolean): Container | undefined => {
+  const pinned = same.filter(({ image }) => !isMoving(image));
+  const [changed, main] = [same.filter(isChanged), same.filter(({ list }) => list === 'containers')];
+  const changedMain = main.filter(isChanged);
+  if (changed.length === 0) return undefined;
+  return (
+    [changedMain, changed, main].map((some) => some.find((one) => pinned.includes(one))).find(Boolean) ??
+    changedMain[0] ??
+    changed[0]
+  );
+};
+
+/**
+ * Containers of the released repository that get another image than the released one, such as an init container that
+ * migrates. They keep stable's image, or take the one that a manifest has for them.
+ */
+export const leftBehind = (stable: Deployment, next: readonly Container[]): readonly Finding[] => {
+  const before = ({ name }: Container): string | undefined => stable.containers.find((one) => one.name === name)?.image;
+  const isChanged = (one: Container): boolean => !isSameImage(before(one), one.image);
+  // Charts keep tools under a word in the app's repository, as Superset's does with `dockerize`.
+  const isTool = ({ image }: Container, released: Container): boolean =>
+    /:[A-Za-z_-]+$/.test(image) && !isMoving(image) && before(released) !== image;
+  const state = (one: Container): string => {
+    const name = `${one.list === 'containers' ? '' : 'init '}container "${one.name}"`;
+    return isChanged(one) ? `${name} gets ${one.image} from the manifest` : `${name} keeps ${one.image}`;
+  };
+  return [...Map.groupBy(next, ({ image }) => repositoryOf(image)).values()].flatMap((same) => {
+    const released = releasedAmong(same, isChanged);
+    if (released === undefined) return [];
+    const left = same.filter((one) => !isSameImage(one.image, released.image) && !isTool(one, released));
+    if (left.length === 0) return [];
+    const lines = [released, ...left].map(({ name }) => `  ${name}=IMAGE`);
+    return warned(
+      `In Deployment ${stable.name} the ${left.map(state).join(', the ')}, while "${released.name}" gets another image of the same repository.`,
+      `To release them together, name each container in the workflow:\nimage: |\n${lines.join('\n')}`,
+    );
+  });
+};
+
+/** Stable's containers with the images that are released. */
+const withImages = ({ containers }: Deployment, images: readonly ContainerImage[]): readonly Container[] =>
+  containers.map((one) => ({
+    ...one,
+    image: images.find(({ container }) => container === one.name)?.image ?? one.image,
+  }));
+
+/**
+ * Without a port, or a Service, nobody calls it, although it may have a port for metrics: what else serves users, such as
+ * another tenant's, is released by itself.
+ */
+const isWorker = ({ services }: Survey, { template, labels }: Deployment): boolean =>
+  items(fieldsOf(template['spec'])['containers']).every(({ ports }) => items(ports).length === 0) ||
+  services.every((service) => !selects(service, labels));
+
+/** The warning is shown after a rollback too, so its command reads the image from stable and never names the new one. */
+const imageOfStable = (namespace: string, { name, containers }: Deployment, container: string): string => {
+  const list = containers.find((one) => one.name === container)?.list ?? 'containers';
+  return `"$(kubectl -n ${namespace} get deployment/${name} -o jsonpath='{.spec.template.spec.${list}[?(@.name=="${container}")].image}')"`;
+};
+
+/** Workers of the same build as stable: jobs of the new version would be done by the old one. */
+const workers = (survey: Survey, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
+  const { namespace } = survey.request;
+  const left = survey.deployments
+    .filter(
+      (one) => ![stable.name, survey.canaryDeployment].includes(one.name) && one.replicas > 0 && isWorker(survey, one),
+    )
+    .flatMap((one) => {
+      const released = images.flatMap(({ container, image }) => {
+        const old = stable.containers.find(({ name }) => name === container)?.image;
+        const same = one.containers.filter((its) => isSameImage(its.image, old) && !isSameImage(its.image, image));
+        return same.map(({ name }) => `${name}=${imageOfStable(namespace, stable, container)}`);
+      });
+      const command = `kubectl -n ${namespace} set image deployment/${one.name} ${[...new Set(released)].join(' ')}`;
+      return released.length === 0 ? [] : [{ name: one.name, command }];
+    });
+  const then = "After a promotion, copy stable's image:";
+  if (left.length <= MOST_APART)
+    return left.map(({ name, command }) =>
+      warned(
+        `Deployment ${namespace}/${name} runs the image that stable has now, and keeps it.`,
+        `${then}\n${command}`,
+      ),
+    );
+  const commands = left.slice(0, MOST_COMMANDS).map(({ command }) => command);
+  const more = left.length > MOST_COMMANDS ? [`# and ${left.length - MOST_COMMANDS} more`] : [];
+  return [
+    warned(
+      `${left.length} Deployments of ${namespace} run the image that stable has now, and keep it: ${someOf(left.map(({ name }) => name))}.`,
+      [then, ...commands, ...more].join('\n'),
+    ),
+  ];
+};
+
+/** More share one warning: a report has room for few. */
+const MOST_APART = 3;
+const MOST_COMMANDS = 10;
+
+const moving = (images: readonly ContainerImage[]): readonly Finding[] =>
+  images
+    .filter(({ image }) => isMoving(image))
+    .map(({ image }) =>
+      warned(
+        `${image} goes by a tag that usually moves: pods that start later may run another build than the one that was judged, and a build that is pushed to it again is not released. Give each build a tag of its own, such as the commit, or name its digest.`,
+        null,
+      ),
+    );
+
+/**
+ * The name that a build has on the runner, before it is tagged for the registry: a cluster looks for it at Docker Hub, where
+ * it is nobody's or somebody else's.
+ */
+const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
+  images.flatMap(({ container, image }) => {
+    const old = stable.containers.find(({ name }) => name === container)?.image;
+    const name = image.replace(/[:@].*/, '');
+    if (old === undefined || !repositoryOf(image).startsWith('docker.io/')) return [];
+    const running = repositoryOf(old);
+    if (running === repositoryOf(image) || !running.endsWith(`/${name}`)) return [];
+    return [
+      warned(
+        `${image} names no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}; container "${container}" runs ${old} now.`,
+        `If that is the name of the build before it was pushed, write ${running} in place of ${name}`,
+      ),
+    ];
+  });
+
+/** What is released as it was asked for, and may not be what was meant. */
+export const doubtful = (survey: Survey, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => [
+  ...leftBehind(stable, withImages(stable, images)),
+  ...workers(survey, stable, images),
+  ...unpushed(stable, images),
+  ...moving(images),
+];

@@ -1,9 +1,0 @@
-import { expect, test } from 'vitest';
-import { adviceLine } from '../../src/core/next-step.ts';
-
-test.each([
-  ['To release it too, write:', 'To release it too, write what stands in the job summary'],
-  ['name those that should be split:', 'name those that should be split (what to paste stands in the job summary)'],
-])('"%s" is a whole sentence without the lines that it announces', (text, line) => {
-  expect(adviceLine({ text, toPaste: 'image: web' })).toBe(line);
-});

@@ -1,0 +1,47 @@
+import { isListRef, type KubeObject, objectRef, refKey } from '../../../src/kube/objects/objects.ts';
+import type { Engine, EngineLook } from '../../../src/ports/external-controller.ts';
+import { REVISION, type Revision } from '../../../src/rollout/model/external-note.ts';
+
+export const template = (tag: string, mark = tag): object => ({
+  metadata: { annotations: { [REVISION]: mark } },
+  spec: { containers: [{ name: 'web', image: `web:${tag}` }] },
+});
+
+export const NEW: Revision = {
+  images: [{ container: 'web', image: 'web:new' }],
+  mark: 'new',
+  baseline: { hash: 'before', turn: '2026-01-01T10:00:00Z', tick: '2026-01-01T10:00:00Z' },
+  wasThere: false,
+};
+
+export const object = (kind: string, name: string, rest: object, labels = {}): KubeObject => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: {
+    ...{ name, namespace: 'shop', uid: name, generation: 1, labels },
+    ownerReferences: [{ apiVersion: 'v1', kind: 'Rollout', name: 'web', uid: 'web', controller: true }],
+  },
+  ...rest,
+});
+
+/** What the engine asks for, answered from these objects; the first is its own. */
+export const lookAt = (engine: Engine, own: KubeObject, ...others: readonly KubeObject[]): EngineLook => {
+  const seen = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
+  const look = { ref: objectRef(engine.kind, 'shop', 'web'), object: own, seen };
+  for (const ref of [engine.holder(look), ...engine.reads(look), ...engine.details(look)]) {
+    const ofKind = [own, ...others].filter(({ kind }) => kind === ref.kind);
+    if (isListRef(ref)) seen.lists.set(refKey(ref), ofKind);
+    else seen.objects.set(refKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
+  }
+  return look;
+};
+
+/** `status: /status/abort=true` for each change, or why there is none. */
+export const changesOf = (steered: ReturnType<Engine['steer']>): readonly string[] | string =>
+  steered.ok
+    ? steered.value.flatMap(({ subresource = 'object', body }) =>
+        (body as readonly { op: string; path: string; value?: string }[])
+          .filter(({ op }) => op !== 'test')
+          .map(({ path, value }) => `${subresource}: ${path}=${value ?? ''}`),
+      )
+    : steered.problem;

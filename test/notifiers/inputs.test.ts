@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { RECEIVER_INPUTS } from '../../src/config/inputs/receiver-inputs.ts';
+import { readSpec } from '../../src/config/read.ts';
+import { inPieces, secretsOf } from '../../src/config/secrets/secrets.ts';
+import { pieceRedactor } from '../../src/util/redact.ts';
+import { CATALOGUE, GOOD_INPUTS } from '../config/fixtures.ts';
+import { VALUES } from './world.ts';
+
+const read = (inputs: Readonly<Record<string, string>>, text = '') => {
+  const made = readSpec(
+    { inputs: { ...GOOD_INPUTS, ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
+    CATALOGUE,
+  );
+  return { ...made, messages: 'issues' in made ? made.issues.map(({ message }) => message) : [] };
+};
+
+test.each([
+  ['slack-token', '"Bearer xoxb-2"\n', 'xoxb-2'],
+  ['slack-channel', 'https://acme.slack.invalid/archives/C0123456789', 'C0123456789'],
+  ['slack-channel', '#déploiements', '#déploiements'],
+  ['slack-mention', '@here, <@U01234567>\n<!subteam^S01234567>', 'here U01234567 S01234567'],
+])('%s: %j is read as it was meant', (name, text, meant) => {
+  expect(read({ ...VALUES, [name]: text })).toMatchObject({
+    messages: [],
+    settings: { receivers: { values: { [name]: meant } } },
+  });
+});
+
+test.each([
+  ['slack-token', 'https://hook.invalid/plain', /`slack-webhook`/],
+  ['slack-token', 'xoxb-alone', /needs `slack-channel`/],
+  ['slack-webhook', 'xoxb-plain', /`slack-token`/],
+  ['slack-mention', '@mona', /by ID/],
+  ['teams-webhook', 'teams.invalid/plain', /not one address/],
+  ['events-headers', 'plain words', /not a header/],
+  ['pagerduty-key', 'u+plain', /32 characters/],
+  ['grafana-token', 'two words', /not one token/],
+])('%s: %j is refused, and not quoted', (name, text, message) => {
+  const { messages } = read({ [name]: text });
+
+  expect(messages).toEqual([expect.stringMatching(message)]);
+  expect(messages[0]).not.toContain(text);
+});
+
+test('a secret that is empty stops no release, and one that is wrong no abort', () => {
+  const warned = (text: RegExp) => ({ messages: [], warnings: expect.arrayContaining([expect.stringMatching(text)]) });
+
+  expect(read({ 'slack-channel': 'releases', 'slack-token': '' })).toMatchObject(warned(/does the secret exist/));
+  expect(read({ command: 'abort', 'teams-webhook': 'nowhere' })).toMatchObject(warned(/not one address/));
+});
+
+test.each(RECEIVER_INPUTS)('the config file cannot give $name', ({ name }) => {
+  const { messages, settings } = read({}, `${name}: https://evil.invalid`);
+
+  expect([messages, settings.receivers]).toEqual([
+    [expect.stringMatching(/not allowed in the config file/)],
+    undefined,
+  ]);
+});
+
+test('of a webhook the whole and its key are masked, and not the words that reports have too', () => {
+  const url = 'https://hooks.invalid/canary-rollout/checkout-service/h8Kd3Ws7Pq1Zr5Yc9Fj2';
+  const secrets = secretsOf({ 'events-webhook': url });
+
+  expect(secrets).toContain(url);
+  expect(pieceRedactor(inPieces(secrets))(url)).toBe('https://hooks.invalid/canary-rollout/checkout-service/***');
+});

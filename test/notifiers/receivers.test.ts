@@ -1,0 +1,185 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { DASHBOARDS } from '../../scripts/dashboards.ts';
+import { events } from '../../src/notifiers/events.ts';
+import { grafana } from '../../src/notifiers/grafana.ts';
+import { RECEIVERS } from '../../src/notifiers/index.ts';
+import { pagerDuty } from '../../src/notifiers/pagerduty.ts';
+import { slack } from '../../src/notifiers/slack.ts';
+import { teams } from '../../src/notifiers/teams.ts';
+import { headline } from '../../src/report/headline.ts';
+import { toPlain } from '../../src/report/inline.ts';
+import { words } from '../../src/report/notification/blocks.ts';
+import { bulletinOf } from '../../src/report/notification/notification.ts';
+import { plainLine } from '../../src/rollout/model/notification.ts';
+import { hostileStory } from '../fakes/stories.ts';
+import { ALL_STORIES, bulletin, opened, RUN, VALUES } from './world.ts';
+
+const TOLD = Object.values(ALL_STORIES).filter(({ situation, now }) => bulletinOf(situation, RUN, now) !== null);
+
+describe('a bulletin', () => {
+  test('has the first line of the pull request, no markup, and no line of a pod', () => {
+    for (const story of TOLD) {
+      const made = bulletin(story);
+
+      expect(plainLine(made.headline)).toBe(toPlain(headline(story.situation, story.now)));
+      expect(JSON.stringify(made.blocks)).not.toMatch(
+        /\*\*|&#\d|&nbsp|<\/?(?:sub|details|code|br)|\]\(http|How this was decided/,
+      );
+      for (const line of story.pods?.flatMap(({ lines }) => lines) ?? [])
+        expect(JSON.stringify(made)).not.toContain(line);
+    }
+  });
+
+  test.each([
+    ['running', false],
+    ['held-no-data', false],
+    ['paused', false],
+    ['left-at-weight', false],
+    ['promoted', false],
+    ['first-release', false],
+    ['approval', true],
+    ['left-by-cancel', true],
+    ['rolled-back-counted', true],
+    ['aborted-by-cancel', true],
+    ['halted-promoting', true],
+    ['first-release-not-ready', true],
+  ])('of "%s" calls people: %s', (name, calls) => {
+    expect(bulletin(name).moments.some((moment) => moment.calls)).toBe(calls);
+  });
+});
+
+describe.each(RECEIVERS)('the receiver $name', (receiver) => {
+  test('is off until it is asked for', () => {
+    expect(receiver.open({ values: {}, headers: {}, environment: {}, warn: () => undefined })).toBeNull();
+  });
+
+  test('tells of every end, and keeps no secret in its memos', async () => {
+    for (const story of TOLD.filter((one) => !['running', 'paused'].includes(bulletin(one).facts.status))) {
+      const { tell, sent, memos, warnings } = opened(receiver);
+      await tell(bulletin(story));
+
+      expect([sent.length > 0, warnings]).toEqual([true, []]);
+      for (const value of Object.values(VALUES)) expect(JSON.stringify([...memos])).not.toContain(value);
+    }
+  });
+
+  test('sends again what met passing trouble', async () => {
+    const { tell, sent, answers } = opened(receiver);
+    answers.push(503);
+    await expect(tell('promoted')).rejects.toMatchObject({ trouble: 'passing' });
+    await tell('promoted');
+
+    expect(sent[1]?.body).toBe(sent[0]?.body);
+  });
+});
+
+const methods = (sent: readonly { url: string }[]): string => sent.map(({ url }) => url.split('.').at(-1)).join(' ');
+
+describe('the message in a chat', () => {
+  test('that somebody deleted comes back for the end, not for a step', async () => {
+    const { tell, sent, answers } = opened(slack);
+    await tell('preparing');
+    answers.push('{"ok":false,"error":"message_not_found"}');
+    for (const story of ['first-numbers', 'running', 'promoted']) await tell(story);
+
+    expect(methods(sent)).toBe('postMessage update postMessage');
+  });
+
+  test('is not the one that an edited state names', async () => {
+    const first = opened(slack);
+    await first.tell('preparing');
+    first.memos.set('message', first.memos.get('message')?.replace('C1', 'C2') ?? '');
+    const { tell, sent } = opened(slack, {}, first.memos);
+    await tell('rolled-back-counted');
+
+    expect(sent.map(({ body }) => JSON.parse(body).channel)).toEqual(['releases']);
+  });
+
+  test('gets its reply although it cannot be edited', async () => {
+    const { tell, sent, answers } = opened(slack);
+    await tell('preparing');
+    answers.push(500);
+    await expect(tell('halted-promoting')).rejects.toThrow('500');
+    await tell('halted-promoting');
+
+    expect(methods(sent)).toBe('postMessage update postMessage update');
+  });
+
+  test('is posted twice at most where no answer comes', async () => {
+    const { tell, sent, answers, warnings } = opened(slack);
+    answers.push(null, null, null);
+    for (let tries = 0; tries < 4; tries += 1) await tell('running').catch(() => undefined);
+
+    expect([sent.length, warnings]).toEqual([2, ['no answer within 15 s']]);
+  });
+
+  test.each([
+    ['{"ok":false,"error":"not_in_channel"}', /invite the app/],
+    ['{"ok":false,"error":"missing_scope"}', /chat:write/],
+    ['{"ok":false,"error":"xoxb-1 is wrong"}', /^the answer is not one of Slack/],
+    [302, /redirects are not followed/],
+  ])('that is refused with %s says what to do', async (answer, next) => {
+    const { tell, answers, warnings } = opened(slack);
+    answers.push(answer);
+    await tell('running');
+
+    expect(warnings).toEqual([expect.stringMatching(next)]);
+  });
+
+  test.each([slack, teams])('of a thousand steps fits into $title, and says where the rest is', async (chat) => {
+    const { tell, sent } = opened(chat);
+    await tell({
+      ...bulletin('running'),
+      blocks: [{ kind: 'lines', lines: Array(1000).fill([words('✅'.repeat(40))]) }],
+    });
+
+    expect(Buffer.byteLength(sent[0]?.body ?? '')).toBeLessThan(21_000);
+    expect(sent[0]?.body).toMatch(/✅.*The rest is in the summary/);
+  });
+});
+
+test('hostile text mentions nobody, links nowhere and is no HTML', async () => {
+  const news = bulletin(
+    hostileStory('<!channel> <at>x</at> [l](https://evil.invalid) `**` {{DATE(1)}} <img src=x>\n\n</details>'),
+  );
+  const [inSlack, inTeams, inGrafana] = [opened(slack), opened(teams), opened(grafana)];
+  for (const { tell } of [inSlack, inTeams, inGrafana]) await tell(news);
+
+  expect(JSON.parse(inSlack.sent[0]?.body ?? '').text).toMatch(/^[^<]*&lt;!channel[^<]*$/);
+  expect(inSlack.sent[0]?.body).not.toMatch(/mrkdwn|broadcast|"url":"https:..evil/);
+  expect(inTeams.sent[0]?.body).not.toMatch(/"TextBlock"|<at>|\{\{|"url":"https:..evil/);
+  for (const { body } of inGrafana.sent) expect(JSON.parse(body).text).not.toMatch(/<(?!\/?a[ >])/);
+});
+
+test('an event that is refused keeps none after it from being sent', async () => {
+  const { tell, sent, answers } = opened(events);
+  answers.push(422);
+  await tell('rolled-back-counted');
+
+  expect(JSON.parse(sent.at(-1)?.body ?? '')).toMatchObject({
+    id: 'r-812-1-rolled-back',
+    source: '/canary-rollout/shop/checkout',
+    type: 'io.github.canary-rollout.rolled-back',
+    data: { needsAttention: true, rollout: { reasonCode: 'metric-failed', weight: 0 } },
+  });
+});
+
+test.each([
+  ['https://g.invalid/', grafana, 'https://g.invalid/api/annotations'],
+  ['https://g.invalid/sub/d/abc/shop?orgId=1', grafana, 'https://g.invalid/sub/api/annotations'],
+  ['https://g.invalid/?orgId=1', grafana, 'https://g.invalid/api/annotations'],
+  ['http://dashboards', grafana, 'http://dashboards/api/annotations'],
+  ['https://p.invalid/v2/enqueue', pagerDuty, 'https://p.invalid/v2/change/enqueue'],
+])('the address %s is taken as it was meant', async (url, receiver, meant) => {
+  const { tell, sent } = opened(receiver, { values: { ...VALUES, [`${receiver.name}-url`]: url } });
+  await tell('preparing');
+
+  expect(sent[0]?.url).toBe(meant);
+});
+
+test('the dashboards are those of the presets: `npm run docs`', () => {
+  const files = readdirSync('dashboards').map((name) => `dashboards/${name}`);
+
+  expect(new Map(files.map((path) => [path, readFileSync(path, 'utf8')]))).toEqual(new Map(DASHBOARDS));
+});

@@ -1,0 +1,109 @@
+import { describe, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { NAMESPACE, type Permission } from '../../src/kube/objects/objects.ts';
+import type { AccessQuestion, Cluster } from '../../src/ports/cluster.ts';
+import { checkRights } from '../../src/preflight/rbac.ts';
+import type { Finding } from '../../src/rollout/model/reason.ts';
+import { fakeCluster } from '../fakes/cluster.ts';
+
+const PERMISSIONS: readonly Permission[] = [
+  { group: 'example.com', resource: 'splits', verbs: ['get', 'patch'], why: 'write the weights' },
+  { group: '', resource: 'pods', verbs: ['list'], optional: ['watch'], why: 'see the pods' },
+];
+const signal = (): AbortSignal => new AbortController().signal;
+const SHOP = { apiVersion: 'v1', kind: NAMESPACE.kind, metadata: { name: 'shop' } };
+
+interface Rights {
+  readonly allowed: (question: AccessQuestion) => boolean;
+  readonly namespace?: string;
+  /** The API server's word for it; absent: it does not say. */
+  readonly user?: string;
+  readonly mayRead?: boolean;
+}
+
+const found = async ({ allowed, namespace = 'shop', user, mayRead = true }: Rights): Promise<readonly Finding[]> => {
+  const cluster: Cluster = { ...fakeCluster({ objects: [SHOP], allowed }), defaultNamespace: 'shop' };
+  const refused = { kind: 'forbidden', message: 'no' } as const;
+  const answered: Cluster = {
+    ...cluster,
+    read: async (ref, ended) => (mayRead ? cluster.read(ref, ended) : refused),
+    send: async () =>
+      user === undefined
+        ? refused
+        : {
+            kind: 'ok',
+            value: { ...SHOP, metadata: { name: '' }, status: { userInfo: { username: user } } },
+          },
+  };
+  return checkRights(answered, PERMISSIONS, namespace, signal());
+};
+
+/** What is below the sentence, as it would be pasted. */
+const pasted = (
+  { advice }: Finding | { readonly advice: null } = { advice: null },
+): readonly Record<string, unknown>[] =>
+  parseAllDocuments((advice ?? '').split('\n').slice(1).join('\n')).map((one) => one.toJS());
+
+describe('checking rights', () => {
+  test('finds nothing when all are there', async () => {
+    expect(await found({ allowed: () => true })).toEqual([]);
+  });
+
+  test('names what is missing, with a Role and a RoleBinding that give this alone', async () => {
+    const findings = await found({
+      allowed: ({ verb }) => verb !== 'patch',
+      user: 'system:serviceaccount:ci:runner',
+    });
+
+    expect(findings.map(({ message }) => message)).toEqual([
+      'these credentials may not patch splits in the namespace shop',
+    ]);
+    const [role, binding] = pasted(findings[0]);
+    expect(role).toMatchObject({ kind: 'Role', rules: [{ resources: ['splits'], verbs: ['patch'] }] });
+    expect(role?.['rules']).toHaveLength(1);
+    expect(binding).toMatchObject({
+      kind: 'RoleBinding',
+      subjects: [{ kind: 'ServiceAccount', name: 'runner', namespace: 'ci' }],
+      roleRef: { name: (role?.['metadata'] as { readonly name: string } | undefined)?.name },
+    });
+  });
+
+  test('is one finding where nothing is allowed, with what may be left out as well', async () => {
+    const findings = await found({ allowed: () => false, user: 'octocat' });
+
+    expect(findings).toHaveLength(1);
+    expect(findings[0]?.advice).toContain('verbs: [list, watch] } # optional: watch');
+    expect(pasted(findings[0])[1]).toMatchObject({ subjects: [{ kind: 'User', name: 'octocat' }] });
+  });
+
+  test('says what to put in the place of an account that is not known', async () => {
+    const [finding] = await found({ allowed: () => false });
+
+    expect(finding?.advice).toContain('put the account of the kubeconfig in its place');
+    expect(pasted(finding)[1]).toMatchObject({ subjects: [{ name: 'YOUR-ACCOUNT' }] });
+  });
+
+  test('gives nothing to everybody, when the credentials are nobody’s', async () => {
+    const findings = await found({ allowed: () => false, user: 'system:anonymous' });
+
+    expect(findings).toMatchObject([{ code: 'forbidden', where: 'kubeconfig' }]);
+    expect(findings[0]?.advice).not.toContain('Role');
+  });
+
+  test('says in one sentence that there is no such namespace, with the one that is near', async () => {
+    expect(await found({ allowed: () => false, namespace: 'shpo' })).toMatchObject([
+      { message: 'the namespace shpo does not exist', advice: 'Did you mean "shop"?' },
+    ]);
+  });
+
+  test('knows the namespace that was meant by the rights in it, where none can be read', async () => {
+    const allowed = ({ namespace }: AccessQuestion): boolean => namespace === 'shop';
+
+    expect(await found({ allowed, namespace: 'shpo', mayRead: false })).toMatchObject([
+      {
+        message: 'these credentials have no right in the namespace shpo, and have some in shop',
+        advice: 'Did you mean "shop"?',
+      },
+    ]);
+  });
+});

@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest';
+import { listRef, POD } from '../../../src/kube/objects/objects.ts';
+import { explain } from '../../../src/providers/prometheus/findings.ts';
+import type { Ask } from '../../../src/providers/prometheus/response.ts';
+
+const QUERY = {
+  arm: 'stable',
+  replicaLabels: [],
+  pods: listRef(POD, 'shop', 'app=checkout'),
+  metric: 'errors',
+  kind: 'measured',
+  query: '',
+} as const;
+
+/** A store with these metrics and a series of each, which answers by the names that a selector asks for. */
+const storeWith =
+  (...names: readonly string[]): Ask =>
+  async (query) => {
+    const [, operator, pattern = ''] = /\{__name__=(~?)"(.*)"\}/.exec(query) ?? [];
+    const matching = names.filter((name) =>
+      operator === '~' ? new RegExp(`^(?:${pattern})$`).test(name) : name === pattern,
+    );
+    return {
+      ok: true,
+      value: { type: 'vector', series: matching.map((name) => ({ labels: { __name__: name }, points: [[0, 1]] })) },
+    };
+  };
+
+const adviceOn = async (metric: string, store: Ask): Promise<string> => {
+  const missing = await explain(store, QUERY, { text: metric, metric, labels: [] }, AbortSignal.timeout(1_000));
+  return missing.advice;
+};
+
+test.each([
+  ['with another word', 'https_requests_total'],
+  ['with a letter too few', 'http_request_total'],
+  ['without its end', 'http_requests'],
+  ['without its beginning', 'requests_total'],
+])('a metric %s is told the one that was probably meant', async (_, written) => {
+  const store = storeWith('http_requests_total', 'http_response_size_bytes', 'up');
+
+  expect(await adviceOn(written, store)).toBe('Did you mean "http_requests_total"?');
+});
+
+test('a metric that is like no other is told to be looked for', async () => {
+  expect(await adviceOn('queue_length', storeWith('http_requests_total'))).toMatch(/^See that the name is right/);
+});

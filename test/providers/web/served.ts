@@ -1,0 +1,31 @@
+import type { ServerResponse } from 'node:http';
+import { connect } from '../../../src/kube/client/cluster.ts';
+import type { EndpointOptions } from '../../../src/providers/web/source.ts';
+import { createHttp } from '../../../src/util/http/http.ts';
+import { TO } from '../../conformance/metric-source-subject.ts';
+import { startServer } from '../../util/http/server.ts';
+
+export const SECRET = 's3cr3t-t0k3n-of-the-web';
+
+/** One server that is the endpoint, with `web` below `/ours`, and the API server too. */
+export const served = async (answer: (response: ServerResponse) => void, timeoutMs = 10_000) => {
+  const server = await startServer((_request, response) => answer(response));
+  const kubeconfig = JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name: 'a', cluster: { server: server.origin, 'insecure-skip-tls-verify': true } }],
+    users: [{ name: 'a', user: { token: SECRET } }],
+    contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
+    'current-context': 'a',
+  });
+  const cluster = connect({ kubeconfig, context: null, environment: {}, userAgent: 'test', proxyFor: () => null });
+  if (!cluster.ok) throw new Error(cluster.problem.message);
+  const options: EndpointOptions = {
+    web: { url: `${server.origin}/ours`, headers: [['X-Key', SECRET]], ca: null },
+    http: createHttp({ environment: {} }),
+    cluster: cluster.value,
+    clock: { now: () => TO },
+    timeoutMs,
+  };
+  return { ...server, options };
+};

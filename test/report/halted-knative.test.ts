@@ -1,0 +1,27 @@
+import { describe, expect, test } from 'vitest';
+import { haltedLines } from '../../src/report/halted.ts';
+import { startRollout } from '../../src/rollout/machine/start.ts';
+import type { Rollout } from '../../src/rollout/model/rollout.ts';
+import { aPlan } from '../rollout/plan.ts';
+import { target } from '../routers/ksvc.ts';
+
+const halted = (changes: Partial<Rollout>): string =>
+  haltedLines({ ...startRollout(aPlan({ target }), 0), phase: 'halted', ...changes }).join('\n');
+
+describe('a release to Knative that halted', () => {
+  test('on its way back names the revision that serves, and warns of the latest one', () => {
+    const text = halted({ reopensAs: 'rolling-back' });
+
+    expect(text).toContain('`checkout-00007` is the copy to rely on');
+    expect(text).toContain('do not let its traffic follow the latest one');
+    expect(text).toContain('kubectl -n shop get services.serving.knative.dev checkout -o yaml');
+    expect(text).not.toMatch(/Deployment|kubectl.*deployment/);
+  });
+
+  test('past the point of no return says that the new one serves everybody', () => {
+    const text = halted({ reopensAs: 'promoting', committedAt: 1 });
+
+    expect(text).toContain('`checkout-00008` serves everybody, by its name');
+    expect(text).toContain('`command: promote`');
+  });
+});

@@ -1,0 +1,103 @@
+import { describe, expect, test } from 'vitest';
+import type { Conduct, Until } from '../../../src/rollout/model/spec.ts';
+import { strategy } from '../../../src/rules/workload/strategy.ts';
+import { PODS } from '../../rollout/plan.ts';
+import { deployment } from '../../workloads/deployment/world.ts';
+import { type Around, findAround, marksOf } from '../around.ts';
+
+const found = (stable: ReturnType<typeof deployment>, around: Around = {}) =>
+  findAround(strategy, { stable, spec: { readyTimeoutMs: 60_000 }, ...around });
+
+const rolling = (maxUnavailable: unknown, maxSurge: unknown, replicas: number) =>
+  deployment({ replicas, spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable, maxSurge } } } });
+
+const RECREATE = deployment({ spec: { strategy: { type: 'Recreate' } } });
+const seconds = (spec: Record<string, unknown>) => deployment({ spec });
+
+describe('the strategy of stable', () => {
+  test.each([
+    ['Recreate', RECREATE, 'Recreate'],
+    ['all pods at once', rolling('100%', 1, 3), 'maxUnavailable'],
+    ['a number as large as the replicas', rolling(3, 1, 3), 'maxUnavailable'],
+    ['the only pod, because nothing may surge', rolling('25%', 0, 1), 'maxUnavailable'],
+  ])('is refused when it takes %s, and may be allowed while the canary has all traffic', (_, stable, name) => {
+    const [finding, ...others] = found(stable);
+
+    expect(others).toEqual([]);
+    expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy', allow: name });
+    expect(finding?.message).toContain('The canary has all traffic then, but');
+  });
+
+  test.each([
+    ['the router cannot give the canary all traffic', { abilities: PODS }],
+    ['stable is updated at the last weight', { promoteAt: 'last-step' }],
+  ] as const)('may not be allowed where %s', (_, plan) => {
+    for (const stable of [RECREATE, rolling('100%', 0, 3)]) {
+      const [finding] = found(stable, { plan });
+
+      expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy' });
+      expect(finding?.allow).toBeUndefined();
+      expect(finding?.message).not.toContain('all traffic');
+    }
+  });
+
+  test.each([
+    [4_990, 'error'],
+    [5_000, 'warning'],
+  ])('may take every pod only where the canary has as many: at a last weight of %i, %s', (weight, severity) => {
+    const steps = [{ weight }] as never;
+
+    expect(found(rolling(1, 1, 1), { plan: { abilities: PODS, steps } })).toMatchObject([{ severity }]);
+  });
+
+  test.each([
+    ['a quarter of one, rounded down', rolling('25%', '25%', 1)],
+    ['all but one', rolling(2, 0, 3)],
+    ['the defaults', deployment({ replicas: 1, spec: { strategy: {} } })],
+  ])('is accepted when it takes %s', (_, stable) => {
+    expect(found(stable)).toEqual([]);
+  });
+});
+
+describe('the time that pods have to become available', () => {
+  test('is refused where minReadySeconds takes all of it', () => {
+    const [finding] = found(seconds({ minReadySeconds: 60, progressDeadlineSeconds: 600 }));
+
+    expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy' });
+    expect(finding?.message).toBe(
+      'Deployment shop/checkout could never have new pods in time: minReadySeconds is 1 min, and `ready-timeout` is 1 min.',
+    );
+    expect(finding?.allow).toBeUndefined();
+  });
+
+  test('is warned of where minReadySeconds takes more than half of it', () => {
+    const [finding] = found(seconds({ minReadySeconds: 40 }));
+
+    expect(finding?.severity).toBe('warning');
+    expect(finding?.message).toContain('leaves new pods 20 s to start');
+    expect(found(seconds({ minReadySeconds: 30 }))).toEqual([]);
+  });
+
+  test('is the shorter of progressDeadlineSeconds and `ready-timeout`, and that is told', () => {
+    const [finding, ...others] = found(seconds({ progressDeadlineSeconds: 45 }));
+
+    expect(others).toEqual([]);
+    expect(finding?.severity).toBe('warning');
+    expect(finding?.message).toContain('gives up on new pods after 45 s (progressDeadlineSeconds)');
+    expect(found(seconds({ progressDeadlineSeconds: 60 }))).toEqual([]);
+  });
+
+  test('is not told of the usual deadline where a long `ready-timeout` is for somebody else to update stable', () => {
+    const ending = (until: Until | null) => ({ readyTimeoutMs: 900_000, conduct: { until } as Conduct });
+    const spec = ending({ kind: 'promotion' });
+
+    expect(found(seconds({ progressDeadlineSeconds: 600 }), { spec })).toEqual([]);
+    expect(found(seconds({ progressDeadlineSeconds: 120 }), { spec })).toHaveLength(1);
+    expect(found(seconds({ progressDeadlineSeconds: 600 }), { spec: ending(null) })).toHaveLength(1);
+  });
+});
+
+test('a history of no earlier version is told, since a rollback needs one', () => {
+  expect(marksOf(found(seconds({ revisionHistoryLimit: 0 })))).toEqual(['warning unsafe-strategy']);
+  expect(found(seconds({ revisionHistoryLimit: 1 }))).toEqual([]);
+});

@@ -1,0 +1,89 @@
+import { expect, test } from 'vitest';
+import { deploymentOf } from '../../../../src/workloads/deployment/read/shape.ts';
+import { leftBehind } from '../../../../src/workloads/deployment/version/warnings.ts';
+import { deployment, resolveIn, service } from '../world.ts';
+
+const HTTP = service('checkout', { app: 'checkout' });
+
+const warnings = (image: string, initImage: string): readonly string[] => {
+  const spec = { initContainers: [{ name: 'migrate', image: initImage }] };
+  const { findings, target } = resolveIn([deployment({ podSpec: spec }), HTTP], {
+    images: [{ container: null, image }],
+  });
+  expect(target).not.toBeNull();
+  return findings.map(({ severity, message, advice }) => `${severity} ${message} ${advice}`);
+};
+
+test('a container that would stay with the old image of what is released is told with the lines to write', () => {
+  expect(warnings('app:2', 'docker.io/library/app:1')).toEqual([
+    expect.stringMatching(
+      /^warning .*"migrate" keeps docker.io\/library\/app:1.*\nimage: \|\n {2}app=IMAGE\n {2}migrate=IMAGE$/,
+    ),
+  ]);
+  expect(warnings('app:2', 'app:2')).toEqual([]);
+  expect(warnings('app:2', 'app-tools:1')).toEqual([]);
+});
+
+test('a worker of the same build is told with what releases it, and what serves users is not', () => {
+  const worker = deployment({ name: 'worker', podSpec: { containers: [{ name: 'jobs', image: 'app:1' }] } });
+  const tenant = { name: 'other-tenant', labels: { app: 'other-tenant' } };
+  const served = [deployment(tenant), service('other-tenant', tenant.labels)];
+  const { findings } = resolveIn([deployment(), HTTP, worker, ...served]);
+
+  expect(findings).toMatchObject([
+    {
+      severity: 'warning',
+      advice: expect.stringContaining(
+        `kubectl -n shop set image deployment/worker jobs="$(kubectl -n shop get deployment/checkout -o jsonpath='{.spec.template.spec.containers[?(@.name=="app")].image}')"`,
+      ),
+    },
+  ]);
+});
+
+test('many workers share one warning, which says how many have no command in it', () => {
+  const many = Array.from({ length: 12 }, (_, index) =>
+    deployment({ name: `worker-${index}`, labels: { app: `worker-${index}` } }),
+  );
+  const [found, ...others] = resolveIn([deployment(), HTTP, ...many]).findings;
+
+  expect(others).toEqual([]);
+  expect(found?.message).toContain('12 Deployments of shop run the image');
+  expect(found?.advice?.match(/^kubectl /gm)).toHaveLength(10);
+  expect(found?.advice).toContain('# and 2 more');
+});
+
+test('a worker that only tells its metrics is told too: no Service leads to it', () => {
+  const { findings } = resolveIn([deployment(), HTTP, deployment({ name: 'worker', labels: { app: 'worker' } })]);
+
+  expect(findings).toMatchObject([{ message: expect.stringContaining('Deployment shop/worker runs the image') }]);
+});
+
+test.each(['app', 'app:latest', 'ghcr.io:443/acme/app:main'])('%s says of no build which it is', (image) => {
+  expect(warnings(image, 'tools:1')).toMatchObject([expect.stringContaining('a tag that usually moves')]);
+});
+
+test('a digest does, whatever tag stands before it', () => {
+  expect(warnings(`app:latest@sha256:${'0'.repeat(64)}`, 'tools:1')).toEqual([]);
+});
+
+const running = (app: string, migrate: string) =>
+  deploymentOf(
+    deployment({
+      podSpec: { containers: [{ name: 'app', image: app }], initContainers: [{ name: 'migrate', image: migrate }] },
+    }),
+  );
+
+test.each([
+  ['app:2', 'app:latest', 'init container "migrate" gets app:latest'],
+  ['app:1', 'app:latest', 'init container "migrate" gets app:latest'],
+  ['app:2', 'app:0', 'init container "migrate" gets app:0'],
+  ['app:1', 'app:2', 'container "app" keeps app:1'],
+])('a manifest with %s and the init container %s warns of the one that differs', (app, migrate, named) => {
+  expect(leftBehind(running('app:1', 'app:1'), running(app, migrate).containers)).toMatchObject([
+    { severity: 'warning', message: expect.stringContaining(named) },
+  ]);
+});
+
+test('a manifest that gives both containers the same image has no warning', () => {
+  expect(leftBehind(running('app:1', 'app:1'), running('app:2', 'app:2').containers)).toEqual([]);
+});
