@@ -23,10 +23,10 @@ import { startStack } from '../e2e/stack/stack.ts';
 import { defineRoutes, startPlanes } from '../e2e/suites/routers/definitions.ts';
 import { argo } from './rivals/argo.ts';
 import { withOurJudge } from './rivals/beside.ts';
-import { type Contender, type Installed, type Judged, RPS } from './rivals/contender.ts';
+import { type Analysed, type Contender, type Installed, RPS } from './rivals/contender.ts';
 import { flagger } from './rivals/flagger.ts';
 import { watchMachine } from './rivals/machine.ts';
-import { byDefault, withMirror, withScrape, withStore } from './rivals/ours.ts';
+import { byDefault, withMirror, withScrape, withVendor } from './rivals/ours.ts';
 import { goalsOf, KINDS, type Kind, lineOf, type Result, tableOf } from './rivals/results.ts';
 import { startUsers, type Users } from './rivals/users.ts';
 
@@ -36,7 +36,7 @@ const CONTENDERS: readonly Contender[] = [
   argo(2),
   ...[flagger, argo(10)].map(withOurJudge),
   byDefault,
-  withStore,
+  withVendor,
   withScrape,
   withMirror,
 ];
@@ -101,18 +101,18 @@ const openLanes = async (context: Context, { contenders }: Options, number: numb
 };
 
 /** The verdict on a version, and what users saw of it until a while after. */
-interface Judging {
+interface AnalysisInput {
   /** Resolves with the verdict. */
   readonly verdict: Promise<unknown>;
   readonly result: Promise<Result>;
 }
 
-const judge = ({ contender, installed, users }: Lane, kind: Kind, turn: number): Judging => {
+const judge = ({ contender, installed, users }: Lane, kind: Kind, turn: number): AnalysisInput => {
   const version = `${kind.key}${turn}${kind.tag}`;
   const lostBefore = users.lost();
   const verdict = installed
     .release(version)
-    .catch((error): Judged => ({ verdict: 'no verdict', reason: String(error) }));
+    .catch((error): Analysed => ({ verdict: 'no verdict', reason: String(error) }));
   const settle = async (): Promise<Result> => {
     const judged = await verdict;
     await sleep(SETTLE_MS);

@@ -6,13 +6,13 @@ import { OUTPUTS } from '../src/config/inputs/outputs.ts';
 import type { Permission } from '../src/kube/objects/objects.ts';
 import { mergePermissions, OWN_PERMISSIONS, roleYaml } from '../src/kube/objects/rbac.ts';
 import type { TrafficRouter } from '../src/ports/traffic-router.ts';
-import { METRIC_SOURCES } from '../src/providers/index.ts';
-import { STORES } from '../src/providers/vendors/index.ts';
+import { METRICS_PROVIDERS } from '../src/providers/index.ts';
+import { VENDORS } from '../src/providers/vendors/index.ts';
 import { REASONS } from '../src/rollout/model/reason.ts';
 import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
 import { REFUSED_ROUTES } from '../src/routers/refused.ts';
 import { replicas } from '../src/routers/replicas.ts';
-import { CHECKS } from '../src/rules/index.ts';
+import { CLUSTER_RULES } from '../src/rules/index.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
 import { roomsPicture } from './rooms.ts';
 import { fewRoutersTable, ROUTER_TABLES, refusedRoutes, routersTable } from './router-tables.ts';
@@ -70,7 +70,7 @@ const ROUTERS_IN_ROLE: readonly TrafficRouter[] = [gatewayApi, replicas];
 const permissions = (): readonly Permission[] =>
   mergePermissions([
     ...OWN_PERMISSIONS,
-    ...[deploymentWorkload, ...ROUTERS_IN_ROLE, ...CHECKS].flatMap((adapter) => adapter.permissions),
+    ...[deploymentWorkload, ...ROUTERS_IN_ROLE, ...CLUSTER_RULES].flatMap((adapter) => adapter.permissions),
   ]);
 
 /** What a right is for stands above its line, once for all that follow with the same purpose. */
@@ -88,13 +88,13 @@ const role = (): string => {
 const sources = (): string =>
   table(
     ['Source, by its input', 'Reads'],
-    METRIC_SOURCES.map(({ name, title }) => [code(name), title]),
+    METRICS_PROVIDERS.map(({ name, title }) => [code(name), title]),
   );
 
 const stores = (): string =>
   table(
     ['`store`', '`bucket`', '`delay`', 'Queries in one request', 'Further settings'],
-    STORES.map(({ name, bucketMs, delayMs, perRequest, settings }) => [
+    VENDORS.map(({ name, bucketMs, delayMs, perRequest, settings }) => [
       `[${code(name)}](${name}.md)`,
       `${bucketMs / 1000}s`,
       `${delayMs / 1000}s`,
@@ -108,7 +108,7 @@ const verdicts = (): string => table(['Verdict', 'The sentence in the report'], 
 const checks = (): string =>
   table(
     ['What is in the cluster', 'What the rollout does', 'Refused as', 'What lets it go on'],
-    CHECKS.flatMap(({ rows }) => rows).map(({ found, handling, code: reason, override }) => [
+    CLUSTER_RULES.flatMap(({ rows }) => rows).map(({ found, handling, code: reason, override }) => [
       found,
       handling,
       reason === null ? '' : code(reason),

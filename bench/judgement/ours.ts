@@ -3,7 +3,7 @@ import { inForce, relearnt } from '../../src/analysis/learning.ts';
 import { noClumps, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
 import { type EvidenceSpec, judge, MIN_FAILURES, ODDS, settingsOf } from '../../src/analysis/verdict.ts';
 import { clockStands } from '../../src/rollout/machine/step-gate.ts';
-import type { Calibration, PlannedJudgement } from '../../src/rollout/model/plan.ts';
+import type { Calibration, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
 import type { MetricVerdict, Rollout, Stream, Tally } from '../../src/rollout/model/rollout.ts';
 import { type Ending, INTERVAL, WEIGHTS, weightOf } from './ramp.ts';
 import type { Random } from './random.ts';
@@ -28,7 +28,7 @@ export const ERRORS: EvidenceSpec = {
 };
 
 /** What preflight plans, with the defaults of the inputs. */
-const planned = (calibration: Calibration): PlannedJudgement => ({
+const planned = (calibration: Calibration): PlannedAnalysis => ({
   ...ODDS.balanced,
   minFailures: MIN_FAILURES,
   minRequests: MIN_REQUESTS,
@@ -121,10 +121,10 @@ const taught = (stream: Stream, { pods }: Traffic, calibration: Calibration): St
 const UNHEARD: MetricVerdict = { kind: 'pending', odds: null, explanation: '' };
 
 /** Within a step, below the odds that hold it, the judge lets the clock run whatever it says: most of the time goes there. */
-const isQuiet = ({ held, stream }: Progress, { holdOdds }: PlannedJudgement, settings: EvidenceSettings): boolean =>
+const isQuiet = ({ held, stream }: Progress, { holdOdds }: PlannedAnalysis, settings: EvidenceSettings): boolean =>
   held + TICK < INTERVAL && oddsOf(stream.evidence, settings) < holdOdds;
 
-const verdictOf = ({ stream, inStep, step, suspected }: Progress, judgement: PlannedJudgement): MetricVerdict => {
+const verdictOf = ({ stream, inStep, step, suspected }: Progress, judgement: PlannedAnalysis): MetricVerdict => {
   const [verdict] = judge([{ spec: ERRORS, state: { streams: [stream], step: inStep, failuresByPod: {} } }], {
     judgement,
     subject: 'canary',

@@ -5,7 +5,7 @@ import { MOTO_VERSION, type Moto, startMoto } from '../../e2e/stack/moto.ts';
 import { jwtOf, oidcVariables, ROLE, SUBJECT } from '../../sandbox/clouds.ts';
 import type { Http } from '../../src/ports/http.ts';
 import { elementIn, formTo } from '../../src/providers/auth/exchange.ts';
-import { createLogins } from '../../src/providers/auth/index.ts';
+import { createAuthenticators } from '../../src/providers/auth/index.ts';
 import { signed } from '../../src/providers/auth/sigv4.ts';
 import { createHttp } from '../../src/util/http/http.ts';
 import { startServer } from '../../test/util/http/server.ts';
@@ -69,7 +69,7 @@ const jobOf = ({ url }: Moto, service: string, role: string | null, environment:
   const time = { ahead: 0 };
   const masked: string[] = [];
   const clock = { now: () => Date.now() + time.ahead };
-  const logins = createLogins({
+  const logins = createAuthenticators({
     http: createHttp({ environment: {} }),
     clock,
     environment,

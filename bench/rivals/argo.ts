@@ -3,12 +3,12 @@ import { imageOf, service } from '../../e2e/harness/objects.ts';
 import { type Context, openShop } from '../../e2e/harness/shop.ts';
 import { PROMETHEUS_URL } from '../../e2e/stack/settings.ts';
 import {
+  type Analysed,
   APP,
   appIn,
   applyAll,
   COURSE,
   type Contender,
-  type Judged,
   setImage,
   type Verdict,
   within,
@@ -107,7 +107,7 @@ const verdictOf = (rollout: unknown): Verdict | null => {
   return isHealthy(rollout) ? 'promoted' : null;
 };
 
-const release = async (context: Context, namespace: string, version: string): Promise<Judged> => {
+const release = async (context: Context, namespace: string, version: string): Promise<Analysed> => {
   const path = pathOf(namespace);
   const before = textAt(await context.kube.get(path), 'status', 'currentPodHash');
   await setImage(context, path, imageOf(APP, version));

@@ -33,7 +33,7 @@ export const appIn = (namespace: string): KubeObject =>
 /** `no verdict`: none within the time a release may take. */
 export type Verdict = 'promoted' | 'rolled-back' | 'no verdict';
 
-export interface Judged {
+export interface Analysed {
   readonly verdict: Verdict;
   /** Why, as far as it is told. */
   readonly reason: string;
@@ -46,7 +46,7 @@ export interface Installed {
   /** How they ask, where it is not through Traefik. */
   readonly sender?: Sender;
   /** Releases the version with this tag and waits for the verdict. */
-  release(version: string): Promise<Judged>;
+  release(version: string): Promise<Analysed>;
 }
 
 /** Who judges. */

@@ -3,12 +3,12 @@ import { paths } from '../../e2e/harness/kube.ts';
 import { imageOf } from '../../e2e/harness/objects.ts';
 import { type Context, openShop } from '../../e2e/harness/shop.ts';
 import {
+  type Analysed,
   APP,
   appIn,
   applyAll,
   COURSE,
   type Contender,
-  type Judged,
   setImage,
   type Verdict,
   within,
@@ -49,7 +49,7 @@ const VERDICTS: Readonly<Record<string, Verdict>> = { Succeeded: 'promoted', Fai
 const phaseOf = async ({ kube }: Context, namespace: string): Promise<string> =>
   textAt(await kube.get(`/apis/flagger.app/v1beta1/namespaces/${namespace}/canaries/${APP}`), 'status', 'phase');
 
-const release = async (context: Context, namespace: string, version: string): Promise<Judged> => {
+const release = async (context: Context, namespace: string, version: string): Promise<Analysed> => {
   await setImage(context, `${paths.deployments(namespace)}/${APP}`, imageOf(APP, version));
   const phase = (): Promise<string> => phaseOf(context, namespace);
   // The phase of the release before stands until this one is noticed.

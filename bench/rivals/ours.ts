@@ -4,7 +4,7 @@ import { type Context, openShop, releaseInputs, type Shop } from '../../e2e/harn
 import { createHttpSender } from '../../e2e/stack/senders.ts';
 import { PORT } from '../../e2e/stack/settings.ts';
 import type { Plane } from '../../e2e/suites/routers/case.ts';
-import { APP, appIn, COURSE, type Contender, type Judged } from './contender.ts';
+import { type Analysed, APP, appIn, COURSE, type Contender } from './contender.ts';
 
 const METRICS = `
 - name: errors
@@ -12,7 +12,7 @@ const METRICS = `
   failures: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}
 `;
 
-export const release = async (context: Context, shop: Shop, version: string, more: Inputs): Promise<Judged> => {
+export const release = async (context: Context, shop: Shop, version: string, more: Inputs): Promise<Analysed> => {
   const inputs = {
     ...releaseInputs(shop, imageOf(APP, version), APP),
     metrics: METRICS,
@@ -44,7 +44,7 @@ const contender = (name: string, key: string, more: Inputs): Contender => ({
 export const byDefault = contender('ours, by default', 'ours', {});
 
 /** On Prometheus alone. */
-export const withStore = contender('ours, from Prometheus', 'ours-store', { scrape: 'off' });
+export const withVendor = contender('ours, from Prometheus', 'ours-store', { scrape: 'off' });
 
 /** And with the pods themselves as the source; the history is still Prometheus'. */
 export const withScrape = contender('ours, with scrape', 'ours-scrape', { scrape: `:${PORT.farmMetrics}/metrics` });

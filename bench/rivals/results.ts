@@ -1,7 +1,7 @@
 import { median } from '../../e2e/harness/statistics.ts';
 import { aligned } from '../../e2e/harness/table.ts';
-import type { Contender, Judged } from './contender.ts';
-import type { Seen } from './users.ts';
+import type { Analysed, Contender } from './contender.ts';
+import type { ObjectCache } from './users.ts';
 
 /** What is released. */
 export interface Kind {
@@ -18,7 +18,7 @@ export const KINDS: readonly Kind[] = [
 ];
 
 /** One release by one contender. */
-export interface Result extends Judged, Seen {
+export interface Result extends Analysed, ObjectCache {
   readonly contender: Contender;
   readonly kind: Kind;
   /** Requests that no pod answered while it went on. */

@@ -4,7 +4,7 @@ import type { LoadReport } from '../../e2e/stack/tally.ts';
 import { type Installed, RPS } from './contender.ts';
 
 /** What the users of one version saw. */
-export interface Seen {
+export interface ObjectCache {
   readonly answers: number;
   readonly failed: number;
   /** From the first request that it answered to the last, in ms. */
@@ -12,7 +12,7 @@ export interface Seen {
 }
 
 export interface Users {
-  of(version: string): Seen;
+  of(version: string): ObjectCache;
   /** Requests so far that no pod answered: refused by the proxy, or broken off. */
   lost(): number;
   end(): Promise<LoadReport>;

@@ -7,8 +7,8 @@ import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { deploymentOf } from '../../sandbox/stores/counting.ts';
 import { startStandIn } from '../../sandbox/stores/index.ts';
 import { storeInputs } from '../../sandbox/stores/usages.ts';
-import type { CountStore } from '../../src/ports/count-provider.ts';
-import { STORES } from '../../src/providers/vendors/index.ts';
+import type { CountProvider } from '../../src/ports/count-provider.ts';
+import { VENDORS } from '../../src/providers/vendors/index.ts';
 import { startStore } from '../waits/store.ts';
 
 export interface Opened {
@@ -66,7 +66,7 @@ const web = async ({ traffic }: Sandbox): Promise<Opened> => {
   return { inputs: { metrics }, pastMs: 5_000, asked: () => asked, stop: () => server.close() };
 };
 
-const ofStore = ({ name, bucketMs, delayMs }: CountStore): Way => {
+const ofStore = ({ name, bucketMs, delayMs }: CountProvider): Way => {
   const recorded = join(import.meta.dirname, `../../test/providers/vendors/recorded/${name}.json`);
   return {
     name: `\`store: ${name}\``,
@@ -109,7 +109,7 @@ export const WAYS: readonly Way[] = [
   },
   { name: '`scrape`', tests: SCRAPE, triedOn: 'kube-apiserver', age: '1 s', open: scrape },
   { name: '`scrape-router`', tests: SCRAPE, triedOn: 'Traefik', age: '1 s', open: 'not measured' },
-  ...STORES.map(ofStore),
+  ...VENDORS.map(ofStore),
   { name: '`url`', tests: ['test/providers/web/conformance', 'web'], triedOn: '*stand-in*', age: '2 s', open: web },
   {
     name: '`external`',

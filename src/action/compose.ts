@@ -14,22 +14,22 @@ import { connect } from '../kube/client/cluster.ts';
 import { shortHash } from '../kube/objects/fencing-tokens.ts';
 import { openReceivers } from '../notifiers/notify.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { OpenRollout, Store } from '../ports/state-store.ts';
-import { createLogins } from '../providers/auth/index.ts';
+import type { OpenRollout, StateStore } from '../ports/state-store.ts';
+import { createAuthenticators } from '../providers/auth/index.ts';
 import { createSources } from '../providers/index.ts';
 import { PRESETS } from '../providers/presets/index.ts';
-import { readingAhead } from '../providers/scrape/direct/index.ts';
+import { withDirectScrape } from '../providers/scrape/direct/index.ts';
 import { withEndpoints } from '../providers/web/index.ts';
 import { createJournal, type Journal } from '../rollout/model/journal.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import { type ClusterMark, createClusterMark } from '../rollout/reconciler/cluster-id.ts';
-import type { Means } from '../rollout/reconciler/context.ts';
+import { type ClusterId, createClusterId } from '../rollout/reconciler/cluster-id.ts';
+import type { Dependencies } from '../rollout/reconciler/context.ts';
 import { type FanOut, fanOut } from '../rollout/reconciler/reporting.ts';
-import { createStore } from '../rollout/state/state-store.ts';
+import { createStateStore } from '../rollout/state/state-store.ts';
 import { jobWatchdog } from '../rollout/watchdog/index.ts';
 import { routers } from '../routers/index.ts';
 import { REFUSED_ROUTES } from '../routers/refused.ts';
-import { CHECKS } from '../rules/index.ts';
+import { CLUSTER_RULES } from '../rules/index.ts';
 import { systemClock } from '../util/clock.ts';
 import { createHttp } from '../util/http/http.ts';
 import { proxyFor } from '../util/http/proxy.ts';
@@ -45,7 +45,7 @@ interface Named {
   readonly cluster?: string;
 }
 
-export interface Shell {
+export interface Reporting {
   readonly journal: Journal;
   readonly reporters: Reporters;
   readonly reports: FanOut;
@@ -55,7 +55,7 @@ export interface Shell {
   readonly github: GitHubClient | null;
   /** Whoever makes the job wait for GitHub says so here. */
   readonly waits: Waits;
-  readonly clusterMark: ClusterMark;
+  readonly clusterMark: ClusterId;
   readonly fleet: Fleet;
   /** The name of the cluster in reports; nothing where it has none. */
   readonly named: Named;
@@ -85,13 +85,13 @@ const reportSettingsOf = (run: Process, settings: Settings, asked: Asked | null,
   };
 };
 
-export const shellOf = (run: Process, settings: Settings, asked: Asked | null): Shell => {
+export const reportingOf = (run: Process, settings: Settings, asked: Asked | null): Reporting => {
   const { context, log } = run;
   const waits = createWaits();
   const github =
     settings.githubToken === null ? null : createClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits });
   const warn = (text: string): void => log.warning(text);
-  const clusterMark = createClusterMark();
+  const clusterMark = createClusterId();
   const named: Named = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
   const reportSettings = reportSettingsOf(run, settings, asked, named);
   const outbox = createOutbox({
@@ -149,13 +149,13 @@ export const connectTo = (run: Process, settings: Settings, holder: string): Ret
 };
 
 /** All that a job works with: everything in the world that it can reach. */
-export const meansOf = (
+export const dependenciesOf = (
   run: Process,
-  shell: Shell,
+  shell: Reporting,
   asked: Asked,
   cluster: Cluster,
   ids: { readonly holder: string; readonly rolloutId: string },
-): Means => {
+): Dependencies => {
   shell.clusterMark.connected(cluster);
   shell.fleet.connected(cluster);
   return {
@@ -163,7 +163,7 @@ export const meansOf = (
     cluster,
     routers,
     refused: REFUSED_ROUTES,
-    checks: CHECKS,
+    checks: CLUSTER_RULES,
     workload: WORKLOADS.find(({ name }) => name === asked.workload) ?? deploymentWorkload,
     workloads: WORKLOADS,
     // From the inputs, never from the saved state: more people may be able to write that.
@@ -185,7 +185,7 @@ export const meansOf = (
   };
 };
 
-const workflowsOf = ({ context, environment }: Process, { github }: Shell): Pick<Means, 'workflows'> => {
+const workflowsOf = ({ context, environment }: Process, { github }: Reporting): Pick<Dependencies, 'workflows'> => {
   const { apiUrl, repository } = context;
   if (github === null || repository === null) return {};
   const serverUrl = environment['GITHUB_SERVER_URL'] ?? 'https://github.com';
@@ -195,8 +195,8 @@ const workflowsOf = ({ context, environment }: Process, { github }: Shell): Pick
   };
 };
 
-const sourceOf = ({ environment }: Process, { sources }: Asked, cluster: Cluster): Means['source'] => {
-  const { credentialEnds, ...ways } = createLogins({
+const sourceOf = ({ environment }: Process, { sources }: Asked, cluster: Cluster): Dependencies['source'] => {
+  const { credentialEnds, ...ways } = createAuthenticators({
     http: createHttp({ environment }),
     clock: systemClock,
     environment,
@@ -204,12 +204,12 @@ const sourceOf = ({ environment }: Process, { sources }: Asked, cluster: Cluster
     mask,
   });
   const source = createSources(sources, { ...ways, cluster, clock: systemClock });
-  const rest = source && readingAhead(source, sources, { cluster, clock: systemClock });
+  const rest = source && withDirectScrape(source, sources, { cluster, clock: systemClock });
   return { ...withEndpoints(rest, { ...ways, web: sources.web, cluster, clock: systemClock }), credentialEnds };
 };
 
-export const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): Store =>
-  createStore({
+export const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): StateStore =>
+  createStateStore({
     cluster,
     namespace,
     deployment,

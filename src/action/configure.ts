@@ -12,7 +12,7 @@ import { typedInput } from '../config/typed-inputs.ts';
 import { unlessFollowed } from '../config/unless-followed.ts';
 import { groupOf } from '../kube/objects/objects.ts';
 import { PRESET_NAMES } from '../providers/presets/index.ts';
-import { STORES } from '../providers/vendors/index.ts';
+import { VENDORS } from '../providers/vendors/index.ts';
 import type { Issue } from '../rollout/model/outcome.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { routeKinds } from '../routers/index.ts';
@@ -79,7 +79,7 @@ export const CATALOGUE: Catalogue = {
     ...WORDS_INSTEAD,
   ],
   presets: PRESET_NAMES,
-  stores: STORES,
+  stores: VENDORS,
 };
 
 /** What is wrong for a release of our own may be right for one that an engine carries out: the cluster tells which it is. */

@@ -5,10 +5,10 @@ import { NO_METRICS } from '../config/release/followed.ts';
 import type { Settings } from '../config/settings.ts';
 import { finishFollowed, orSteered } from '../external/commands.ts';
 import type { Following } from '../external/context.ts';
-import { ENGINES } from '../external/controllers/index.ts';
+import { CONTROLLERS } from '../external/controllers/index.ts';
 import { withFollowed } from '../external/overview.ts';
 import { orFollowed } from '../external/release.ts';
-import { engineNotes } from '../external/release-note.ts';
+import { releaseNotesCodec } from '../external/release-note.ts';
 import { runOf } from '../github/context.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import { misconfigured } from '../rollout/model/rejection.ts';
@@ -16,7 +16,7 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { fanOut } from '../rollout/reconciler/reporting.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
-import { shellOf } from './compose.ts';
+import { reportingOf } from './compose.ts';
 import { configureAs } from './configure.ts';
 import { type SavedState, saveRun } from './runner/state.ts';
 import type { Process } from './start.ts';
@@ -33,7 +33,7 @@ const tell = async (run: Process, settings: Settings, asked: Spec | ControlSpec,
   };
   // Receivers are told by the job's own shell, and a warning about their variables is no trouble of GitHub.
   const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
-  const shell = shellOf({ ...run, environment, log: { ...run.log, warning } }, settings, asked);
+  const shell = reportingOf({ ...run, environment, log: { ...run.log, warning } }, settings, asked);
   shell.clusterMark.connected(told.cluster);
   shell.fleet.connected(told.cluster);
   const reports = fanOut(
@@ -56,8 +56,8 @@ const followingOf = (
   settings: Settings,
   { spec, cluster }: Pick<Release | Control, 'spec' | 'cluster'>,
 ): Pick<Following, 'engines' | 'notes' | 'run' | 'began' | 'tell'> => ({
-  engines: ENGINES,
-  notes: engineNotes,
+  engines: CONTROLLERS,
+  notes: releaseNotesCodec,
   run: runOf(run.context),
   began: (namespace, { deployment, id }) =>
     saveRun({ target: { namespace, deployment }, rolloutId: id, holder: FOLLOWS, finished: false }),

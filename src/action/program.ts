@@ -2,7 +2,7 @@ import type { Release } from '../commands/release.ts';
 import type { Control } from '../commands/steer.ts';
 import { NO_METRICS } from '../config/release/followed.ts';
 import type { Settings } from '../config/settings.ts';
-import { type Asker, findAsker, mayNotRelease } from '../github/actor.ts';
+import { type Actor, findActor, mayNotRelease } from '../github/actor.ts';
 import { fitsRollout } from '../github/chatops.ts';
 import { openThread, type Thread } from '../github/command-reply.ts';
 import { resolveContext, runOf } from '../github/context.ts';
@@ -23,7 +23,7 @@ import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { listOpen } from '../rollout/state/open-rollouts.ts';
 import { systemClock } from '../util/clock.ts';
-import { connectTo, meansOf, type Shell, shellOf, storeOf, token } from './compose.ts';
+import { connectTo, dependenciesOf, type Reporting, reportingOf, storeOf, token } from './compose.ts';
 import { askedIn, configure, configureAgain, isMigration, withInputs } from './configure.ts';
 import { control, finisherOf, releaseOrFollow } from './dispatch.ts';
 import { annotate } from './runner/annotations.ts';
@@ -46,7 +46,7 @@ const runMain = async (run: Process): Promise<number> => {
   if (isMigration(run)) return (await import('./migrate.ts')).migrate(run);
   const read = configure(run);
   const asked = askedIn(read);
-  const shell = shellOf(run, read.settings, asked);
+  const shell = reportingOf(run, read.settings, asked);
   // That one is true only once it is known that no engine judges the canary.
   for (const warning of read.warnings) if (warning !== NO_METRICS) run.log.warning(warning);
   if ('control' in read)
@@ -58,10 +58,10 @@ const runMain = async (run: Process): Promise<number> => {
   return conclude(run, shell, ended, asked);
 };
 
-const releaseOrReject = async (run: Process, shell: Shell, spec: Spec, settings: Settings): Promise<Released> => {
+const releaseOrReject = async (run: Process, shell: Reporting, spec: Spec, settings: Settings): Promise<Released> => {
   const { github, waits } = shell;
   if (spec.command === 'rollback') {
-    const asker = await findAsker(run.context, github, spec.command);
+    const asker = await findActor(run.context, github, spec.command);
     if (!('ok' in asker)) return answered(run, shell, spec.command, rejection(asker.refused.code, asker.refused.text));
   }
   const context = await waits.during(async () => withPullRequest(github, await resolveContext(github, run.context)));
@@ -74,7 +74,7 @@ const releaseOrReject = async (run: Process, shell: Shell, spec: Spec, settings:
   return releaseOrFollow(run, settings, releaseOf({ ...run, context }, shell, spec, cluster.value, ids));
 };
 
-const threadOf = (run: Process, shell: Shell, word: string): Thread => {
+const threadOf = (run: Process, shell: Reporting, word: string): Thread => {
   const warn = (text: string): void => run.log.warning(text);
   return openThread({
     ...shell.named,
@@ -87,15 +87,15 @@ const threadOf = (run: Process, shell: Shell, word: string): Thread => {
 };
 
 /** What was refused before anything was proven is answered too, where a comment asked for it. */
-const answered = async (run: Process, shell: Shell, word: string, outcome: Outcome): Promise<Released> => {
+const answered = async (run: Process, shell: Reporting, word: string, outcome: Outcome): Promise<Released> => {
   if (word !== 'run' && word !== 'plan') await shell.waits.during(() => threadOf(run, shell, word).conclude(outcome));
   return released(outcome);
 };
 
-const releaseOf = (run: Process, shell: Shell, spec: Spec, cluster: Cluster, ids: Ids): Release => {
+const releaseOf = (run: Process, shell: Reporting, spec: Spec, cluster: Cluster, ids: Ids): Release => {
   const target = { namespace: spec.namespace ?? cluster.defaultNamespace, deployment: spec.deployment };
   return {
-    ...meansOf(run, shell, spec, cluster, ids),
+    ...dependenciesOf(run, shell, spec, cluster, ids),
     spec,
     run: { ...runOf(run.context), ...shell.fleet.kept },
     rolloutId: ids.rolloutId,
@@ -108,7 +108,7 @@ const releaseOf = (run: Process, shell: Shell, spec: Spec, cluster: Cluster, ids
 // --- commands -----------------------------------------------------------------
 
 /** A command on open rollouts: proven first, when it came by a comment, and answered there. */
-const command = async (run: Process, shell: Shell, spec: ControlSpec, settings: Settings): Promise<Released> => {
+const command = async (run: Process, shell: Reporting, spec: ControlSpec, settings: Settings): Promise<Released> => {
   const thread = threadOf(run, shell, spec.command);
   const ended = await commanded(run, shell, spec, settings, () => thread.seen());
   await shell.waits.during(() => thread.conclude(ended.outcome));
@@ -117,13 +117,13 @@ const command = async (run: Process, shell: Shell, spec: ControlSpec, settings: 
 
 const commanded = async (
   run: Process,
-  shell: Shell,
+  shell: Reporting,
   spec: ControlSpec,
   settings: Settings,
   proven: () => void,
 ): Promise<Released> => {
   const github = shell.github && patient(shell.github, run.cancelled, run.log.headline);
-  const asker = await findAsker(run.context, github, spec.command);
+  const asker = await findActor(run.context, github, spec.command);
   if (!('ok' in asker)) return released(rejection(asker.refused.code, asker.refused.text));
   proven();
   const ids = newIds();
@@ -135,13 +135,13 @@ const commanded = async (
 
 const controlOf = (
   run: Process,
-  shell: Shell,
+  shell: Reporting,
   spec: ControlSpec,
   cluster: Cluster,
   ids: Ids,
-  { by, comment }: Asker,
+  { by, comment }: Actor,
 ): Control => ({
-  ...meansOf(run, shell, spec, cluster, ids),
+  ...dependenciesOf(run, shell, spec, cluster, ids),
   spec,
   by,
   commandId: comment?.id ?? ids.rolloutId,
@@ -158,7 +158,7 @@ const WORTH_TELLING_MS = 1_000;
 /** Reports, outputs and exit code. Nothing here can change what happened. */
 const conclude = async (
   run: Process,
-  shell: Shell,
+  shell: Reporting,
   { outcome, pods }: Released,
   asked: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
 ): Promise<number> => {
@@ -182,7 +182,7 @@ const conclude = async (
 };
 
 /** What has no story to tell line by line is on the console as a whole: the plan, and why a rollout was refused. */
-const showText = ({ log }: Process, outcome: Outcome, { named }: Shell): void => {
+const showText = ({ log }: Process, outcome: Outcome, { named }: Reporting): void => {
   if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.length === 0)) return;
   log.block(
     outcome.kind === 'planned' ? 'the plan' : 'what was found',
@@ -231,13 +231,16 @@ const finishRollout = async (run: Process): Promise<number> => {
   const read = configureAgain(run);
   const asked = askedIn(read);
   if (asked === null) return 1;
-  const shell = shellOf(run, read.settings, asked);
+  const shell = reportingOf(run, read.settings, asked);
   const cluster = connectTo(run, read.settings, saved.holder);
   if (!cluster.ok) {
     run.log.error(cluster.problem.message);
     return 1;
   }
-  const input = { ...meansOf(run, shell, asked, cluster.value, saved), store: storeOf(cluster.value, saved.target) };
+  const input = {
+    ...dependenciesOf(run, shell, asked, cluster.value, saved),
+    store: storeOf(cluster.value, saved.target),
+  };
   const giveUpAt = systemClock.now() + POST_MS;
   // A signal must not end it early: what is left to do here is what a cancel asks for.
   const ended = await Promise.race([

@@ -25,7 +25,7 @@ export interface Bounds {
 }
 
 /** Canary requests that one look should have, so that a bad release is seen by the first, and the weights that are sensible. */
-const REQUESTS_A_LOOK = 20;
+const REQUESTS_PER_POLL = 20;
 const LEAST_FIRST: BasisPoints = 100;
 const MOST_FIRST: BasisPoints = 500;
 const HALF_A_PERCENT: BasisPoints = 50;
@@ -45,7 +45,7 @@ const firstWeight = (outlook: Outlook, scene: Scene, { granularity }: Bounds): A
   const [first, second] = scene.steps;
   if (granularity === null || first === undefined) return null;
   const perLook = (outlook.requestsPerSecond * scene.sampleMs) / 1000;
-  const share = Math.min(MOST_FIRST, Math.max(LEAST_FIRST, (10_000 * REQUESTS_A_LOOK) / perLook));
+  const share = Math.min(MOST_FIRST, Math.max(LEAST_FIRST, (10_000 * REQUESTS_PER_POLL) / perLook));
   const unit = Math.max(granularity, HALF_A_PERCENT);
   const weight = Math.ceil(share / unit) * unit;
   if (weight >= (second?.share ?? 1) * 10_000) return null;

@@ -1,4 +1,4 @@
-import type { Calibration, PlannedJudgement } from '../rollout/model/plan.ts';
+import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import type { PodTick } from './history.ts';
@@ -22,7 +22,7 @@ export interface Course {
   readonly steps: readonly { readonly ms: Ms }[];
   /** Time between two samples: the length of a cell. */
   readonly sampleMs: Ms;
-  readonly judgement: PlannedJudgement;
+  readonly judgement: PlannedAnalysis;
 }
 
 /** The past in cells as long as the time between two samples. */

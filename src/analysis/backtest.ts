@@ -1,4 +1,4 @@
-import type { PlannedJudgement } from '../rollout/model/plan.ts';
+import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import {
@@ -16,7 +16,7 @@ import { addTallies, addTick, type Evidence, NO_EVIDENCE } from './evidence.ts';
 import { type Bench, type Case, judge, ODDS, settingsOf } from './verdict.ts';
 
 /** What would have become of releases of nothing new. */
-export type Placebo =
+export type Backtest =
   /** `pods`: one pod has nobody to be compared with. `short`: not one window with traffic on a pod and on the others. */
   | { readonly kind: 'impossible'; readonly why: 'pods' | 'short' }
   | {
@@ -48,7 +48,7 @@ export const TOLERATED_ALARMS = 1 / 30;
  * Replays the judge on stable's past: each pod in turn as the canary against the others, in windows as long as the plan,
  * one after another, the last ending where the past does. Where the plan is longer than the past, its first part.
  */
-export const replayPlacebo = (past: readonly PastMetric[], course: Course): Placebo => {
+export const runBacktest = (past: readonly PastMetric[], course: Course): Backtest => {
   const grid = gridOf(past, course);
   if (grid === null) return { kind: 'impossible', why: 'short' };
   if (grid.pods.length < 2) return { kind: 'impossible', why: 'pods' };
@@ -207,7 +207,7 @@ const remedies = ({ grid, past, course, alarms, releases }: Alarms): readonly Re
   const [name = ''] = Object.entries(counts(alarms.flatMap(({ loud }) => loud))).sort(([, a], [, b]) => b - a)[0] ?? [];
   const loudest = past.find(({ spec }) => spec.name === name);
   if (loudest === undefined) return [];
-  const left = (change: (one: PastMetric) => PastMetric, judgement: PlannedJudgement = course.judgement): number => {
+  const left = (change: (one: PastMetric) => PastMetric, judgement: PlannedAnalysis = course.judgement): number => {
     const metrics = past.map((one) => (one === loudest ? change(one) : one));
     return alarms.filter(({ trial }) => replay(grid, metrics, { ...course, judgement }, trial).rolledBack).length;
   };

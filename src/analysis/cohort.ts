@@ -25,7 +25,7 @@ const SHOWN: MetricVerdict = {
 const nextBlock = (stream: Stream): Stream => ({ ...stream, pending: { stable: null, canary: null } });
 
 /** Chosen users differ from the others whatever version they have: only what no choice of people explains is a verdict. */
-export const judgeCohort = (spec: MetricSpec | undefined, metric: MetricState): MetricState => {
+export const analyseCohort = (spec: MetricSpec | undefined, metric: MetricState): MetricState => {
   const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
   if (spec?.kind !== 'counted' || canary === null || stable === null) return { ...metric, verdict: SHOWN };
   if (!isTotalFailure(canary, stable))

@@ -1,5 +1,5 @@
 import type { Reading } from '../rollout/model/readings.ts';
-import type { ArmSeen, Doubt, MetricState, Tally } from '../rollout/model/rollout.ts';
+import type { ArmStatus, Doubt, MetricState, Tally } from '../rollout/model/rollout.ts';
 import type { Series } from '../rollout/model/sample.ts';
 import type { Signals } from '../rollout/model/signals.ts';
 import type { Arm, Ms } from '../util/units.ts';
@@ -67,7 +67,7 @@ export interface CountingScope {
   /** The requests of the action's own checks. */
   readonly checks?: OwnChecks | undefined;
   readonly update?: Update | null;
-  readonly seen: ArmSeen | null;
+  readonly seen: ArmStatus | null;
   /** When the look behind `seen` was begun. */
   readonly seenAt: Ms;
   readonly now: Ms;
@@ -233,7 +233,7 @@ const livesAfter = (metric: MetricState, falls: Falls, { arm, seen }: CountingSc
  * The life that the counters of each pod belong to, from a look that read pods: the newest as long as nothing of the pod
  * was counted, and from then on the one that it was counted in.
  */
-export const withLives = (metric: MetricState, arm: Arm, lives: ArmSeen['lives']): MetricState => {
+export const withLives = (metric: MetricState, arm: Arm, lives: ArmStatus['lives']): MetricState => {
   if (lives === null || metric.streams.length === 0) return metric;
   const known = Object.entries(lives).flatMap(([pod, life]) => {
     const key = lifeKey(arm, pod);

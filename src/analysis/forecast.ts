@@ -2,29 +2,29 @@ import type { Calibration, Plan } from '../rollout/model/plan.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
 import { type Advice, adviceOn } from './advice.ts';
-import { type Placebo, replayPlacebo } from './backtest.ts';
+import { type Backtest, runBacktest } from './backtest.ts';
 import type { PastMetric } from './backtest-grid.ts';
 import { AHEAD_MS } from './direct-scrape.ts';
 import { podTicks } from './history.ts';
 import { type Cost, costOfTotalFailure, type Outlook, type Scene, type Sight, sightsIn } from './power.ts';
-import { awaitedStore } from './providers/planned-buckets.ts';
+import { awaitedProvider } from './providers/planned-buckets.ts';
 import { heldAtLeast } from './query-windows.ts';
 import { ofUsers } from './user-history.ts';
 import { calibrationOf, type EvidenceSpec } from './verdict.ts';
 
 /** What stable's past tells about a plan: how often it would have cried wolf, and what it can see. */
-export interface Foresight {
+export interface Forecast {
   /** How far back was asked for. */
   readonly askedMs: Ms;
   /** In the plan's order, those judged on evidence. */
-  readonly metrics: readonly MetricForesight[];
+  readonly metrics: readonly MetricForecast[];
   /** null: no metric has a past. */
-  readonly placebo: Placebo | null;
+  readonly placebo: Backtest | null;
   /** On the first metric that decides and has a past. */
   readonly advice: readonly Advice[];
 }
 
-export type MetricForesight = { readonly name: string; readonly dryRun: boolean } & (
+export type MetricForecast = { readonly name: string; readonly dryRun: boolean } & (
   | {
       readonly kind: 'unknown';
       /**
@@ -72,10 +72,10 @@ interface Read {
 }
 
 /**
- * `samples`: what `MetricSource.history` answered of stable over `askedMs`. null: no metric of the plan is judged on
+ * `samples`: what `MetricsProvider.history` answered of stable over `askedMs`. null: no metric of the plan is judged on
  * evidence, so there is nothing to foresee.
  */
-export const foresee = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Foresight | null => {
+export const foresee = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
   const judged = plan.metrics.filter((metric) => metric.kind !== 'measured');
   if (judged.length === 0) return null;
   const scene = sceneOf(plan);
@@ -85,14 +85,14 @@ export const foresee = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Fo
   const { granularity, unit } = plan.abilities;
   return {
     askedMs,
-    metrics: read.map((one, index): MetricForesight => {
+    metrics: read.map((one, index): MetricForecast => {
       const { name, dryRun } = judged[index] ?? { name: '', dryRun: false };
       return { name, dryRun, ...('past' in one ? one.known : one) };
     }),
     placebo:
       known.length === 0
         ? null
-        : replayPlacebo(
+        : runBacktest(
             known.map(({ past }) => past),
             { steps: scene.steps, sampleMs: plan.timings.sampleMs, judgement: scene.judgement },
           ),
@@ -120,11 +120,11 @@ const sceneOf = (plan: Plan): Scene => ({
 
 /** Beside quicker sources a store's pace is taken for all: rather too slow than promised too much. */
 const storeScene = (plan: Plan): Partial<Scene> => {
-  const store = awaitedStore({ ...plan, metrics: plan.metrics.filter(({ kind }) => kind === 'counted') });
+  const store = awaitedProvider({ ...plan, metrics: plan.metrics.filter(({ kind }) => kind === 'counted') });
   return store === null ? {} : { sampleMs: store.bucketMs, scrapeMs: store.bucketMs, delayMs: store.delayMs };
 };
 
-type Unknown = Extract<MetricForesight, { readonly kind: 'unknown' }>;
+type Unknown = Extract<MetricForecast, { readonly kind: 'unknown' }>;
 
 const unknown = (why: Unknown['why']): Pick<Unknown, 'kind' | 'why'> => ({ kind: 'unknown', why });
 

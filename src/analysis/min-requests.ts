@@ -1,5 +1,5 @@
 // Whether a step has had enough requests to pass.
-import type { PlannedJudgement } from '../rollout/model/plan.ts';
+import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { MetricState, MetricVerdict } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatCount, formatDuration } from '../util/format.ts';
@@ -14,7 +14,7 @@ interface Counted {
 }
 
 interface Step {
-  readonly judgement: PlannedJudgement;
+  readonly judgement: PlannedAnalysis;
   readonly subject: Arm;
   readonly step?: number;
   readonly isLast: boolean;

@@ -2,7 +2,7 @@ import type { Finding } from '../rollout/model/reason.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 
 /** Stores of one pod whose points may alternate in a series, each with a clock of its own. */
-const MOST_STORES = 3;
+const MOST_PROVIDERS = 3;
 /** With fewer changes nothing is concluded. */
 const FEWEST_CHANGES = 8;
 
@@ -16,7 +16,7 @@ const FEWEST_CHANGES = 8;
 export const isNoCounter = ({ points }: Pick<Series, 'points'>): boolean => {
   if (points.length <= FEWEST_CHANGES) return false;
   const values = points.map(([, value]) => value);
-  const keeps = Array.from({ length: MOST_STORES }, (_, index) => index + 1).every((apart) =>
+  const keeps = Array.from({ length: MOST_PROVIDERS }, (_, index) => index + 1).every((apart) =>
     keepsFalling(values, apart),
   );
   return keeps && !isOfProcesses(values);
@@ -64,7 +64,7 @@ export const notCounted = (sample: Sample | null | undefined): 'requests' | 'fai
 const hasWorkers = ({ points }: Series): boolean =>
   [1, 2].every((apart) => {
     const falls = points.filter(([, value], index) => value < (points[index - apart]?.[1] ?? 0)).length;
-    return falls >= Math.max(MOST_STORES, points.length / 8);
+    return falls >= Math.max(MOST_PROVIDERS, points.length / 8);
   });
 
 /** Worker processes that share one metrics port each answer a scrape with their own counters. */

@@ -14,7 +14,7 @@ const BLOCKS_MS = [5_000, 30_000, 60_000] as const;
 const CLEAR = 3;
 const TRIFLE = 0.05;
 
-export interface Unevenness {
+export interface OverdispersionEstimate {
   readonly phi: number;
   readonly tolerance: number;
 }
@@ -39,7 +39,7 @@ type Group = readonly Cell[];
  * With one pod, or none named, blocks of time are compared instead. Clumps and shared troubles look the same then: phi
  * is safe but may be larger than needed, and judgement slower.
  */
-export const unevenness = (ticks: readonly PodTick[], canaryPods: number): Unevenness => {
+export const unevenness = (ticks: readonly PodTick[], canaryPods: number): OverdispersionEstimate => {
   const blocks = blockLengths(ticks).map((ms) => inBlocks(ticks, ms));
   const [shortest = []] = blocks;
   if (!isByPod(shortest)) return { phi: clearest(blocks.map((groups) => [groups.map(joined)])), tolerance: TOLERANCE };

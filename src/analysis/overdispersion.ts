@@ -11,7 +11,7 @@ export interface Counts extends Tally {
 }
 
 /** How failures come, learnt while the steps run where stable's past did not tell. Method and numbers: bench/judgement.md. */
-export interface Clumps {
+export interface Overdispersion {
   /** What the evidence is divided by now. */
   readonly phi: number;
   /** Of the reference, one for each of VIEWS. */
@@ -50,16 +50,16 @@ const ERRORS = { seen: 1, longer: 2, margin: 0.5 } as const;
 
 const NO_VIEW: View = { split: NO_SPLIT, block: 0, open: [] };
 
-export const noClumps = ({ phi }: Calibration): Clumps => ({ phi, views: [], failures: 0, bursts: 0 });
+export const noClumps = ({ phi }: Calibration): Overdispersion => ({ phi, views: [], failures: 0, bursts: 0 });
 
-export const withSubject = (clumps: Clumps, counts: readonly Counts[]): Clumps => {
+export const withSubject = (clumps: Overdispersion, counts: readonly Counts[]): Overdispersion => {
   const failing = counts.filter(({ failures }) => failures > 0);
   const failures = failing.reduce((sum, one) => sum + one.failures, clumps.failures);
   return { ...clumps, failures, bursts: clumps.bursts + failing.length };
 };
 
 /** `counts`: oldest first. `scrapeMs`: no block is shorter, or no two pods would be in one. */
-export const withReference = (clumps: Clumps, counts: readonly Counts[], scrapeMs: Ms): Clumps => ({
+export const withReference = (clumps: Overdispersion, counts: readonly Counts[], scrapeMs: Ms): Overdispersion => ({
   ...clumps,
   views: VIEWS.map((how, index) => viewed(clumps.views[index] ?? NO_VIEW, how, counts, Math.max(BLOCK_MS, scrapeMs))),
 });
@@ -91,14 +91,14 @@ const withCells = (split: Split, cells: View['open']): Split =>
       );
 
 /** Without what grows with the number of pods: for a state that is saved. */
-export const closed = (clumps: Clumps): Clumps => ({
+export const closed = (clumps: Overdispersion): Overdispersion => ({
   ...clumps,
   views: clumps.views.map(({ split, block, open }) => ({ split: withCells(split, open), block, open: [] })),
 });
 
 /** What the reference showed, before the start and since; `trust` from 0, nothing, to 1. */
 export const shownBy = (
-  { views }: Clumps,
+  { views }: Overdispersion,
   calibration: Calibration,
 ): { readonly phi: number; readonly trust: number } => {
   const [short = NO_SPLIT, long = NO_SPLIT, alone = NO_SPLIT] = views.map(({ split, open }) => withCells(split, open));
@@ -116,7 +116,7 @@ export const shownBy = (
  * With 5 % of the traffic the first clump of all is the canary's in one release of 20, and nothing of stable can excuse it
  * yet. So until stable has failed a few times, what a pod of the canary failed at once is taken for one clump.
  */
-export const phiOf = (clumps: Clumps, calibration: Calibration): number => {
+export const phiOf = (clumps: Overdispersion, calibration: Calibration): number => {
   const { phi, trust } = shownBy(clumps, calibration);
   const burst = clumps.failures / Math.max(1, clumps.bursts);
   const isSpotless = trust === 0 && clumps.views.every(({ open }) => open.every(([, { failures }]) => failures === 0));

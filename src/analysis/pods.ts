@@ -1,4 +1,4 @@
-import type { PlannedJudgement } from '../rollout/model/plan.ts';
+import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { PodHealth } from '../rollout/model/pod-health.ts';
 import type { PodsState, Troubles, Watched } from '../rollout/model/pods-state.ts';
 import { formatCount } from '../util/format.ts';
@@ -26,7 +26,7 @@ export const NO_PODS: PodsState = {
 const countOf = ({ restarts, unready }: Troubles): number => restarts + unready;
 
 /** A pod counts from when it was first seen ready: many restart while they wait for a sidecar or a database. */
-const withLook = (before: Troubles, seen: readonly PodHealth[]): Troubles => {
+const withObservation = (before: Troubles, seen: readonly PodHealth[]): Troubles => {
   const known = new Map(before.pods.map((pod) => [pod.name, pod]));
   const pods: Watched[] = [];
   let { restarts, unready, end } = before;
@@ -63,7 +63,7 @@ export const foldPods = (
   share: number,
   at: Ms,
 ): PodsState => {
-  const [stable, canary] = [withLook(state.stable, seen.stable), withLook(state.canary, seen.canary)];
+  const [stable, canary] = [withObservation(state.stable, seen.stable), withObservation(state.canary, seen.canary)];
   const [mine, theirs] = [state.canary.pods.length, state.stable.pods.length];
   const part = Math.max(share, mine / Math.max(1, mine + theirs));
   const subject = { requests: part * EXPOSURE, failures: countOf(canary) - countOf(state.canary) };
@@ -90,7 +90,7 @@ export const podsText = ({ canary, stable }: PodsState): string | null =>
 /** Why the canary's pods speak against it; null while they do not. */
 export const podsVerdict = (
   state: PodsState,
-  { rollbackOdds, minFailures }: Pick<PlannedJudgement, 'rollbackOdds' | 'minFailures'>,
+  { rollbackOdds, minFailures }: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures'>,
 ): string | null => {
   if (countOf(state.canary) < minFailures) return null;
   const looping =

@@ -1,4 +1,4 @@
-import type { Calibration, PlannedJudgement } from '../rollout/model/plan.ts';
+import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { addTick, type Evidence, frozenLimit, NO_EVIDENCE } from './evidence.ts';
@@ -17,7 +17,7 @@ export interface Outlook {
 export interface Scene {
   /** `share`: the canary's part of all requests, 0 to 1. */
   readonly steps: readonly { readonly share: number; readonly ms: Ms }[];
-  readonly judgement: PlannedJudgement;
+  readonly judgement: PlannedAnalysis;
   /** Time between two samples, and between two scrapes. */
   readonly sampleMs: Ms;
   readonly scrapeMs: Ms;

@@ -23,7 +23,7 @@ export const reachOf = (query: string): Reach => {
 };
 
 /** Index of a step, or the return of the traffic to the updated stable. */
-export type Standing = number | 'return';
+export type ControllerStatus = number | 'return';
 
 const scrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>
   Math.min(minWindowMs, (count * minWindowMs) / 4 + STORED_MS);
@@ -39,14 +39,14 @@ export const shortestWindow = (plan: Plan): Ms => scrapes(plan, 2);
  * shows decides about all of them. In between it may begin up to one scrape earlier, as the increments do that a counted
  * metric counts for a step; not where the weight is new pods, of which there is no earlier point.
  */
-const standsAlone = ({ steps, abilities }: Plan, standing: Standing): boolean =>
+const standsAlone = ({ steps, abilities }: Plan, standing: ControllerStatus): boolean =>
   standing === 'return' || standing <= 0 || standing === steps.length - 1 || abilities.unit === 'pods';
 
 /**
  * How long a weight has to stand before a query tells something of it: until each pod was scraped, or twice where a rate is
  * taken over the window. Within the interval there is no hurry: the more a window holds, the less of it is chance.
  */
-export const firstAsked = (plan: Plan, standing: Standing, query: string): Ms => {
+export const firstAsked = (plan: Plan, standing: ControllerStatus, query: string): Ms => {
   const { minWindowMs } = plan.timings;
   const reach = reachOf(query);
   if (reach === 'range') return minWindowMs;
@@ -66,7 +66,7 @@ export interface Needed {
 }
 
 /** null: only time tells, as where the query has a range of its own. */
-export const neededOf = (plan: Plan, standing: Standing, query: string): Needed | null => {
+export const neededOf = (plan: Plan, standing: ControllerStatus, query: string): Needed | null => {
   const reach = reachOf(query);
   if (reach === 'range') return null;
   // A point that is as old as the weight shows nothing of it.
@@ -77,11 +77,11 @@ export const neededOf = (plan: Plan, standing: Standing, query: string): Needed 
   return { points: isAlone ? 2 : 1, leastMs, isAlone };
 };
 
-const tellsAfter = (plan: Plan, standing: Standing, metric: MetricSpec): Ms =>
+const tellsAfter = (plan: Plan, standing: ControllerStatus, metric: MetricSpec): Ms =>
   metric.kind === 'measured' ? firstAsked(plan, standing, metric.query) : plan.timings.counterMs;
 
 /** How long a weight is held at least when all is well: until every metric that decides can say something of it. */
-export const heldAtLeast = (plan: Plan, standing: Standing): Ms => {
+export const heldAtLeast = (plan: Plan, standing: ControllerStatus): Ms => {
   const least = standing === 'return' ? plan.timings.returnMs : (plan.steps[standing]?.intervalMs ?? 0);
   const deciding = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
   return Math.max(least, toldAfter(plan, standing), ...deciding.map((metric) => tellsAfter(plan, standing, metric)));

@@ -51,7 +51,7 @@ interface Threshold {
   readonly isCertain: boolean;
 }
 
-interface Means {
+interface Dependencies {
   readonly route: string;
   readonly requests: number;
   readonly subject: number;
@@ -60,7 +60,7 @@ interface Means {
   readonly variance: number;
 }
 
-const meansOf = (profile: Counts, route: string): Means => {
+const dependenciesOf = (profile: Counts, route: string): Dependencies => {
   const requests = countIn(profile, REQUESTS, route);
   const [mine, theirs] = [(what: string): string => what, ofReference].map((named) => {
     const mean = (what: string): number => countIn(profile, named(what), route) / requests;
@@ -74,9 +74,9 @@ const meansOf = (profile: Counts, route: string): Means => {
   return { route, requests, subject: mine?.mean ?? 0, reference: theirs?.mean ?? 0, variance };
 };
 
-const overall = (routes: readonly Means[]): Means => {
+const overall = (routes: readonly Dependencies[]): Dependencies => {
   const requests = routes.reduce((sum, one) => sum + one.requests, 0);
-  const mean = (of: (one: Means) => number): number =>
+  const mean = (of: (one: Dependencies) => number): number =>
     routes.reduce((sum, one) => sum + (one.requests / requests) * of(one), 0);
   const variance = mean((one) => (one.requests / requests) * one.variance);
   return {
@@ -90,9 +90,9 @@ const overall = (routes: readonly Means[]): Means => {
 
 const slowerMean = (profile: Counts, { factor, least, isCertain }: Threshold, byRoute: boolean): Slowdown | null => {
   const routes = routesIn(profile)
-    .map((route) => meansOf(profile, route))
+    .map((route) => dependenciesOf(profile, route))
     .filter(({ requests }) => requests > 0);
-  const isSlower = ({ requests, subject, reference, variance }: Means): boolean => {
+  const isSlower = ({ requests, subject, reference, variance }: Dependencies): boolean => {
     const needed = Math.max(least, (factor - 1) * reference);
     const surely = subject - reference - CERTAIN.errors * Math.sqrt(variance);
     return subject - reference >= needed && (!isCertain || (requests >= FEWEST && surely >= needed / 2));

@@ -72,7 +72,7 @@ const checked = (limit: number, { measurements, failedInAll, why, subject }: Mea
 };
 
 /** Verdict of a step from its measurements so far. */
-export const judgeMeasured = (spec: MeasuredSpec, seen: Measurements): MetricVerdict => {
+export const analyseMeasured = (spec: MeasuredSpec, seen: Measurements): MetricVerdict => {
   if (spec.failedChecks !== null) return checked(spec.failedChecks, seen);
   if (seen.failed > spec.failureLimit) {
     const tolerated =

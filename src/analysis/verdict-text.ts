@@ -1,4 +1,4 @@
-import type { Calibration, PlannedJudgement } from '../rollout/model/plan.ts';
+import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
 import type { CountedSpec, LatencySpec } from '../rollout/model/spec.ts';
 import { formatCount, formatNumber, formatRatio } from '../util/format.ts';
@@ -29,7 +29,7 @@ export interface Case {
 
 /** What is the same for all metrics of one look. */
 export interface Bench {
-  readonly judgement: PlannedJudgement;
+  readonly judgement: PlannedAnalysis;
   readonly subject: Arm;
   /** Steps of the plan, or of the return to stable. */
   readonly steps: number;

@@ -1,4 +1,4 @@
-import type { Calibration, PlannedJudgement } from '../rollout/model/plan.ts';
+import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
 import { ceilingOdds, type Evidence, type EvidenceSettings, loudestStart, NO_EVIDENCE, oddsOf } from './evidence.ts';
 import { unexcused } from './learning.ts';
@@ -46,7 +46,7 @@ export const settingsOf = (
 
 const UNCALIBRATED: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
-export const calibrationOf = ({ metrics }: PlannedJudgement, name: string): Calibration =>
+export const calibrationOf = ({ metrics }: PlannedAnalysis, name: string): Calibration =>
   (Object.hasOwn(metrics, name) ? metrics[name] : undefined) ?? UNCALIBRATED;
 
 /**

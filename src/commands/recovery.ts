@@ -1,7 +1,7 @@
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import { imagesAsked, manifestHash } from '../kube/objects/manifest.ts';
-import type { SavedRollout, Store } from '../ports/state-store.ts';
+import type { SavedRollout, StateStore } from '../ports/state-store.ts';
 import { canBeUndone, isAtDeploy } from '../rollout/machine/commands.ts';
 import { cannotEndThere, isAtGate, untilText } from '../rollout/machine/gates.ts';
 import type { Command } from '../rollout/model/command.ts';
@@ -12,18 +12,18 @@ import { refused, rejection } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { isRerun, isSameRun, repeats } from '../rollout/model/run-order.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import type { Means } from '../rollout/reconciler/context.ts';
-import { driveToEnd, type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import type { Dependencies } from '../rollout/reconciler/context.ts';
+import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Held, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import type { Ms } from '../util/units.ts';
 import { olderRunWarning, overtaken } from './overtaken.ts';
 
-export interface Earlier extends Means {
+export interface Recovery extends Dependencies {
   readonly spec: Pick<
     Spec,
     'command' | 'images' | 'manifest' | 'deployment' | 'workload' | 'lockWaitMs' | 'onExpired' | 'conduct'
   >;
-  readonly store: Store;
+  readonly store: StateStore;
   readonly run: Run;
   /** Tells this run's request to go on from every other. */
   readonly commandId: string;
@@ -43,7 +43,7 @@ const WAIT_PAUSE_MS = 2_000;
  * State and Lease are read before anything else. A rollout that somebody drives rejects this run, or is
  * waited for; one that nobody drives is taken up when it is the same release, else brought to its end first.
  */
-export const settleEarlier = async (input: Earlier, subject: Subject): Promise<Settled> => {
+export const recoverOpenRollout = async (input: Recovery, subject: Subject): Promise<Settled> => {
   const until = input.clock.now() + input.spec.lockWaitMs;
   for (;;) {
     const settled = await settleOnce(input, subject);
@@ -63,7 +63,7 @@ const openText = (rollout: Rollout): string =>
 const ended = (outcome: Outcome): Settled => ({ kind: 'ended', released: released(outcome) });
 
 const settleOnce = async (
-  input: Earlier,
+  input: Recovery,
   subject: Subject,
 ): Promise<Settled | { readonly kind: 'held'; readonly held: Held }> => {
   const found = await input.store.load(AbortSignal.timeout(LOAD_MS));
@@ -89,13 +89,13 @@ const settleOnce = async (
   if (taken.kind !== 'taken') return ended(rejection('lock-held', taken.why, subject));
   const { namespace, deployment } = taken.rollout.plan.target;
   input.locked({ namespace, deployment });
-  const driven = await driveToEnd(input, taken.context, taken.rollout, taken.first);
+  const driven = await reconcileToEnd(input, taken.context, taken.rollout, taken.first);
   if (isOver(input, taken.rollout, driven)) return { kind: 'ended', released: driven };
   const warning = olderRunWarning(input, taken.rollout.plan.run);
   return warning === null ? FREE : { kind: 'free', warning };
 };
 
-const refusalBy = (input: Earlier, saved: SavedRollout, subject: Subject): Outcome | null => {
+const refusalBy = (input: Recovery, saved: SavedRollout, subject: Subject): Outcome | null => {
   if (saved.kind !== 'rollout' || isSame(input.spec, saved.rollout)) return null;
   return input.spec.command === 'rollback'
     ? rejection('command-refused', openText(saved.rollout), subject)
@@ -103,7 +103,7 @@ const refusalBy = (input: Earlier, saved: SavedRollout, subject: Subject): Outco
 };
 
 /** The same release goes on, unless `on-expired` says otherwise; any other is ended for the one that is to come. */
-const openingFor = (input: Earlier, saved: Rollout): Opening => {
+const openingFor = (input: Recovery, saved: Rollout): Opening => {
   if (!isSame(input.spec, saved)) {
     const text = `a release of ${imagesAsked(input.spec).join(', ') || 'an earlier version'} takes its place`;
     return { why: { code: 'superseded', text, metric: null } };
@@ -128,7 +128,7 @@ export const LOST: Reason = {
 };
 
 /** A run that releases the same again asks for what was left to go on. */
-const resumeBy = ({ run, commandId }: Earlier): Command => ({
+const resumeBy = ({ run, commandId }: Recovery): Command => ({
   name: 'resume',
   rolloutId: null,
   by: run.actor,
@@ -157,23 +157,23 @@ export const isSame = (
 };
 
 /** Whether this run has nothing more to do: the rollout was its own, or it stopped where a person is needed. */
-const isOver = (input: Earlier, taken: Rollout, { outcome }: Released): boolean => {
+const isOver = (input: Recovery, taken: Rollout, { outcome }: Released): boolean => {
   if (outcome.kind !== 'finished' || input.cancelled.aborted) return true;
   const { phase } = outcome.rollout;
   if (phase === 'halted' || phase === 'left') return true;
   return isSame(input.spec, taken) && (taken.phase !== 'rolling-back' || phase === 'promoted');
 };
 
-const say = ({ clock, log }: Earlier, text: string): void =>
+const say = ({ clock, log }: Recovery, text: string): void =>
   log({ at: clock.now(), group: 'lock', level: 'info', text });
 
-const sayWatching = (input: Earlier, { runUrl, by }: Held): void =>
+const sayWatching = (input: Recovery, { runUrl, by }: Held): void =>
   say(
     input,
     `another rollout holds the lock (${runUrl ?? by}); if it gives no sign of life for half a minute, it is taken over`,
   );
 
-const sayWaiting = (input: Earlier, { runUrl, by, step }: Held, until: Ms): void =>
+const sayWaiting = (input: Recovery, { runUrl, by, step }: Held, until: Ms): void =>
   say(
     input,
     `waiting for another rollout (${runUrl ?? by}${step === null ? '' : `, ${step}`}), ${Math.max(0, Math.round((until - input.clock.now()) / 1000))} s at most`,

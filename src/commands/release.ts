@@ -3,8 +3,8 @@ import { isMoving } from '../kube/objects/image-name.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
 import type { Permission } from '../kube/objects/objects.ts';
-import { storeName } from '../kube/objects/state-name.ts';
-import type { Store } from '../ports/state-store.ts';
+import { stateName } from '../kube/objects/state-name.ts';
+import type { StateStore } from '../ports/state-store.ts';
 import { plannedFirst } from '../preflight/first-release.ts';
 import { withJobs } from '../preflight/jobs.ts';
 import { planDetails } from '../preflight/plan-details.ts';
@@ -19,18 +19,18 @@ import type { Finding, Reason, ReasonCode } from '../rollout/model/reason.ts';
 import { refused, rejection } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { contextOf, type Means } from '../rollout/reconciler/context.ts';
+import { contextOf, type Dependencies } from '../rollout/reconciler/context.ts';
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';
-import { driveToEnd, type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import type { Ms } from '../util/units.ts';
 import { type FirstReady, firstRelease } from './first-release/create.ts';
 import { settleFirst } from './first-release/resume.ts';
 import { olderRunWarning, overtaken, repeatedRollback } from './overtaken.ts';
-import { lockHeld, settleEarlier } from './recovery.ts';
+import { lockHeld, recoverOpenRollout } from './recovery.ts';
 
 /** Everything one release works with. */
-export interface Release extends Means {
+export interface Release extends Dependencies {
   readonly spec: Spec;
   readonly run: Run;
   readonly rolloutId: string;
@@ -38,7 +38,7 @@ export interface Release extends Means {
   readonly sourcePermissions: readonly Permission[];
   /** What a plan tells of the sources. */
   readonly sourceNotices: readonly Finding[];
-  readonly store: Store;
+  readonly store: StateStore;
 }
 
 /** As long as a rollout under way bears with an API server: it is restarted, or sheds load. */
@@ -71,7 +71,7 @@ export const release = async (input: Release): Promise<Released> => {
 
 const attempt = async (input: Release): Promise<Released> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
-  const settled = await settleEarlier({ ...input, commandId: input.rolloutId }, subjectOf(input, namespace));
+  const settled = await recoverOpenRollout({ ...input, commandId: input.rolloutId }, subjectOf(input, namespace));
   if (settled.kind === 'ended') return settled.released;
   const last = await lastRelease(input, namespace);
   const needless =
@@ -128,7 +128,7 @@ const lock = async (
   if (acquired.kind === 'failed') {
     const finding = problemFinding(
       acquired.problem,
-      `Lease ${namespace}/${storeName(input.spec.deployment)}`,
+      `Lease ${namespace}/${stateName(input.spec.deployment)}`,
       input.cluster.server,
     );
     return { ended: released(refused([finding], subjectOf(input, namespace))) };
@@ -152,7 +152,7 @@ const roll = async (input: Release, ready: Ready, namespace: string, warning: st
   const warnings = warning === null ? found : [warning, ...found];
   for (const text of warnings) input.log({ at: now, group: 'prepare', level: 'warning', text });
   const context = contextOf(input, input.store, ready.plan, ready.router, locked.token);
-  return driveToEnd(input, context, { ...start, warnings });
+  return reconcileToEnd(input, context, { ...start, warnings });
 };
 
 /** There is no such Deployment yet: there is nothing to roll out beside. */
@@ -170,7 +170,7 @@ const FINISH_PAUSE_MS = 3_000;
  * until `giveUpAt`. `nothing`: there was nothing left to do, or another run is at it.
  */
 export const finish = async (
-  input: Means & { readonly store: Store },
+  input: Dependencies & { readonly store: StateStore },
   giveUpAt: Ms,
 ): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
   for (;;) {
@@ -179,7 +179,7 @@ export const finish = async (
       const { rollout, context, first } = taken;
       const now = input.clock.now();
       const cancel = isKept(rollout) ? [{ kind: 'cancel-requested', now, wayBackSent: false } as const] : [];
-      return driveToEnd(input, context, rollout, [...first, ...cancel]);
+      return reconcileToEnd(input, context, rollout, [...first, ...cancel]);
     }
     if (taken.kind !== 'failed') return { kind: 'nothing' };
     if (!taken.canRetry || input.clock.now() >= giveUpAt) return { kind: 'failed', why: taken.why };

@@ -1,6 +1,6 @@
-import { lackingStore } from '../analysis/providers/planned-buckets.ts';
+import { missingProvider } from '../analysis/providers/planned-buckets.ts';
 import { problemFinding } from '../findings/cluster-errors.ts';
-import type { ListOpen, OpenRollout, SavedRollout, Store } from '../ports/state-store.ts';
+import type { ListOpen, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
 import { refusal } from '../rollout/machine/commands.ts';
 import { cannotEndThere } from '../rollout/machine/gates.ts';
 import { reopen } from '../rollout/machine/reopen.ts';
@@ -10,16 +10,16 @@ import { refused as refusedBy, rejection } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { arrivalOf, isOfAnotherRun, isRerun, isSameRun, type RunAttempt, runText } from '../rollout/model/run-order.ts';
 import type { ControlSpec } from '../rollout/model/spec.ts';
-import type { Means } from '../rollout/reconciler/context.ts';
+import type { Dependencies } from '../rollout/reconciler/context.ts';
 import { lacksJobs } from '../rollout/reconciler/jobs.ts';
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';
-import { driveToEnd, type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { lackingInputs } from '../rollout/reconciler/sampling.ts';
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import type { Ms } from '../util/units.ts';
 
 /** Everything a command on open rollouts works with. */
-export interface Control extends Means {
+export interface Control extends Dependencies {
   readonly spec: ControlSpec;
   /** Who asks, and what tells this request from every other. */
   readonly by: string | null;
@@ -27,7 +27,7 @@ export interface Control extends Means {
   readonly rolloutId: string | null;
   /** Why the sender may not steer this rollout; null: they may. A comment is bound to its pull request. */
   readonly mayNotSteer: (rollout: Rollout) => string | null;
-  readonly storeOf: (target: OpenRollout) => Store;
+  readonly storeOf: (target: OpenRollout) => StateStore;
   readonly listOpen: ListOpen;
 }
 
@@ -81,7 +81,7 @@ interface Steer {
   readonly name: CommandName;
   readonly run: RunAttempt;
   readonly target: OpenRollout;
-  readonly store: Store;
+  readonly store: StateStore;
 }
 
 /**
@@ -160,7 +160,7 @@ const whyNotDrive = (steering: Steer, rollout: Rollout): string | null => {
     (isRepeat ? null : cannotEndThere(input.spec.until, rollout));
   if (mayNot !== null) return mayNot;
   const goesOn = name === 'resume' || name === 'promote';
-  const store = goesOn ? lackingStore(rollout.plan, input.spec.sources.store) : null;
+  const store = goesOn ? missingProvider(rollout.plan, input.spec.sources.store) : null;
   if (store !== null) return `nobody drives this rollout, so this job has to, and its metrics need ${store}`;
   const lacking = goesOn ? lackingInputs(input.source, rollout.plan.metrics) : null;
   if (lacking !== null) return `nobody drives this rollout, so this job has to, and its metrics need ${lacking}`;
@@ -251,7 +251,7 @@ const drive = async (steering: Steer, isPending = false): Promise<Released> => {
     return rejectedWith(input, 'lock-held', `another run drives the rollout (${taken.runUrl ?? taken.by})`);
   if (taken.kind !== 'taken') return rejectedWith(input, 'command-refused', taken.why);
   input.locked(target);
-  return driveToEnd(means, taken.context, taken.rollout, taken.first);
+  return reconcileToEnd(means, taken.context, taken.rollout, taken.first);
 };
 
 /** A pause with nobody there to hold it: one look, and it is left paused. */

@@ -1,14 +1,14 @@
-import type { OpenRollout, Store } from '../ports/state-store.ts';
+import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { canBeUndone, refusal } from '../rollout/machine/commands.ts';
 import { failoverFor } from '../rollout/machine/phases/failover.ts';
 import { isOldVersion } from '../rollout/machine/phases/in-place.ts';
 import { reopen } from '../rollout/machine/reopen.ts';
 import type { RolloutEntry } from '../rollout/model/outcome.ts';
 import type { Reason } from '../rollout/model/reason.ts';
-import type { ArmSeen, Rollout } from '../rollout/model/rollout.ts';
+import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
 import { workloadFor } from '../rollout/reconciler/context.ts';
 import { peekArms } from '../rollout/reconciler/peek.ts';
-import { driveToEnd, type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import { LOST } from './recovery.ts';
 import { type Control, entryOf, targetsOf } from './steer.ts';
@@ -69,7 +69,7 @@ const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEnt
   if (taken.kind === 'none') return null;
   if (taken.kind === 'held') return { ...before, lock: 'held', runUrl: taken.runUrl, note: 'a run drives it' };
   if (taken.kind !== 'taken') return { ...before, lock: 'free', note: taken.why, failed: true };
-  const { outcome } = await driveToEnd(means, taken.context, taken.rollout, taken.first);
+  const { outcome } = await reconcileToEnd(means, taken.context, taken.rollout, taken.first);
   const after = outcome.kind === 'finished' ? outcome.rollout : taken.rollout;
   return { ...before, rollout: after, lock: 'free', note: noteOf(after), failed: after.phase === 'halted' };
 };
@@ -106,14 +106,14 @@ const HOTFIX: Reason = {
 };
 
 /** Ready with a version that is neither the old one, nor the released one, nor one that it had at the halt. */
-const isHotfix = ({ plan, observation }: Rollout, stable: ArmSeen | null): boolean => {
+const isHotfix = ({ plan, observation }: Rollout, stable: ArmStatus | null): boolean => {
   if (stable === null || !stable.rolledOut || stable.ready === 0 || stable.isReleased === true) return false;
   const before = observation?.stable;
   return !isOldVersion(plan, stable) && (before?.version ?? before?.template) !== (stable.version ?? stable.template);
 };
 
 /** What a sweep does for a halted promotion: a command that waits, a hotfix, or users without pods. null: nothing. */
-const rescueOf = async (input: Control & { readonly store: Store }, halted: Rollout): Promise<Opening | null> => {
+const rescueOf = async (input: Control & { readonly store: StateStore }, halted: Rollout): Promise<Opening | null> => {
   const pending = await input.store.pending(AbortSignal.timeout(READ_MS));
   const command = pending.kind === 'ok' ? pending.value : null;
   if (command !== null && refusal(reopen(halted, null, input.clock.now()), command) === null) return { why: null };

@@ -1,4 +1,4 @@
-import { COPIED_KINDS, type CopiedKind, type SurroundingsSpec } from '../rollout/model/spec.ts';
+import { type ClusterOptionsSpec, COPIED_KINDS, type CopiedKind } from '../rollout/model/spec.ts';
 import { choiceOf, type Reading, soundOf } from './text/fields.ts';
 import { type Part, piecesOf } from './text/tree.ts';
 import { quote, suggestion } from './text/words.ts';
@@ -7,7 +7,7 @@ import { quote, suggestion } from './text/words.ts';
 const ALLOWED = /^[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
 
 /** What the release is told about the cluster around it. */
-export const readSurroundings = (reading: Reading): SurroundingsSpec => ({
+export const readClusterOptions = (reading: Reading): ClusterOptionsSpec => ({
   allow: listOf(reading, 'allow', (part) => {
     // As a refusal has it in a sentence: `NetworkPolicy "deny-all"`.
     const text = part.text.replace(/^([A-Za-z]+)\s+"?([^"\s]+)"?$/, '$1/$2');

@@ -1,19 +1,19 @@
-import type { StoreSpec } from '../rollout/model/providers-spec.ts';
+import type { ProviderSpec } from '../rollout/model/providers-spec.ts';
 import type { AskedMetric, ImageChange, RouteChoice, Spec, Step } from '../rollout/model/spec.ts';
-import { readSurroundings } from './cluster-options.ts';
-import { readJudgement } from './metrics/analysis.ts';
+import { readClusterOptions } from './cluster-options.ts';
+import { readAnalysis } from './metrics/analysis.ts';
 import { withPodsApart } from './metrics/pods-preset.ts';
 import { readChecks } from './release/checks.ts';
 import { readFirstSeen } from './release/cohort.ts';
 import { readEngine } from './release/followed.ts';
 import { readImages } from './release/images.ts';
 import { readMirror } from './release/mirror.ts';
-import { readConduct, readOthers } from './release/policy.ts';
+import { readOthers, readRolloutPolicy } from './release/policy.ts';
 import { type Catalogue, readRoute } from './release/routes.ts';
 import { readSteps } from './release/steps.ts';
 import { readWatchdog } from './release/watchdog.ts';
 import { choiceOf, durationOf, flagOf, nameOf, type Reading, soundOf } from './text/fields.ts';
-import { readMetricsAndStore } from './vendors/metrics.ts';
+import { readMetricsAndVendor } from './vendors/metrics.ts';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
@@ -24,7 +24,7 @@ export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace'
   readonly splitBy: 'router' | 'replicas';
   readonly steps: readonly Step[] | null;
   readonly metrics: readonly AskedMetric[] | null;
-  readonly store: StoreSpec | null;
+  readonly store: ProviderSpec | null;
 };
 
 export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
@@ -39,7 +39,7 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
     route,
     splitBy,
     steps: readSteps(reading, splitBy),
-    ...withPodsApart({ ...readMetricsAndStore(reading, catalogue), judgement: readJudgement(reading) }),
+    ...withPodsApart({ ...readMetricsAndVendor(reading, catalogue), judgement: readAnalysis(reading) }),
     timeoutMs: durationOf(reading, 'timeout', 300 * MINUTE, SECOND),
     readyTimeoutMs: durationOf(reading, 'ready-timeout', 5 * MINUTE, SECOND),
     drainMs: durationOf(reading, 'drain', 30 * SECOND, 0),
@@ -48,12 +48,12 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
     failOnRollback: flagOf(reading, 'fail-on-rollback'),
     ...readOthers(reading),
     ...readEngine(reading),
-    conduct: readConduct(reading),
+    conduct: readRolloutPolicy(reading),
     watchdog: readWatchdog(reading),
     // Read when it is known which Deployment is meant.
     manifest: null,
     canaryDeployment: nameOf(reading, 'canary-deployment', 'subdomain'),
-    surroundings: readSurroundings(reading),
+    surroundings: readClusterOptions(reading),
     ...readChecks(reading),
     ...firstSeen,
     ...(mirror === null ? {} : { mirror }),

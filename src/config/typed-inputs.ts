@@ -1,5 +1,5 @@
 import { checkMeant, pathsIn } from './check-forms.ts';
-import { numberMeant } from './hints/numbers.ts';
+import { intendedNumber } from './hints/numbers.ts';
 import { inputNamed } from './inputs/inputs.ts';
 import { imagesInJson } from './release/build-output.ts';
 import { parseWithin, parseYaml } from './text/document.ts';
@@ -98,7 +98,7 @@ const typed = ({ key, value: tree }: Entry, item: MapTree): Tree => {
   if (key === 'slo') return asObjective(tree);
   if (tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
   const text = tree.value.trim();
-  const number = NUMBERS.includes(key) ? numberMeant(key, text, item) : null;
+  const number = NUMBERS.includes(key) ? intendedNumber(key, text, item) : null;
   if (number !== null) return { ...tree, value: number, text };
   const flag = FLAGS.includes(key) ? meantOf(text.toLowerCase(), ['true', 'false']) : null;
   return flag === null ? tree : { ...tree, value: flag === 'true', text: flag };

@@ -1,6 +1,6 @@
 import { type KubeObject, type ListRef, listIn, listRef, POD } from '../kube/objects/objects.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { ArmSeen, Observation } from '../rollout/model/observation.ts';
+import type { ArmStatus, Observation } from '../rollout/model/observation.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import { healthOf } from '../rollout/model/pod-health.ts';
 import { weightOnly } from '../rollout/model/traffic.ts';
@@ -11,26 +11,26 @@ import { livesOf } from '../workloads/deployment/read/restarts.ts';
 import { NO_PODS, selectorText } from '../workloads/deployment/read/selectors.ts';
 import { deploymentOf } from '../workloads/deployment/read/shape.ts';
 import { templateHash } from '../workloads/deployment/read/template.ts';
-import type { Look } from './context.ts';
+import type { PollResult } from './context.ts';
 import { imagesIn } from './controllers/shared.ts';
 
 const ARMS: readonly Arm[] = ['stable', 'canary'];
 
-export const ownerIn = (look: Look, arm: Arm): KubeObject | null => look.engine.arms(look)[arm].owner;
+export const ownerIn = (look: PollResult, arm: Arm): KubeObject | null => look.engine.arms(look)[arm].owner;
 
-const listOf = (look: Look, arm: Arm): ListRef => {
+const listOf = (look: PollResult, arm: Arm): ListRef => {
   const owner = ownerIn(look, arm);
   return listRef(POD, look.ref.namespace, owner === null ? NO_PODS : selectorText(deploymentOf(owner).selector));
 };
 
-export const podLists = (look: Look): readonly ListRef[] =>
+export const podLists = (look: PollResult): readonly ListRef[] =>
   ARMS.filter((arm) => ownerIn(look, arm) !== null).map((arm) => listOf(look, arm));
 
 /** Those on their way out may be of the revision before. */
-export const podsIn = (look: Look, arm: Arm): readonly KubeObject[] =>
+export const podsIn = (look: PollResult, arm: Arm): readonly KubeObject[] =>
   listIn(look.seen, listOf(look, arm)).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 
-const armSeen = (look: Look, arm: Arm): ArmSeen | null => {
+const armStatus = (look: PollResult, arm: Arm): ArmStatus | null => {
   const owner = ownerIn(look, arm);
   if (owner === null) return null;
   const { uid, replicas, status, template } = deploymentOf(owner);
@@ -50,7 +50,7 @@ const armSeen = (look: Look, arm: Arm): ArmSeen | null => {
 };
 
 /** The route is the engine's, and is not read. */
-export const observationOf = (look: Look): Observation => ({
+export const observationOf = (look: PollResult): Observation => ({
   at: look.at,
   asked: weightOnly(0),
   traffic: null,
@@ -60,13 +60,13 @@ export const observationOf = (look: Look): Observation => ({
   verification: null,
   progress: null,
   restored: false,
-  stable: armSeen(look, 'stable'),
-  canary: armSeen(look, 'canary'),
+  stable: armStatus(look, 'stable'),
+  canary: armStatus(look, 'canary'),
   health: { stable: healthOf(podsIn(look, 'stable')), canary: healthOf(podsIn(look, 'canary')) },
 });
 
 /** For what asks metrics: the arms are the engine's. */
-export const asWorkload = (base: Workload, look: Look): Workload => {
+export const asWorkload = (base: Workload, look: PollResult): Workload => {
   const [stable, canary] = [podsIn(look, 'stable'), podsIn(look, 'canary')];
   return {
     ...base,
@@ -81,7 +81,7 @@ export const asWorkload = (base: Workload, look: Look): Workload => {
 const safe = (name: string): string => name.replace(/[^a-z0-9.-]/g, '');
 
 /** With the names that placeholders stand for. */
-export const namedByEngine = (target: Target, look: Look): Target => {
+export const namedByEngine = (target: Target, look: PollResult): Target => {
   const { stable, canary } = look.engine.arms(look);
   return {
     ...target,

@@ -1,8 +1,8 @@
 import type { Control } from '../commands/steer.ts';
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { refText } from '../kube/objects/objects.ts';
-import { checkRights } from '../preflight/rbac.ts';
-import { standingText } from '../report/external/describe.ts';
+import { checkRbac } from '../preflight/rbac.ts';
+import { releaseStatusText } from '../report/external/describe.ts';
 import type { CommandName } from '../rollout/model/command.ts';
 import { isOver } from '../rollout/model/external.ts';
 import type { Outcome, RolloutEntry, Subject } from '../rollout/model/outcome.ts';
@@ -11,24 +11,24 @@ import { isOfAnotherRun } from '../rollout/model/run-order.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { lackingInputs } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
-import { deadline, type Following, type Look, type Track } from './context.ts';
+import { deadline, type Following, type PollResult, type Track } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
 import { part } from './notifier-state.ts';
-import { listEngines, lookAgain, meantAmong, outdated } from './observe.ts';
+import { listControllers, lookAgain, meantAmong, outdated } from './observe.ts';
 import { permissionsOf, unreachedUntil } from './prepare.ts';
 import { follow } from './reconcile.ts';
 import { foreignText, isAtOwnGate, notedIn, wasPromoted } from './run-order.ts';
-import { advanced, bareNote, requestsFor, standingIn, trackOf } from './track.ts';
+import { advanced, bareNote, requestsFor, statusIn, trackOf } from './track.ts';
 import { obey, saveNote } from './write.ts';
 
 export type FollowedControl = Following & Pick<Control, 'spec' | 'by' | 'commandId' | 'rolloutId' | 'mayNotSteer'>;
 
 /** The release that the engine has now, whoever began it; null: none is open. */
-export const openIn = (input: Following, look: Look): Track | null => {
+export const openIn = (input: Following, look: PollResult): Track | null => {
   const ours = notedIn(input, look);
-  if (ours !== null && !isOver(standingIn(ours))) return ours;
+  if (ours !== null && !isOver(statusIn(ours))) return ours;
   const other = advanced(input, trackOf(input, look, bareNote(look, look.engine.holder(look).name)));
-  return isOver(standingIn(other)) || standingIn(other).phase === 'unnoticed' ? null : other;
+  return isOver(statusIn(other)) || statusIn(other).phase === 'unnoticed' ? null : other;
 };
 
 export const entryOf = ({ look, note, rollout }: Track, text: string | null = null): RolloutEntry => ({
@@ -44,7 +44,7 @@ export const entryOf = ({ look, note, rollout }: Track, text: string | null = nu
 
 /** Everything that can be told before anything is written. */
 const whyNot = (input: FollowedControl, track: Track, name: CommandName): string | null => {
-  const requests = requestsFor(track, standingIn(track), name);
+  const requests = requestsFor(track, statusIn(track), name);
   const mayNot =
     foreignText(input, track) ?? input.mayNotSteer(track.rollout) ?? unreachedUntil(track.look, input.spec.until);
   if (mayNot !== null) return mayNot;
@@ -52,12 +52,12 @@ const whyNot = (input: FollowedControl, track: Track, name: CommandName): string
   if (isUnwatched && lackingInputs(input.source, track.note.metrics) !== null)
     return 'no job follows this release, so this one has to, and its metrics need their source, such as `prometheus`';
   // Of a release that goes on by itself, `resume` resumes the following.
-  return requests.ok || (isUnwatched && standingIn(track).wait === null) ? null : requests.problem;
+  return requests.ok || (isUnwatched && statusIn(track).wait === null) ? null : requests.problem;
 };
 
 const handed = (track: Track, name: CommandName, failed = false): Outcome => ({
   kind: 'accepted',
-  reason: reasonOf('handed-over', `\`${name}\` was given: ${standingText(track.rollout)}`),
+  reason: reasonOf('handed-over', `\`${name}\` was given: ${releaseStatusText(track.rollout)}`),
   rollouts: [entryOf(track)],
   failed,
 });
@@ -102,12 +102,12 @@ export const orSteered = async (input: FollowedControl, own: Released, name: Com
   };
   const found = await meantAmong(
     input,
-    (await listEngines(input, subject.namespace)).looks,
+    (await listControllers(input, subject.namespace)).looks,
     subject.deployment,
     spec.followed?.isKindNamed,
   );
   if (found === null) return own;
-  const rights = await checkRights(
+  const rights = await checkRbac(
     cluster,
     permissionsOf(found, { starts: false, steers: true }),
     subject.namespace,
@@ -120,7 +120,12 @@ export const orSteered = async (input: FollowedControl, own: Released, name: Com
   return steer(input, looked.value, name, subject);
 };
 
-const steer = async (input: FollowedControl, look: Look, name: CommandName, subject: Subject): Promise<Released> => {
+const steer = async (
+  input: FollowedControl,
+  look: PollResult,
+  name: CommandName,
+  subject: Subject,
+): Promise<Released> => {
   const track = openIn(input, look);
   const ended = track === null ? endedBefore(input, look, name) : null;
   if (ended !== null) return ended;
@@ -137,14 +142,14 @@ const steer = async (input: FollowedControl, look: Look, name: CommandName, subj
   if (wrong !== null) return released(rejection('command-refused', wrong, subject));
   const { by, commandId: id, rolloutId, spec } = input;
   const isRepeat = name === 'resume' && isAtOwnGate(input, track, spec.until);
-  const isNeeded = !isRepeat && requestsFor(track, standingIn(track), name).ok;
+  const isNeeded = !isRepeat && requestsFor(track, statusIn(track), name).ok;
   const done = isNeeded ? await obey(input, track, { name, by, id, rolloutId, raw: name }) : track;
   const failed = done.note.asked.find((one) => one.id === id)?.refused ?? null;
   return failed === null ? afterCommand(input, done, name) : released(rejection('command-refused', failed, subject));
 };
 
 /** The job after one that ended with `until` wants the outcome, also where the engine was quicker. */
-const endedBefore = (input: FollowedControl, look: Look, name: CommandName): Promise<Released> | null => {
+const endedBefore = (input: FollowedControl, look: PollResult, name: CommandName): Promise<Released> | null => {
   const note = input.notes.read(look.object);
   if (name !== 'resume' || note === null || isOfAnotherRun(input.run, note.run)) return null;
   const track = trackOf(input, look, note);
@@ -162,7 +167,7 @@ export const finishFollowed = async (
   saved: { readonly target: { readonly namespace: string }; readonly rolloutId: string },
   giveUpAt: Ms,
 ): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
-  const { looks, unread } = await listEngines(input, saved.target.namespace);
+  const { looks, unread } = await listControllers(input, saved.target.namespace);
   const look = looks.find(({ object }) => input.notes.read(object)?.id === saved.rolloutId);
   const note = look === undefined ? null : input.notes.read(look.object);
   const away = unread.find(({ problem }) => problem.kind !== 'forbidden');

@@ -1,10 +1,10 @@
 import type { KubeObject, ObjectRef, Request } from '../kube/objects/objects.ts';
-import type { Engine, EngineLook } from '../ports/external-controller.ts';
+import type { ControllerSnapshot, ExternalController } from '../ports/external-controller.ts';
 import type { Command } from '../rollout/model/command.ts';
 import type { Note } from '../rollout/model/external-note.ts';
 import type { Run } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
-import type { Means } from '../rollout/reconciler/context.ts';
+import type { Dependencies } from '../rollout/reconciler/context.ts';
 import type { Ms } from '../util/units.ts';
 
 /** Our annotations on the object of an engine; each write is refused where they have changed since it was read. */
@@ -22,10 +22,10 @@ export interface Notes {
 /** What a job needs to follow releases that a controller carries out. */
 export interface Following
   extends Pick<
-    Means,
+    Dependencies,
     'cluster' | 'source' | 'workload' | 'presets' | 'clock' | 'cancelled' | 'log' | 'progress' | 'witness' | 'readsLogs'
   > {
-  readonly engines: readonly Engine[];
+  readonly engines: readonly ExternalController[];
   readonly notes: Notes;
   /** This job's own. */
   readonly run: Run;
@@ -35,15 +35,15 @@ export interface Following
   readonly tell: (rollout: Rollout) => Promise<boolean>;
 }
 
-export interface Look extends EngineLook {
-  readonly engine: Engine;
+export interface PollResult extends ControllerSnapshot {
+  readonly engine: ExternalController;
   /** When all of it was read. */
   readonly at: Ms;
 }
 
 /** One release, as far as this job knows it. */
 export interface Track {
-  readonly look: Look;
+  readonly look: PollResult;
   readonly note: Note;
   readonly rollout: Rollout;
   /** Why this job will never get its abort through. */

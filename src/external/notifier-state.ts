@@ -3,7 +3,7 @@ import type { Following, Track } from './context.ts';
 import { rewrite } from './write.ts';
 
 /** Puts what receivers were told into the release's note, where it has one. A failure costs a second message at worst. */
-export const keepMemos = async (input: Following, { look, note, rollout }: Track): Promise<void> => {
+export const keepNotifierState = async (input: Following, { look, note, rollout }: Track): Promise<void> => {
   const memos = input.witness?.memos(rollout) ?? {};
   const isKept = canonical(input.notes.read(look.object)?.memos ?? {}) === canonical(memos);
   if (isKept || Object.keys(memos).length === 0) return;
@@ -15,5 +15,5 @@ export const keepMemos = async (input: Following, { look, note, rollout }: Track
 /** Tells receivers how this job leaves a release, so that the next job need not. */
 export const part = async (input: Following, track: Track): Promise<void> => {
   await input.witness?.parting(track.rollout);
-  await keepMemos(input, track);
+  await keepNotifierState(input, track);
 };

@@ -7,31 +7,31 @@ import {
   type ReadRef,
   refKey,
 } from '../kube/objects/objects.ts';
-import { mergeSeen, readAll } from '../kube/objects/read.ts';
+import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { CallProblem, CallResult } from '../ports/cluster.ts';
-import type { Engine } from '../ports/external-controller.ts';
+import type { ExternalController } from '../ports/external-controller.ts';
 import type { Ms } from '../util/units.ts';
 import { podLists } from './arms.ts';
-import { deadline, type Following, type Look, untilCancel } from './context.ts';
+import { deadline, type Following, type PollResult, untilCancel } from './context.ts';
 
-type Looker = Pick<Following, 'engines' | 'cluster' | 'clock' | 'cancelled'>;
+type Poller = Pick<Following, 'engines' | 'cluster' | 'clock' | 'cancelled'>;
 
 /** Of the engine's object alone. */
-const glance = (engine: Engine, object: KubeObject): Look => {
+const glance = (engine: ExternalController, object: KubeObject): PollResult => {
   const ref = objectRef(engine.kind, object.metadata.namespace ?? '', object.metadata.name);
   return { engine, ref, object, seen: { objects: new Map([[refKey(ref), object]]), lists: new Map() }, at: 0 };
 };
 
-export const holderIn = (look: Look): KubeObject | null => objectIn(look.seen, look.engine.holder(look));
+export const holderIn = (look: PollResult): KubeObject | null => objectIn(look.seen, look.engine.holder(look));
 
 export interface Listed {
-  readonly looks: readonly Look[];
+  readonly looks: readonly PollResult[];
   /** Kinds that the cluster has, and that could not be listed. */
-  readonly unread: readonly { readonly engine: Engine; readonly problem: CallProblem }[];
+  readonly unread: readonly { readonly engine: ExternalController; readonly problem: CallProblem }[];
 }
 
 /** The objects of all engines in a namespace; `''`: in all. */
-export const listEngines = async ({ engines, cluster }: Looker, namespace: string): Promise<Listed> => {
+export const listControllers = async ({ engines, cluster }: Poller, namespace: string): Promise<Listed> => {
   const byKind = [...new Map(engines.map((engine) => [engine.kind.plural, engine])).values()];
   const served = await cluster.discover(
     byKind.map(({ kind }) => kind),
@@ -41,7 +41,7 @@ export const listEngines = async ({ engines, cluster }: Looker, namespace: strin
   const answers = await Promise.all(
     there.map(async (engine) => ({ engine, answer: await cluster.list(listRef(engine.kind, namespace), deadline()) })),
   );
-  const ownerOf = (listed: Engine, object: KubeObject): Engine =>
+  const ownerOf = (listed: ExternalController, object: KubeObject): ExternalController =>
     engines.find((one) => one.kind.plural === listed.kind.plural && one.owns(object)) ?? listed;
   return {
     looks: answers.flatMap(({ engine, answer }) =>
@@ -58,11 +58,11 @@ export const listEngines = async ({ engines, cluster }: Looker, namespace: strin
  * with one is not an engine's, unless the user has named the kind.
  */
 export const meantAmong = async (
-  { cluster }: Looker,
-  looks: readonly Look[],
+  { cluster }: Poller,
+  looks: readonly PollResult[],
   name: string,
   isKindNamed = false,
-): Promise<Look | null> => {
+): Promise<PollResult | null> => {
   const byHolder = looks.find((look) => {
     const holder = look.engine.holder(look);
     return holder.kind === DEPLOYMENT.kind && holder.name === name;
@@ -77,20 +77,20 @@ export const meantAmong = async (
 /** While the engine's object stays as it is, the rest is read this often. */
 const WHOLE_MS: Ms = 15_000;
 
-const completed = async (input: Looker, look: Look): Promise<CallResult<Look>> => {
+const completed = async (input: Poller, look: PollResult): Promise<CallResult<PollResult>> => {
   const { engine, seen } = look;
   const isNew = (ref: ReadRef): boolean => !seen.objects.has(refKey(ref)) && !seen.lists.has(refKey(ref));
   const refs = [engine.holder(look), ...engine.reads(look), ...podLists(look)].filter(isNew);
   if (refs.length === 0) {
     const details = await readAll(input.cluster, engine.details(look), untilCancel(input));
-    return { kind: 'ok', value: details.kind === 'read' ? { ...look, seen: mergeSeen(seen, details.seen) } : look };
+    return { kind: 'ok', value: details.kind === 'read' ? { ...look, seen: mergeCaches(seen, details.seen) } : look };
   }
   const read = await readAll(input.cluster, refs, untilCancel(input));
-  return read.kind === 'failed' ? read.problem : completed(input, { ...look, seen: mergeSeen(seen, read.seen) });
+  return read.kind === 'failed' ? read.problem : completed(input, { ...look, seen: mergeCaches(seen, read.seen) });
 };
 
 /** The engine's object first, so that nothing that its status names is older than it. */
-export const lookAgain = async (input: Looker, last: Look): Promise<CallResult<Look>> => {
+export const lookAgain = async (input: Poller, last: PollResult): Promise<CallResult<PollResult>> => {
   const at = input.clock.now();
   const read = await input.cluster.read(last.ref, untilCancel(input));
   if (read.kind !== 'ok') return read;
@@ -100,4 +100,4 @@ export const lookAgain = async (input: Looker, last: Look): Promise<CallResult<L
 };
 
 /** The next look reads everything. */
-export const outdated = (look: Look): Look => ({ ...look, at: 0 });
+export const outdated = (look: PollResult): PollResult => ({ ...look, at: 0 });

@@ -4,14 +4,14 @@ import type { RolloutEntry } from '../rollout/model/outcome.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { entryOf, type FollowedControl, openIn } from './commands.ts';
-import { type Following, type Look, say, type Track } from './context.ts';
+import { type Following, type PollResult, say, type Track } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
 import { turnOf } from './machine/fold.ts';
 import { part } from './notifier-state.ts';
-import { listEngines, lookAgain, meantAmong } from './observe.ts';
+import { listControllers, lookAgain, meantAmong } from './observe.ts';
 import { troubleOf, unfinished, withDoubts } from './reconcile.ts';
-import { advanced, standingIn, trackOf } from './track.ts';
-import { heedAnnotation, pressStop, saveNote, tidy } from './write.ts';
+import { advanced, statusIn, trackOf } from './track.ts';
+import { pressStop, saveNote, tidy, watchAnnotation } from './write.ts';
 
 /** Sweeps that try to report an end. What fails so often, such as a missing permission, fails for ever. */
 const MOST_TRIES = 5;
@@ -39,10 +39,10 @@ const sweepEnded = async (input: Following, track: Track): Promise<RolloutEntry>
   };
 };
 
-const sweepOne = async (input: Following, look: Look, note: Note): Promise<RolloutEntry> => {
+const sweepOne = async (input: Following, look: PollResult, note: Note): Promise<RolloutEntry> => {
   const seen = advanced(input, trackOf(input, look, note));
-  if (isOver(standingIn(seen))) return sweepEnded(input, withDoubts(seen));
-  const track = await pressStop(input, await heedAnnotation(input, seen));
+  if (isOver(statusIn(seen))) return sweepEnded(input, withDoubts(seen));
+  const track = await pressStop(input, await watchAnnotation(input, seen));
   const now = input.clock.now();
   const trouble = troubleOf(track, now - note.startedAt);
   const goesOn = reasonOf('paused', `no job follows it; the release stays with ${look.engine.title}`);
@@ -58,7 +58,7 @@ const sweepOne = async (input: Following, look: Look, note: Note): Promise<Rollo
   return trouble === null ? entryOf(track) : { ...entryOf({ ...track, rollout }, 'it needs a person'), failed: true };
 };
 
-const visit = async (input: FollowedControl, found: Look): Promise<readonly RolloutEntry[]> => {
+const visit = async (input: FollowedControl, found: PollResult): Promise<readonly RolloutEntry[]> => {
   const isSweep = input.spec.command === 'sweep';
   if (isSweep && input.notes.read(found.object) === null) return [];
   const looked = await lookAgain(input, found);
@@ -92,7 +92,7 @@ export const withFollowed = async (input: FollowedControl, own: Released): Promi
   // An account that only follows has no right to our own state.
   if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden')) return own;
   const namespace = spec.namespace ?? cluster.defaultNamespace;
-  const { looks, unread } = await listEngines(input, namespace === '*' ? '' : namespace);
+  const { looks, unread } = await listControllers(input, namespace === '*' ? '' : namespace);
   for (const { engine, problem } of unread)
     say(
       input,

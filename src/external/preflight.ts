@@ -5,7 +5,7 @@ import { ownerText } from '../kube/objects/owner.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
 import { writtenPaths } from '../kube/objects/written-paths.ts';
 import { checkComparable } from '../preflight/other-resources.ts';
-import { checkRights } from '../preflight/rbac.ts';
+import { checkRbac } from '../preflight/rbac.ts';
 import { checkTemplate } from '../preflight/validate-template.ts';
 import { NOTE, type Note, REVISION } from '../rollout/model/external-note.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
@@ -14,7 +14,7 @@ import { ok, problem, type Result } from '../util/units.ts';
 import { deploymentOf, toJson } from '../workloads/deployment/read/shape.ts';
 import { isSameVersion } from '../workloads/deployment/read/template.ts';
 import { ownerIn } from './arms.ts';
-import { deadline, type Look } from './context.ts';
+import { deadline, type PollResult } from './context.ts';
 import { carries, markIn, obstacle, reasonOf } from './controllers/shared.ts';
 import { holderIn, lookAgain } from './observe.ts';
 import { type FollowedRelease, permissionsOf, unreachedUntil, withJudge } from './prepare.ts';
@@ -24,7 +24,7 @@ import { standingCommands } from './write.ts';
 
 /** Everything that is known before the first write. */
 export interface Checked {
-  readonly look: Look;
+  readonly look: PollResult;
   readonly version: Version;
   /** The template is the one that is asked for already. */
   readonly isThere: boolean;
@@ -33,9 +33,9 @@ export interface Checked {
   readonly findings: readonly Finding[];
 }
 
-const conductFindings = (
+const policyFindings = (
   { spec, notes }: FollowedRelease,
-  look: Look,
+  look: PollResult,
   { holder, images }: Version,
 ): readonly Finding[] => {
   const until = unreachedUntil(look, spec.conduct.until);
@@ -70,7 +70,7 @@ const conductFindings = (
 /** Sent dry, the write tells whether it is accepted, and the template as the API server completes it. */
 const tried = async (
   input: FollowedRelease,
-  look: Look,
+  look: PollResult,
   version: Version,
 ): Promise<Pick<Checked, 'isThere' | 'findings'>> => {
   const { cluster, spec } = input;
@@ -100,18 +100,18 @@ const tried = async (
   };
 };
 
-const unreadable = async (input: FollowedRelease, look: Look, finding: Finding): Promise<readonly Finding[]> => {
+const unreadable = async (input: FollowedRelease, look: PollResult, finding: Finding): Promise<readonly Finding[]> => {
   const all = permissionsOf(look, { starts: true, steers: true });
   const rights =
-    finding.code === 'forbidden' ? await checkRights(input.cluster, all, look.ref.namespace, deadline()) : [];
+    finding.code === 'forbidden' ? await checkRbac(input.cluster, all, look.ref.namespace, deadline()) : [];
   return rights.length === 0 ? [finding] : rights;
 };
 
 /** Reads and checks; writes nothing. The problem: all that refuses the release. `left`: it runs already, but for this. */
 export const check = async (
   input: FollowedRelease,
-  found: Look,
-): Promise<Result<Checked | { readonly look: Look; readonly left: readonly Finding[] }, readonly Finding[]>> => {
+  found: PollResult,
+): Promise<Result<Checked | { readonly look: PollResult; readonly left: readonly Finding[] }, readonly Finding[]>> => {
   const { spec, cluster } = input;
   const looked = await lookAgain(input, found);
   if (looked.kind !== 'ok')
@@ -130,8 +130,8 @@ export const check = async (
     ...permissionsOf(look, { starts, steers: starts || spec.metrics.length > 0 }),
     ...input.sourcePermissions,
   ];
-  const rights = await checkRights(cluster, permissions, look.ref.namespace, deadline());
-  const early = [...obstacles, ...version.findings, ...conductFindings(input, look, version), ...rights];
+  const rights = await checkRbac(cluster, permissions, look.ref.namespace, deadline());
+  const early = [...obstacles, ...version.findings, ...policyFindings(input, look, version), ...rights];
   if (hasErrors(early)) return problem(early);
   const { isThere, findings: ofWrite } = await tried(input, look, version);
   const revision = { ...revisionIn(look), images: version.images };

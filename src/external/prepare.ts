@@ -9,7 +9,7 @@ import type { Finding } from '../rollout/model/reason.ts';
 import type { MetricSpec, Spec } from '../rollout/model/spec.ts';
 import { formatWeight } from '../util/format.ts';
 import { asWorkload, namedByEngine } from './arms.ts';
-import type { Following, Look } from './context.ts';
+import type { Following, PollResult } from './context.ts';
 import { isCompared } from './machine/analysis.ts';
 import { planOf } from './track.ts';
 
@@ -22,7 +22,7 @@ export interface FollowedRelease extends Following {
 
 /** `starts`: this job writes the template. `steers`: it has to be able to abort. */
 export const permissionsOf = (
-  look: Look,
+  look: PollResult,
   needs: { readonly starts: boolean; readonly steers: boolean },
 ): readonly Permission[] => {
   const own = look.engine.permissions.map((one) =>
@@ -48,7 +48,7 @@ export const permissionsOf = (
 };
 
 /** Why a job cannot end where `until` says; null: it can. */
-export const unreachedUntil = (look: Look, until: Spec['conduct']['until']): string | null => {
+export const unreachedUntil = (look: PollResult, until: Spec['conduct']['until']): string | null => {
   const weights = look.engine.steps(look).map(({ weight }) => weight);
   if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
   return `${formatWeight(until.weight)} is no weight of ${refText(look.ref)}; it has ${weights.map(formatWeight).join(', ') || 'none'}`;
@@ -64,7 +64,7 @@ const tellsApart = (query: string, target: Target): boolean =>
       (name === 'deployment' && target.canaryDeployment !== target.deployment),
   );
 
-const blended = (metric: MetricSpec, target: Target, look: Look): readonly Finding[] => {
+const blended = (metric: MetricSpec, target: Target, look: PollResult): readonly Finding[] => {
   const query =
     metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
   const isByName = placeholdersIn(query).some(({ name }) => name === 'deployment' || name === 'service');
@@ -76,7 +76,7 @@ const blended = (metric: MetricSpec, target: Target, look: Look): readonly Findi
 /** The note with what our own metrics need to judge, after they have answered for stable. */
 export const withJudge = async (
   input: FollowedRelease,
-  look: Look,
+  look: PollResult,
   note: Note,
 ): Promise<{ readonly note: Note; readonly findings: readonly Finding[] }> => {
   const bare = planOf(look, note);

@@ -4,25 +4,25 @@ import { newsOf } from '../report/external/describe.ts';
 import { foldSamples } from '../rollout/machine/metrics.ts';
 import { isOver } from '../rollout/model/external.ts';
 import type { PodNote } from '../rollout/model/outcome.ts';
-import type { Signs } from '../rollout/model/pod-diagnostics.ts';
+import type { PodDiagnostics } from '../rollout/model/pod-diagnostics.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Until } from '../rollout/model/spec.ts';
-import { readSigns } from '../rollout/reconciler/pod-diagnostics.ts';
+import { readDiagnostics } from '../rollout/reconciler/pod-diagnostics.ts';
 import { notesOf } from '../rollout/reconciler/pod-notes.ts';
 import type { Released } from '../rollout/reconciler/run-to-end.ts';
 import { bindQueries } from '../rollout/reconciler/sampling.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { asWorkload, namedByEngine, podsIn } from './arms.ts';
-import { type Following, type Look, rest, type Track, untilCancel } from './context.ts';
+import { type Following, type PollResult, rest, type Track, untilCancel } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
 import { questionOf, unjudged, verdictOn } from './machine/analysis.ts';
 import { recorded, turnOf } from './machine/fold.ts';
-import { keepMemos, part } from './notifier-state.ts';
+import { keepNotifierState, part } from './notifier-state.ts';
 import { lookAgain, outdated } from './observe.ts';
-import { advanced, standingIn, warned } from './track.ts';
-import { heedAnnotation, pressStop, saveNote, stopped, tidy } from './write.ts';
+import { advanced, statusIn, warned } from './track.ts';
+import { pressStop, saveNote, stopped, tidy, watchAnnotation } from './write.ts';
 
 /** How far a job follows. */
 export interface Reach {
@@ -44,7 +44,7 @@ const NUMBERS_MS: Ms = 60_000;
 const CANCELLED = reasonOf('cancelled', 'the workflow run was cancelled');
 
 /** `look`: whose pods are asked about. */
-const sampled = async (input: Following, track: Track, look: Look, isLast = false): Promise<Track> => {
+const sampled = async (input: Following, track: Track, look: PollResult, isLast = false): Promise<Track> => {
   const { rollout } = track;
   const askedAt = input.clock.now();
   const question = questionOf(rollout, askedAt, isLast);
@@ -62,8 +62,8 @@ const sampled = async (input: Following, track: Track, look: Look, isLast = fals
 };
 
 const acted = async (input: Following, seen: Track, reach: Reach): Promise<Track> => {
-  if (isOver(standingIn(seen))) return seen;
-  const track = await sampled(input, await pressStop(input, await heedAnnotation(input, seen)), seen.look);
+  if (isOver(statusIn(seen))) return seen;
+  const track = await sampled(input, await pressStop(input, await watchAnnotation(input, seen)), seen.look);
   if (track.note.stop !== null) return track;
   const isCancelled = input.cancelled.aborted && reach.onCancel === 'rollback';
   const why = isCancelled ? CANCELLED : verdictOn(track.rollout, input.clock.now());
@@ -72,7 +72,7 @@ const acted = async (input: Following, seen: Track, reach: Reach): Promise<Track
 
 /** Why this job ends on purpose while the release goes on; null: it stays. */
 const leaving = (input: Following, track: Track, { until, endsAt, onCancel }: Reach): string | null => {
-  const { phase, step } = standingIn(track);
+  const { phase, step } = statusIn(track);
   if (input.cancelled.aborted && onCancel === 'keep') return 'the workflow run was cancelled';
   if (input.clock.now() >= endsAt) return 'the job has reached its `timeout`';
   // An abort has to be pressed, and what `promote` has switched has to be taken back.
@@ -87,7 +87,7 @@ const leaving = (input: Following, track: Track, { until, endsAt, onCancel }: Re
 /** Why a person is needed; `forMs`: how long the engine has been where it is. */
 export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
   const { look, note, rollout } = track;
-  const { phase, reason, wait } = standingIn(track);
+  const { phase, reason, wait } = statusIn(track);
   if (track.denied !== undefined)
     return reasonOf('forbidden', `it goes on, because it may not be aborted: ${track.denied}`);
   if (phase === 'stuck' && forMs >= STUCK_MS) return reason;
@@ -104,7 +104,7 @@ export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
 /** A controller that has died leaves its status as it was. */
 const overdue = (track: Track, forMs: Ms): readonly string[] => {
   const { look, rollout } = track;
-  const { phase, step, wait, doing } = standingIn(track);
+  const { phase, step, wait, doing } = statusIn(track);
   const dueMs =
     (rollout.plan.steps[step]?.intervalMs ?? 0) + 2 * look.engine.paceMs(look) + rollout.plan.timings.readyMs;
   const isSilent = phase === 'stepping' && wait === null && doing === null && forMs > dueMs;
@@ -170,16 +170,20 @@ const narrator = ({ log, progress, clock }: Following): ((rollout: Rollout) => v
   };
 };
 
-const lastWords = async (input: Following, look: Look, { phase, reason }: Rollout): Promise<readonly PodNote[]> =>
+const lastWords = async (
+  input: Following,
+  look: PollResult,
+  { phase, reason }: Rollout,
+): Promise<readonly PodNote[]> =>
   phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelled.aborted
     ? []
     : notesOf(input.cluster, podsIn(look, 'canary'), AbortSignal.timeout(5_000));
 
 /** As soon as it turns back or is promoted: the engine removes pods without asking. */
-const signsAfterSteps = (input: Following, look: Look, rollout: Rollout): Promise<Signs> | null =>
+const signsAfterSteps = (input: Following, look: PollResult, rollout: Rollout): Promise<PodDiagnostics> | null =>
   input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)
     ? null
-    : readSigns({ ...input, workload: asWorkload(input.workload, look) }, rollout, look.seen, untilCancel(input));
+    : readDiagnostics({ ...input, workload: asWorkload(input.workload, look) }, rollout, look.seen, untilCancel(input));
 
 /** Our metrics are asked as often as for a release of our own. */
 const pauseOf = ({ rollout }: Track, now: Ms): Ms =>
@@ -193,7 +197,7 @@ export const follow = async (input: Following, start: Track, reach: Reach): Prom
   let track = start;
   let withPods = start.look;
   let turnedAt = input.clock.now();
-  let signs: Promise<Signs> | null = null;
+  let signs: Promise<PodDiagnostics> | null = null;
   const ended = async (rollout: Rollout): Promise<Released> => {
     narrate(rollout);
     return {
@@ -208,7 +212,7 @@ export const follow = async (input: Following, start: Track, reach: Reach): Prom
     else if (!input.cancelled.aborted)
       track = warned(track, `${refText(track.look.ref)} could not always be read (${looked.kind})`);
     signs ??= signsAfterSteps(input, withPods, track.rollout);
-    if (isOver(standingIn(track))) {
+    if (isOver(statusIn(track))) {
       const counted = await sampled(input, track, withPods, track.rollout.phase === 'rolled-back');
       const keepsNote = reach.isGuest === true && track.note.run.repository !== null;
       return ended((await tidy(input, withDoubts(counted), keepsNote)).rollout);
@@ -224,7 +228,8 @@ export const follow = async (input: Following, start: Track, reach: Reach): Prom
     const end = trouble ?? goesOn;
     if (end !== null) return ended(await left(input, track, end, reach));
     narrate(track.rollout);
-    if (!reach.isGuest && input.notes.read(track.look.object)?.id === track.note.id) await keepMemos(input, track);
+    if (!reach.isGuest && input.notes.read(track.look.object)?.id === track.note.id)
+      await keepNotifierState(input, track);
     await rest(input, pauseOf(track, now));
   }
 };

@@ -61,7 +61,7 @@ const annotated = (ref: ObjectRef, { metadata }: KubeObject, key: string, value:
 };
 
 /** Our annotations on the object of an engine. */
-export const engineNotes = {
+export const releaseNotesCodec = {
   read,
   write: (ref: ObjectRef, object: KubeObject, note: Note | null): Request =>
     annotated(ref, object, NOTE, note === null ? null : textOf(note)),

@@ -1,14 +1,14 @@
 import { unchanged } from '../commands/release.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
 import { refText } from '../kube/objects/objects.ts';
-import { checkRights } from '../preflight/rbac.ts';
+import { checkRbac } from '../preflight/rbac.ts';
 import type { Issue, Outcome, Subject } from '../rollout/model/outcome.ts';
 import type { Finding, ReasonCode } from '../rollout/model/reason.ts';
 import { misconfigured, refused, rejection } from '../rollout/model/rejection.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
-import { deadline, type Look, say } from './context.ts';
-import { type Listed, listEngines, meantAmong } from './observe.ts';
+import { deadline, type PollResult, say } from './context.ts';
+import { type Listed, listControllers, meantAmong } from './observe.ts';
 import { check, planned } from './preflight.ts';
 import type { FollowedRelease } from './prepare.ts';
 import { follow, LOOK_MS } from './reconcile.ts';
@@ -34,7 +34,7 @@ const withUnread = async (
   const { outcome } = own;
   if (outcome.kind !== 'rejected' || unread.length === 0) return own;
   if (outcome.issues.length === 0 && !OF_ENGINES.includes(outcome.reason.code)) return own;
-  const rights = await checkRights(
+  const rights = await checkRbac(
     input.cluster,
     unread.flatMap(({ engine }) => engine.permissions),
     namespace,
@@ -51,7 +51,7 @@ const withUnread = async (
   return released({ ...outcome, findings: [...outcome.findings, ...hints] });
 };
 
-const engineIssues = ({ followed }: Spec, { engine, ref }: Look): readonly Issue[] =>
+const controllerIssues = ({ followed }: Spec, { engine, ref }: PollResult): readonly Issue[] =>
   (followed?.foreign ?? []).map((issue) => ({
     ...issue,
     message: `${engine.title} releases this, as ${refText(ref)} says: ${issue.message}`,
@@ -72,9 +72,9 @@ const checkSettled: typeof check = async (input, found) => {
   return check(input, found);
 };
 
-const followRelease = async (input: FollowedRelease, found: Look, subject: Subject): Promise<Released> => {
+const followRelease = async (input: FollowedRelease, found: PollResult, subject: Subject): Promise<Released> => {
   const { spec } = input;
-  const issues = engineIssues(spec, found);
+  const issues = controllerIssues(spec, found);
   if (issues.length > 0) return released(misconfigured(issues));
   if (spec.command === 'rollback') {
     const text = `${found.engine.title} releases this (${refText(found.ref)}); give \`command: run\` the earlier image`;
@@ -106,7 +106,7 @@ export const orFollowed = async (
   if (input.spec.engine === 'none' || input.spec.workload !== undefined || !mayBeFollowed(own.outcome)) return own;
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const { deployment, followed } = input.spec;
-  const listed = await listEngines(input, namespace);
+  const listed = await listControllers(input, namespace);
   const found = await meantAmong(input, listed.looks, deployment, followed?.isKindNamed);
   const spec = found === null ? null : readAgain();
   if (found === null || spec === null) return withUnread(input, own, listed, namespace);

@@ -7,26 +7,26 @@ import { isOver } from '../rollout/model/external.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import { arrivalOf, isOfAnotherRun, isRerun, isSameRun, runText } from '../rollout/model/run-order.ts';
 import type { Until } from '../rollout/model/spec.ts';
-import type { Following, Look, Track } from './context.ts';
-import { advanced, standingIn, trackOf } from './track.ts';
+import type { Following, PollResult, Track } from './context.ts';
+import { advanced, statusIn, trackOf } from './track.ts';
 
 /** The release that the annotation describes, as it stands now; null: there is no annotation. */
-export const notedIn = (input: Following, look: Look): Track | null => {
+export const notedIn = (input: Following, look: PollResult): Track | null => {
   const note = input.notes.read(look.object);
   return note === null ? null : advanced(input, trackOf(input, look, note));
 };
 
-export const isPromoted = (track: Track): boolean => standingIn(track).phase === 'promoted';
+export const isPromoted = (track: Track): boolean => statusIn(track).phase === 'promoted';
 
 /** The run of the open release, or else of the last promoted one. */
-const newestRun = (input: Following, look: Look): LastRelease => {
+const newestRun = (input: Following, look: PollResult): LastRelease => {
   const noted = notedIn(input, look);
-  const counts = noted !== null && (isPromoted(noted) || !isOver(standingIn(noted)));
+  const counts = noted !== null && (isPromoted(noted) || !isOver(statusIn(noted)));
   return counts && noted.note.run.order !== undefined ? noted.note.run : lastReleaseOf(look.object);
 };
 
 /** An error for an older push that arrives late, a warning for an older run that a person started again. */
-export const orderFinding = (input: Following, look: Look): Finding | null => {
+export const orderFinding = (input: Following, look: PollResult): Finding | null => {
   const newer = newestRun(input, look);
   const [ours, theirs, where] = [runText(input.run), runText(newer), refText(look.ref)];
   switch (arrivalOf(input.run, newer)) {
@@ -55,7 +55,7 @@ export const foreignText = (input: Following, { look, note }: Track): string | n
 };
 
 /** Whether the release of this job's own run was promoted, whatever is open now. */
-export const wasPromoted = (input: Following, look: Look): boolean => {
+export const wasPromoted = (input: Following, look: PollResult): boolean => {
   const noted = notedIn(input, look);
   return (
     isSameRun(input.run, lastReleaseOf(look.object)) ||
@@ -65,7 +65,7 @@ export const wasPromoted = (input: Following, look: Look): boolean => {
 
 /** A re-run of `resume` must not open the gate at which its first attempt ended. */
 export const isAtOwnGate = ({ run }: Following, track: Track, until: Until | null): boolean => {
-  const { step, wait } = standingIn(track);
+  const { step, wait } = statusIn(track);
   const weight = track.rollout.plan.steps[step]?.weight ?? -1;
   return isRerun(run) && wait === 'approval' && until?.kind === 'weight' && weight >= until.weight;
 };

@@ -7,22 +7,22 @@ import type { Finding } from '../rollout/model/reason.ts';
 import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { ownerIn } from './arms.ts';
-import { type Look, rest, say, type Track } from './context.ts';
+import { type PollResult, rest, say, type Track } from './context.ts';
 import { carries, imagesIn, markIn } from './controllers/shared.ts';
-import { foldStanding } from './machine/fold.ts';
+import { foldStatus } from './machine/fold.ts';
 import { holderIn, lookAgain, outdated } from './observe.ts';
 import type { Checked } from './preflight.ts';
 import type { FollowedRelease } from './prepare.ts';
 import { withDoubts } from './reconcile.ts';
 import { isPromoted, notedIn, orderFinding } from './run-order.ts';
-import { advanced, revisionIn, standingIn, trackOf, warned } from './track.ts';
+import { advanced, revisionIn, statusIn, trackOf, warned } from './track.ts';
 import { templateWrite, versionOf } from './version.ts';
 import { rewrite, sendAll, standingCommands, undoing } from './write.ts';
 
 const WAIT_MS = 10_000;
 
 /** What has to happen before there is a release to follow; null: nothing. */
-const awaited = ({ version, isThere }: Checked, look: Look): string | null => {
+const awaited = ({ version, isThere }: Checked, look: PollResult): string | null => {
   const { engine } = look;
   if (version.owner !== null)
     return carries(holderIn(look), { images: version.images, mark: null })
@@ -33,9 +33,9 @@ const awaited = ({ version, isThere }: Checked, look: Look): string | null => {
 };
 
 interface Ready {
-  readonly look: Look;
+  readonly look: PollResult;
   /** The look before it. */
-  readonly before: Look;
+  readonly before: PollResult;
 }
 
 const whenReady = async (input: FollowedRelease, checked: Checked): Promise<Result<Ready, Finding>> => {
@@ -54,7 +54,7 @@ const whenReady = async (input: FollowedRelease, checked: Checked): Promise<Resu
     told = `waiting for ${what}`;
     say(input, told);
     const waiting = { standing: { ...UNNOTICED, doing: told }, commands: [] };
-    input.progress(foldStanding(trackOf(input, before, note).rollout, waiting, note, input.clock.now()));
+    input.progress(foldStatus(trackOf(input, before, note).rollout, waiting, note, input.clock.now()));
   }
   return problem(errorFinding('cancelled', where, 'the workflow run was cancelled before anything was written'));
 };
@@ -84,15 +84,13 @@ const revisionOf = (
 };
 
 /** The pull request of the release before would otherwise wait for ever: its note is replaced. */
-const tellEarlier = async (input: FollowedRelease, earlier: Note, looks: readonly Look[]): Promise<void> => {
-  const over = looks
-    .map((look) => advanced(input, trackOf(input, look, earlier)))
-    .find((one) => isOver(standingIn(one)));
+const tellEarlier = async (input: FollowedRelease, earlier: Note, looks: readonly PollResult[]): Promise<void> => {
+  const over = looks.map((look) => advanced(input, trackOf(input, look, earlier))).find((one) => isOver(statusIn(one)));
   if (over !== undefined) void input.witness?.parting(withDoubts(over).rollout);
   if (over !== undefined) await input.tell(withDoubts(over).rollout);
 };
 
-const written = async (input: FollowedRelease, look: Look, revision: Revision): Promise<Finding | null> => {
+const written = async (input: FollowedRelease, look: PollResult, revision: Revision): Promise<Finding | null> => {
   const holder = holderIn(look);
   const where = refText(look.engine.holder(look));
   if (holder === null) return errorFinding('deployment-not-found', where, `${where} went away`);
@@ -115,7 +113,7 @@ const written = async (input: FollowedRelease, look: Look, revision: Revision): 
 /** Puts this release's note in the place of all that the one before has left. What went wrong, as warnings. */
 const noted = async (
   input: FollowedRelease,
-  look: Look,
+  look: PollResult,
   note: Note,
   earlier: Note | null,
 ): Promise<readonly string[]> => {

@@ -2,23 +2,23 @@ import { MIN_FAILURES, ODDS } from '../analysis/verdict.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import type { Request } from '../kube/objects/objects.ts';
 import { foldLives } from '../rollout/machine/metrics.ts';
-import { withLook } from '../rollout/machine/pods.ts';
+import { withObservation } from '../rollout/machine/pods.ts';
 import { newStage } from '../rollout/machine/stage.ts';
 import { startRollout } from '../rollout/machine/start.ts';
 import { type CommandName, ROLLOUT_COMMANDS } from '../rollout/model/command.ts';
-import { isOver, type Standing, UNNOTICED } from '../rollout/model/external.ts';
+import { type ControllerStatus, isOver, UNNOTICED } from '../rollout/model/external.ts';
 import { isSameRelease, memosOf, type Note, type Revision, withWishes } from '../rollout/model/external-note.ts';
 import type { Plan, Run } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { type Ms, problem, type Result } from '../util/units.ts';
 import { observationOf, ownerIn } from './arms.ts';
-import type { Following, Look, Track } from './context.ts';
+import type { Following, PollResult, Track } from './context.ts';
 import { carries, imagesIn, markIn } from './controllers/shared.ts';
-import { foldStanding } from './machine/fold.ts';
+import { foldStatus } from './machine/fold.ts';
 import { holderIn } from './observe.ts';
 
 /** Whatever the template has now. */
-export const revisionIn = (look: Look): Revision => ({
+export const revisionIn = (look: PollResult): Revision => ({
   images: imagesIn(holderIn(look)),
   mark: markIn(holderIn(look)),
   baseline: look.engine.baseline(look),
@@ -44,7 +44,7 @@ const UNASKED: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
 const NOBODY: Run = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
 /** Of the release that the engine has, whoever began it. */
-export const bareNote = (look: Look, deployment: string): Note => ({
+export const bareNote = (look: PollResult, deployment: string): Note => ({
   ...UNASKED,
   id: look.ref.name,
   deployment,
@@ -61,7 +61,7 @@ export const bareNote = (look: Look, deployment: string): Note => ({
 });
 
 /** The steps are read anew each time: they are the engine's, and may be edited. */
-export const planOf = (look: Look, note: Note): Plan => {
+export const planOf = (look: PollResult, note: Note): Plan => {
   const { run, fromImages, metrics, judgement, timings, conduct, deployment } = note;
   const { engine, ref } = look;
   return {
@@ -83,12 +83,12 @@ export const planOf = (look: Look, note: Note): Plan => {
   };
 };
 
-export const standingIn = ({ rollout }: Track): Standing => rollout.followed?.standing ?? UNNOTICED;
+export const statusIn = ({ rollout }: Track): ControllerStatus => rollout.followed?.standing ?? UNNOTICED;
 
 /** What carries a command out, or why it cannot be. */
 export const requestsFor = (
   { look, note }: Pick<Track, 'look' | 'note'>,
-  standing: Standing,
+  standing: ControllerStatus,
   name: CommandName,
 ): Result<readonly Request[], string> => {
   if (isOver(standing)) return problem('the release has ended');
@@ -105,7 +105,7 @@ export const requestsFor = (
  * `helm upgrade --force` and `kubectl replace` drop the revision annotation and keep the image. Its images then identify
  * the release, unless they are the ones that stable had before.
  */
-const standingOf = (look: Look, { revision, fromImages }: Note): Standing => {
+const statusOfRelease = (look: PollResult, { revision, fromImages }: Note): ControllerStatus => {
   const read = look.engine.read(look, revision);
   const byImages = { ...revision, mark: null, wasThere: true };
   const isUnmarked = [holderIn(look), ownerIn(look, 'stable')].some(
@@ -118,7 +118,7 @@ const standingOf = (look: Look, { revision, fromImages }: Note): Standing => {
 };
 
 /** After the steps, those that ran are the plan: Flagger's status shows its default iterations only while they run. */
-const withStepsRun = (plan: Plan, { steps }: Rollout, standing: Standing): Plan => {
+const withStepsRun = (plan: Plan, { steps }: Rollout, standing: ControllerStatus): Plan => {
   const isPast = isOver(standing) || standing.phase === 'promoting' || standing.phase === 'stuck';
   if (!isPast || steps.every(({ weight }, index) => weight === plan.steps[index]?.weight)) return plan;
   const ran = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, asked: weight }));
@@ -126,24 +126,24 @@ const withStepsRun = (plan: Plan, { steps }: Rollout, standing: Standing): Plan 
 };
 
 /** With what a look shows, and what other jobs have noted. */
-export const advanced = ({ notes, clock }: Following, before: Track, look: Look = before.look): Track => {
+export const advanced = ({ notes, clock }: Following, before: Track, look: PollResult = before.look): Track => {
   const found = notes.read(look.object);
   const isOurs = found !== null && isSameRelease(found, before.note.revision);
   const note = isOurs ? withWishes(before.note, found) : before.note;
   const observation = observationOf(look);
-  const read = standingOf(look, note);
+  const read = statusOfRelease(look, note);
   const trouble = read.phase === 'unnoticed' || isOver(read) ? null : observation.canary?.problem;
   const standing = { ...read, wait: isOver(read) ? null : read.wait, doing: trouble ?? read.doing };
   const commands = ROLLOUT_COMMANDS.filter((name) => requestsFor({ look, note }, standing, name).ok);
   const metrics = foldLives(before.rollout.metrics, observation);
   // Before and after the steps the engine's canary may be another version.
-  const looked = before.rollout.phase === 'progressing' ? withLook(before.rollout, observation) : before.rollout;
+  const looked = before.rollout.phase === 'progressing' ? withObservation(before.rollout, observation) : before.rollout;
   const seen = { ...looked, plan: withStepsRun(planOf(look, note), looked, standing), observation, metrics };
-  return { look, note, rollout: foldStanding(seen, { standing, commands }, note, clock.now()) };
+  return { look, note, rollout: foldStatus(seen, { standing, commands }, note, clock.now()) };
 };
 
 /** As it was left, before anything is concluded from the look. */
-export const trackOf = ({ clock }: Following, look: Look, note: Note): Track => {
+export const trackOf = ({ clock }: Following, look: PollResult, note: Note): Track => {
   const { steps, startedAt, leftAt } = note;
   const now = clock.now();
   const rollout = {

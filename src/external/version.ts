@@ -9,7 +9,7 @@ import { type Fields, fieldsOf } from '../util/shape.ts';
 import { deploymentOf, items, toJson, without } from '../workloads/deployment/read/shape.ts';
 import { chooseImages, type ImageChoice } from '../workloads/deployment/version/images.ts';
 import { manifestFindings, withRestart } from '../workloads/deployment/version/manifest.ts';
-import type { Look } from './context.ts';
+import type { PollResult } from './context.ts';
 import { imagesIn } from './controllers/shared.ts';
 
 /** What is to be released, in the object that holds the template. */
@@ -33,7 +33,7 @@ const withImages = (template: Fields, images: ImageChoice['images']): Fields => 
   };
 };
 
-export const versionOf = ({ images, manifest }: Spec, look: Look, holder: KubeObject): Version => {
+export const versionOf = ({ images, manifest }: Spec, look: PollResult, holder: KubeObject): Version => {
   const live = deploymentOf(holder);
   const ref = look.engine.holder(look);
   const found = ownerOf(holder, [['spec', 'template']]);
@@ -60,7 +60,7 @@ export const versionOf = ({ images, manifest }: Spec, look: Look, holder: KubeOb
 };
 
 /** Image and mark in one write, refused where the template has changed since it was read. */
-export const templateWrite = (look: Look, { holder, template }: Version, mark: string | null): Request => {
+export const templateWrite = (look: PollResult, { holder, template }: Version, mark: string | null): Request => {
   const metadata = fieldsOf(template['metadata']);
   const others = without(fieldsOf(metadata['annotations']), new Set([REVISION]));
   const all = mark === null ? others : { ...others, [REVISION]: mark };

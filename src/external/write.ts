@@ -3,9 +3,9 @@ import type { CallProblem } from '../ports/cluster.ts';
 import type { Asked, Command, CommandName } from '../rollout/model/command.ts';
 import { isSameRelease, memosOf, type Note, withWishes } from '../rollout/model/external-note.ts';
 import type { Reason } from '../rollout/model/reason.ts';
-import { deadline, type Following, type Look, type Track } from './context.ts';
+import { deadline, type Following, type PollResult, type Track } from './context.ts';
 import { isPromoted } from './run-order.ts';
-import { advanced, requestsFor, standingIn, warned } from './track.ts';
+import { advanced, requestsFor, statusIn, warned } from './track.ts';
 
 /** In order, up to the first that fails; null: all went through. */
 export const sendAll = async ({ cluster }: Following, requests: readonly Request[]): Promise<CallProblem | null> => {
@@ -21,8 +21,8 @@ const TRIES = 4;
 /** Plans from a fresh read of the engine's object, and again where that did not get through. */
 export const rewrite = async (
   input: Following,
-  look: Look,
-  plan: (fresh: Look, found: Note | null) => readonly Request[],
+  look: PollResult,
+  plan: (fresh: PollResult, found: Note | null) => readonly Request[],
   tries = TRIES,
 ): Promise<CallProblem | null> => {
   const read = await input.cluster.read(look.ref, deadline());
@@ -45,7 +45,7 @@ export const standingCommands = ({ asked }: Note): readonly CommandName[] => {
   return done.filter((name, index) => name === 'promote' || index === done.length - 1);
 };
 
-export const undoing = (look: Look, note: Note): readonly Request[] =>
+export const undoing = (look: PollResult, note: Note): readonly Request[] =>
   standingCommands(note).flatMap((name) => look.engine.undo(look, name));
 
 /** After the end only the record of a promotion stays on the object. `keepsNote`: its end is still to be reported. */
@@ -68,7 +68,7 @@ export const tidy = async (input: Following, track: Track, keepsNote = false): P
 
 /** Sent at each look until the engine has acted: it may overwrite the request, or not be ready for it. */
 export const pressStop = async (input: Following, track: Track): Promise<Track> => {
-  const requests = requestsFor(track, standingIn(track), 'abort');
+  const requests = requestsFor(track, statusIn(track), 'abort');
   const failed = track.note.stop !== null && requests.ok ? await sendAll(input, requests.value) : null;
   if (failed?.kind === 'forbidden') return { ...track, denied: failed.message };
   return failed === null || failed.kind === 'conflict'
@@ -95,7 +95,7 @@ export const obey = async (input: Following, track: Track, command: Command): Pr
     return advanced(input, { ...track, note: withWishes(track.note, { asked: [asked], stop }) });
   };
   if (rolloutId !== null && rolloutId !== track.note.id) return noted('it is for another release');
-  const requests = requestsFor(track, standingIn(track), name);
+  const requests = requestsFor(track, statusIn(track), name);
   if (!requests.ok) return noted(requests.problem);
   // First the note: it says what has to be taken back at the end.
   const unsaved = await saveNote(input, noted(null));
@@ -107,9 +107,9 @@ export const obey = async (input: Following, track: Track, command: Command): Pr
 };
 
 /** A command that was left with kubectl: whoever takes it away carries it out. */
-export const heedAnnotation = async (input: Following, track: Track): Promise<Track> => {
+export const watchAnnotation = async (input: Following, track: Track): Promise<Track> => {
   const { ref, object } = track.look;
   const command = input.notes.command(object);
-  if (command === null || standingIn(track).phase === 'unnoticed') return track;
+  if (command === null || statusIn(track).phase === 'unnoticed') return track;
   return (await sendAll(input, [input.notes.takeCommand(ref, object)])) === null ? obey(input, track, command) : track;
 };

@@ -6,7 +6,7 @@ import type { RunContext } from './context.ts';
 import type { Cause } from './event-trust.ts';
 import { lackOf, permissionOf } from './permission.ts';
 
-export interface Asker {
+export interface Actor {
   /** `Command.by`: a login. */
   readonly by: string | null;
   /** null: a job asks, started by somebody who may write to the repository. */
@@ -38,17 +38,17 @@ const OWN_EVENTS: ReadonlySet<string> = new Set([
 const MOVES_NOTHING: ReadonlySet<string> = new Set(['status', 'sweep']);
 
 /** The login of whoever started this attempt: on a re-run that is not the actor, whose rights the run still has. */
-export const whoAsks = (context: RunContext): string | null => context.triggeringActor ?? context.actor;
+export const actorOf = (context: RunContext): string | null => context.triggeringActor ?? context.actor;
 
 /**
  * Who gives the command that this run passes on, and whether it may come from there: a comment is proven, any other
  * event must be caused by somebody who may write. An event without a name is a machine that is no GitHub runner.
  */
-export const findAsker = async (
+export const findActor = async (
   context: RunContext,
   github: GitHubClient | null,
   command: string,
-): Promise<{ readonly ok: Asker } | { readonly refused: Reason }> => {
+): Promise<{ readonly ok: Actor } | { readonly refused: Reason }> => {
   if (context.event === 'issue_comment') {
     const proven = await provenCommand(context, github, command);
     if (!('ok' in proven)) return proven;
@@ -68,7 +68,7 @@ export const findAsker = async (
   const isFree = cause.kind === 'writer' || MOVES_NOTHING.has(command) || isEndedByApp(context, command);
   const lack = isFree ? null : await strangerIn(context, github, cause);
   return lack === null
-    ? { ok: { by: whoAsks(context), comment: null } }
+    ? { ok: { by: actorOf(context), comment: null } }
     : { refused: untrusted(`${lack}; ${otherWays(command)}`) };
 };
 

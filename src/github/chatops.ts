@@ -5,7 +5,7 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { problemText } from './api-errors.ts';
 import type { GitHubClient } from './client.ts';
-import { type CommentEvent, type CommentSeen, commentOf } from './comment-event.ts';
+import { type CommentEvent, type CommentRead, commentOf } from './comment-event.ts';
 import type { RunContext } from './context.ts';
 import { lackOf, permissionOf } from './permission.ts';
 
@@ -103,7 +103,7 @@ const readAgain = async (
   github: GitHubClient,
   repository: NonNullable<RunContext['repository']>,
   id: number,
-  then: CommentSeen,
+  then: CommentRead,
 ): Promise<Ms | Refused> => {
   const answer = await github.call('GET /repos/{owner}/{repo}/issues/comments/{comment_id}', {
     owner: repository.owner,
@@ -143,10 +143,10 @@ const lineProblem = (body: string, command: string): Refused | null => {
   return null;
 };
 
-const isEdited = ({ createdAt, updatedAt }: CommentSeen): boolean => createdAt === null || createdAt !== updatedAt;
+const isEdited = ({ createdAt, updatedAt }: CommentRead): boolean => createdAt === null || createdAt !== updatedAt;
 
 /** GitHub's times have whole seconds: an edit in the first one shows in the text alone. */
-const isSame = (now: CommentSeen, then: CommentSeen): boolean =>
+const isSame = (now: CommentRead, then: CommentRead): boolean =>
   !isEdited(now) &&
   !now.isByApp &&
   now.author.type === 'User' &&

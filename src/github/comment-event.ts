@@ -8,7 +8,7 @@ export interface Author {
 }
 
 /** A comment as an event or the API tells of it. Hostile text; nothing here is proven. */
-export interface CommentSeen {
+export interface CommentRead {
   readonly id: number | null;
   readonly body: string;
   readonly author: Author;
@@ -25,7 +25,7 @@ export interface CommentEvent {
   readonly action: string | null;
   readonly sender: Author;
   readonly isOnPullRequest: boolean;
-  readonly comment: CommentSeen;
+  readonly comment: CommentRead;
 }
 
 /** Of an `issue_comment` event; null where there is no comment. */
@@ -41,7 +41,7 @@ export const commentEventOf = (payload: unknown): CommentEvent | null => {
 };
 
 /** Of `GET /repos/{owner}/{repo}/issues/comments/{comment_id}`, which names the issue by its address alone. */
-export const commentOf = (comment: unknown): CommentSeen => ({
+export const commentOf = (comment: unknown): CommentRead => ({
   id: numberAt(comment, 'id'),
   body: textAt(comment, 'body') ?? '',
   author: authorOf(field(comment, 'user')),

@@ -11,10 +11,10 @@ import type { RunContext } from './context.ts';
 import { commentFinder, type Found, foundOf, type Place } from './find-comments.ts';
 import { latestOnly } from './latest-only.ts';
 import { findPullRequest } from './pull-request.ts';
-import { type ClusterSeen, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
+import { type ClusterSnapshot, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
 import { othersAmong, ownAmong, type Signature, signatureLines, signatureOf } from './signature.ts';
 
-export interface CommentOptions extends ClusterSeen {
+export interface CommentOptions extends ClusterSnapshot {
   readonly client: GitHubClient;
   readonly context: RunContext;
   readonly target: ReportTarget;

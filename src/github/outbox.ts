@@ -7,7 +7,7 @@ import { getState, saveState } from '@actions/core';
 import type { Reporter } from '../ports/reporter.ts';
 import type { Ms } from '../util/units.ts';
 import { type GitHubClient, type GitHubProblem, isTransient } from './client.ts';
-import type { ClusterSeen } from './report-target.ts';
+import type { ClusterSnapshot } from './report-target.ts';
 import type { ReportSettings } from './reporters.ts';
 
 /** A job's final reports, with all that is needed to write them again without the cluster. */
@@ -27,7 +27,7 @@ export interface Unsent {
 }
 
 /** Keeps track of the final reports that did not reach GitHub. */
-export interface Outbox extends Pick<ClusterSeen, 'clusterMark'> {
+export interface Outbox extends Pick<ClusterSnapshot, 'clusterMark'> {
   /** For the comment and the commit status. */
   readonly client: GitHubClient | null;
   /** For answers to a `/canary` comment. */
@@ -37,7 +37,7 @@ export interface Outbox extends Pick<ClusterSeen, 'clusterMark'> {
   unsent(): Unsent | null;
 }
 
-interface OutboxOptions extends Pick<ClusterSeen, 'clusterMark'> {
+interface OutboxOptions extends Pick<ClusterSnapshot, 'clusterMark'> {
   readonly client: GitHubClient | null;
   readonly settings: ReportSettings;
   /** Gets the final reports before they are sent: a cancelled step may be killed while it waits for GitHub. */

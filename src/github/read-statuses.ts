@@ -1,4 +1,4 @@
-import { STANDINGS, type Standing, WORST_FIRST } from '../report/clusters.ts';
+import { type ControllerStatus, STANDINGS, WORST_FIRST } from '../report/clusters.ts';
 import { ok, type Result } from '../util/units.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
 import { field, listOf, numberAt, textAt } from './json.ts';
@@ -6,11 +6,11 @@ import type { Commit } from './status-context.ts';
 import { withoutSubject } from './status-text.ts';
 
 /** A commit status, read back. Whoever may write to the repository may have written it. */
-export interface StatusSeen {
+export interface CommitStatusRead {
   /** Rises with each that is written. */
   readonly id: number;
   readonly context: string;
-  readonly standing: Standing;
+  readonly standing: ControllerStatus;
   readonly text: string;
   readonly runUrl: string | null;
   /** ISO 8601. */
@@ -18,10 +18,10 @@ export interface StatusSeen {
 }
 
 /** Four states tell too little, and a status has no other place: what is behind `#` changes nothing of where the link leads. */
-export const withStanding = (runUrl: string, standing: Standing): string => `${runUrl}#${standing}`;
+export const withStatus = (runUrl: string, standing: ControllerStatus): string => `${runUrl}#${standing}`;
 
 /** Of a status that does not name it. */
-const standingBy = (state: string | null, text: string): Standing => {
+const standingBy = (state: string | null, text: string): ControllerStatus => {
   if (state === 'success') return 'done';
   if (state === 'error') return 'halted';
   if (state !== 'failure') return 'running';
@@ -29,7 +29,7 @@ const standingBy = (state: string | null, text: string): Standing => {
   return /^\S+(?: \+\d+)? aborted /.test(text) ? 'aborted' : 'rolled-back';
 };
 
-export const statusSeen = (status: unknown): StatusSeen => {
+export const statusSeen = (status: unknown): CommitStatusRead => {
   const [runUrl = null, word] = textAt(status, 'target_url')?.split('#') ?? [];
   const state = textAt(status, 'state');
   const text = withoutSubject(textAt(status, 'description') ?? '');
@@ -57,8 +57,8 @@ export const readStatuses = async (
   client: GitHubClient,
   { owner, repo, sha }: Commit,
   which: keyof typeof ROUTES,
-): Promise<Result<readonly StatusSeen[], GitHubProblem>> => {
-  const found: StatusSeen[] = [];
+): Promise<Result<readonly CommitStatusRead[], GitHubProblem>> => {
+  const found: CommitStatusRead[] = [];
   for (let page = 1; page <= PAGES; page += 1) {
     const answer = await client.call(ROUTES[which], { owner, repo, ref: sha, per_page: PAGE, page });
     if (!answer.ok) return answer;

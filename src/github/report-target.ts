@@ -16,7 +16,7 @@ export const nameOf = ({ namespace, deployment }: ReportTarget): string =>
   namespace === null ? deployment : `${namespace}/${deployment}`;
 
 /** For clusters without a name. */
-export interface ClusterSeen {
+export interface ClusterSnapshot {
   /** A word that only this cluster has; null: it cannot be told from others. */
   readonly clusterMark: (namespace: string) => Promise<string | null>;
   /** Another cluster reports on the same Deployment in the same place. */

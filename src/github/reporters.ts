@@ -9,7 +9,7 @@ import { createClustersReporter } from './clusters/reporter.ts';
 import { type CommentReporter, createCommentReporter } from './comment.ts';
 import type { RunContext } from './context.ts';
 import { throttled } from './progress.ts';
-import type { ClusterSeen, ReportTarget } from './report-target.ts';
+import type { ClusterSnapshot, ReportTarget } from './report-target.ts';
 import { createStatusReporter } from './status.ts';
 import { createSummaryReporter, type SummaryReporter } from './summary.ts';
 
@@ -42,7 +42,7 @@ interface Parts {
   readonly now: () => Ms;
   readonly warn: (text: string) => void;
   /** Absent: clusters without a name cannot be told apart. */
-  readonly clusterMark?: ClusterSeen['clusterMark'];
+  readonly clusterMark?: ClusterSnapshot['clusterMark'];
 }
 
 /** `client` null: there is no token; comment and status are left out with one warning. */
@@ -99,7 +99,7 @@ const onGitHub = (
 
 /** Each is reported once, in the log and in the summary. */
 const teller =
-  (others: OtherCluster[], summary: SummaryReporter, warn: (text: string) => void): ClusterSeen['met'] =>
+  (others: OtherCluster[], summary: SummaryReporter, warn: (text: string) => void): ClusterSnapshot['met'] =>
   async (other) => {
     if (others.some(({ kind, deployment }) => kind === other.kind && deployment === other.deployment)) return;
     others.push(other);

@@ -1,7 +1,7 @@
 import { plain } from '../report/escape.ts';
 import type { GitHubClient } from './client.ts';
 import { field, listOf, textAt } from './json.ts';
-import type { ClusterSeen, ReportTarget } from './report-target.ts';
+import type { ClusterSnapshot, ReportTarget } from './report-target.ts';
 
 /** GitHub refuses a `context` of more than 255 characters. */
 const LONGEST = 200;
@@ -51,7 +51,7 @@ const LOOKS = 2;
  * comes after it. Not looked for each time, because all releases of a repository share GitHub's limit of requests.
  */
 export const createClaims = (
-  options: Pick<ClusterSeen, 'clusterMark'> & { readonly client: GitHubClient },
+  options: Pick<ClusterSnapshot, 'clusterMark'> & { readonly client: GitHubClient },
 ): ((commit: Commit, target: ReportTarget, isLast: boolean) => Promise<Claimed>) => {
   const known = new Map<string, { readonly claimed: Claimed; readonly looks: number }>();
   return async (commit, target, isLast) => {

@@ -8,11 +8,11 @@ import { createTrouble } from './api-errors.ts';
 import type { GitHubClient } from './client.ts';
 import { type RunContext, resolveContext } from './context.ts';
 import { latestOnly } from './latest-only.ts';
-import { type ClusterSeen, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
+import { type ClusterSnapshot, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
 import { contextOf, createClaims, withMark } from './status-context.ts';
 import { statusText } from './status-text.ts';
 
-export interface StatusOptions extends ClusterSeen {
+export interface StatusOptions extends ClusterSnapshot {
   readonly client: GitHubClient;
   readonly context: RunContext;
   readonly target: ReportTarget;

@@ -1,9 +1,9 @@
 /** CloudEvents 1.0 over HTTP in structured mode: the whole event is the body, so any webhook can read it. */
 
 import type { Receiver } from '../ports/receiver.ts';
-import { type Bulletin, type Moment, pathOf } from '../rollout/model/notification.ts';
+import { type Notification, pathOf, type ReleaseEvent } from '../rollout/model/notification.ts';
 
-const eventOf = ({ facts }: Bulletin, { key, kind, at, text, calls, step }: Moment): object => ({
+const eventOf = ({ facts }: Notification, { key, kind, at, text, calls, step }: ReleaseEvent): object => ({
   specversion: '1.0',
   id: `${facts.id}-${key}`,
   source: `/canary-rollout/${encodeURI(pathOf(facts))}`,

@@ -4,7 +4,7 @@
  */
 
 import type { Receiver } from '../ports/receiver.ts';
-import { type Bulletin, type Facts, isFinal, type Moment, startOf } from '../rollout/model/notification.ts';
+import { type Facts, isFinal, type Notification, type ReleaseEvent, startOf } from '../rollout/model/notification.ts';
 import { below } from './shared/address.ts';
 import { htmlText } from './shared/html.ts';
 import { DeliveryError, fieldsIn } from './shared/outbox.ts';
@@ -16,7 +16,7 @@ export const tagsOf = ({ namespace, deployment }: Pick<Facts, 'namespace' | 'dep
   `deployment:${deployment}`,
 ];
 
-const annotationOf = (bulletin: Bulletin, moment: Moment): object => {
+const annotationOf = (bulletin: Notification, moment: ReleaseEvent): object => {
   const { cluster, environment, runUrl } = bulletin.facts;
   const more = Object.entries({ cluster, environment, event: moment.kind }).filter(([, value]) => value !== null);
   return {

@@ -1,9 +1,9 @@
 import type { Clock } from '../ports/clock.ts';
 import type { Http } from '../ports/http.ts';
-import type { Given, Receiver, Witness } from '../ports/receiver.ts';
+import type { Given, Notifier, Receiver } from '../ports/receiver.ts';
 import type { Reporter } from '../ports/reporter.ts';
-import type { Store } from '../ports/state-store.ts';
-import { bulletinOf } from '../report/notification/notification.ts';
+import type { StateStore } from '../ports/state-store.ts';
+import { notificationOf } from '../report/notification/notification.ts';
 import { activitiesOf, newTimeline } from '../report/notification/timeline.ts';
 import { rolloutOf, type Situation } from '../report/subject.ts';
 import { isTerminal } from '../rollout/machine/stage.ts';
@@ -50,7 +50,7 @@ const reachOf = (parts: Parts): Reach => {
 };
 
 /** What stays open is saved at once, and once more when its last words are out: the next job must not say them again. */
-const withMemos = (store: Store, audienceOf: AudienceOf, impatient: AbortSignal): Store => ({
+const withMemos = (store: StateStore, audienceOf: AudienceOf, impatient: AbortSignal): StateStore => ({
   ...store,
   save: async (rollout, signal) => {
     const audience = audienceOf(rollout);
@@ -65,7 +65,7 @@ const withMemos = (store: Store, audienceOf: AudienceOf, impatient: AbortSignal)
 });
 
 const tell = (situation: Situation, parts: Parts, audienceOf: AudienceOf): void => {
-  const bulletin = bulletinOf(situation, parts.run, parts.clock.now());
+  const bulletin = notificationOf(situation, parts.run, parts.clock.now());
   if (bulletin === null) return;
   const rollout = rolloutOf(situation);
   const audience = audienceOf(rollout, bulletin.facts.id);
@@ -77,7 +77,7 @@ const tell = (situation: Situation, parts: Parts, audienceOf: AudienceOf): void 
 };
 
 /** All receivers that are asked for, as one reporter; null: none is. A sweep tells of many releases side by side. */
-export const openReceivers = (parts: Parts): (Reporter & Witness) | null => {
+export const openReceivers = (parts: Parts): (Reporter & Notifier) | null => {
   const reach = reachOf(parts);
   if (reach.receivers.length === 0) return null;
   const jobAt = parts.clock.now();

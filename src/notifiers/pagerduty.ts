@@ -2,11 +2,11 @@
 
 import type { Receiver } from '../ports/receiver.ts';
 import { cut } from '../report/escape.ts';
-import { type Facts, isEnd, type Moment, pathOf } from '../rollout/model/notification.ts';
+import { type Facts, isEnd, pathOf, type ReleaseEvent } from '../rollout/model/notification.ts';
 
 const LONGEST_SUMMARY = 1_024;
 
-const changeOf = (facts: Facts, moment: Moment): object => {
+const changeOf = (facts: Facts, moment: ReleaseEvent): object => {
   const { id, fromImages, toImages, repository, commit, environment, reason, runUrl } = facts;
   const details = { rollout: id, status: moment.kind, fromImages, toImages, repository, commit, environment };
   return {

@@ -1,9 +1,9 @@
-import type { LoginSpec } from '../rollout/model/auth-spec.ts';
+import type { AuthSpec } from '../rollout/model/auth-spec.ts';
 import type { Ms } from '../util/units.ts';
 import type { Http } from './http.ts';
 
 /** Requests with the credentials of a login, which are fetched at the first and renewed. A login that fails is `unreachable`. */
-export type LogIn = (spec: LoginSpec) => Http;
+export type Authenticate = (spec: AuthSpec) => Http;
 
 /** Credentials of a source that nobody can renew. */
 export interface CredentialEnd {

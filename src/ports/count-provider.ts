@@ -1,33 +1,33 @@
-import type { StoreKind, StoreQuery, StoreSettings } from '../rollout/model/provider-kind.ts';
+import type { ProviderKind, ProviderQuery, ProviderSettings } from '../rollout/model/provider-kind.ts';
 import type { Ms, Result } from '../util/units.ts';
 
 /**
  * All that a vendor's file has to say: a request and a reader, both pure. Placeholders, logins, pace, statuses of HTTP,
  * running totals, lateness and corrections are not its business.
  */
-export interface CountStore extends StoreKind {
-  ask(question: StoreQuestion): StoreRequest;
+export interface CountProvider extends ProviderKind {
+  ask(question: ProviderQueryRange): ProviderRequest;
   /** Of an answer with a status of success. It may throw where the body has another form than the vendor's. */
-  read(body: string, question: StoreQuestion): Result<readonly Row[], Refusal>;
+  read(body: string, question: ProviderQueryRange): Result<readonly Row[], Refusal>;
   /** For an error status that has a meaning of its own at this provider; null: it has the usual one. */
   refusalOf?(status: number, body: string): Refusal | null;
   /** The usual reason why a query finds nothing at this provider, and the fix. */
   readonly emptyHint?: string;
 }
 
-export interface StoreQuestion {
+export interface ProviderQueryRange {
   /** With placeholders filled in; `written` is without. At least one, at most `perRequest`. */
-  readonly queries: readonly (StoreQuery & { readonly written: string })[];
+  readonly queries: readonly (ProviderQuery & { readonly written: string })[];
   /** Borders of buckets, epoch ms: `from` belongs to it, `to` does not. */
   readonly from: Ms;
   readonly to: Ms;
   readonly bucketMs: Ms;
-  readonly settings: StoreSettings;
+  readonly settings: ProviderSettings;
   /** It goes through the API server, and can have no body. */
   readonly isProxied: boolean;
 }
 
-export interface StoreRequest {
+export interface ProviderRequest {
   /** Below `store-url`, with a slash first. */
   readonly path: string;
   readonly parameters?: readonly (readonly [name: string, value: string | number])[];

@@ -1,27 +1,27 @@
 import type {
   KubeObject,
   ListRef,
+  ObjectCache,
   ObjectRef,
   Permission,
   ReadRef,
   Request,
   ResourceKind,
-  Seen,
 } from '../kube/objects/objects.ts';
 import type { CommandName } from '../rollout/model/command.ts';
-import type { EngineStep, Standing } from '../rollout/model/external.ts';
+import type { ControllerStatus, ControllerStep } from '../rollout/model/external.ts';
 import type { Revision } from '../rollout/model/external-note.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import type { Arm, Ms, Result } from '../util/units.ts';
 
 /** The engine's object, and what was read after it. */
-export interface EngineLook {
+export interface ControllerSnapshot {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
-  readonly seen: Seen;
+  readonly seen: ObjectCache;
 }
 
-export interface EngineArm {
+export interface ControllerArm {
   /** The Deployment or ReplicaSet of its pods; null: there is none now. */
   readonly owner: KubeObject | null;
   /** For `{{deployment}}` and `{{service}}`. */
@@ -30,7 +30,7 @@ export interface EngineArm {
 }
 
 /** A controller that releases step by step by itself. Pure, like a router: objects in, facts and requests out. */
-export interface Engine {
+export interface ExternalController {
   readonly title: string;
   readonly kind: ResourceKind;
   /** For its own kinds. Those for pods, and for a Deployment that holds the template, are added. */
@@ -42,28 +42,28 @@ export interface Engine {
   /** Whether an object of its kind is its own: a fork has the same kind. */
   owns(object: KubeObject): boolean;
   /** The object whose `spec.template` is released. */
-  holder(look: EngineLook): ObjectRef;
+  holder(look: ControllerSnapshot): ObjectRef;
   /** What the methods below need beside the holder; asked again with what was read, until nothing is new. */
-  reads(look: EngineLook): readonly ReadRef[];
+  reads(look: ControllerSnapshot): readonly ReadRef[];
   /** Lists that only add words to a report, and may be forbidden. */
-  details(look: EngineLook): readonly ListRef[];
+  details(look: ControllerSnapshot): readonly ListRef[];
   /** Reasons not to start. */
-  obstacles(look: EngineLook): readonly Finding[];
-  steps(look: EngineLook): readonly EngineStep[];
+  obstacles(look: ControllerSnapshot): readonly Finding[];
+  steps(look: ControllerSnapshot): readonly ControllerStep[];
   /** How long it may need to notice a change. */
-  paceMs(look: EngineLook): Ms;
-  arms(look: EngineLook): Readonly<Record<Arm, EngineArm>>;
+  paceMs(look: ControllerSnapshot): Ms;
+  arms(look: ControllerSnapshot): Readonly<Record<Arm, ControllerArm>>;
   /** For `{{route}}`. */
-  route(look: EngineLook): string;
-  baseline(look: EngineLook): Revision['baseline'];
+  route(look: ControllerSnapshot): string;
+  baseline(look: ControllerSnapshot): Revision['baseline'];
   /** Whether the template seems to have a change that its next interval will find. The status does not show one yet. */
-  mayHaveMissed?(look: EngineLook): boolean;
+  mayHaveMissed?(look: ControllerSnapshot): boolean;
   /** The revision annotation for a template with these images. `id` is unique to this release. */
-  markFor(look: EngineLook, images: Revision['images'], id: string): string | null;
+  markFor(look: ControllerSnapshot, images: Revision['images'], id: string): string | null;
   /** Never takes what the status says of another revision for this one's. */
-  read(look: EngineLook, revision: Revision): Standing;
+  read(look: ControllerSnapshot, revision: Revision): ControllerStatus;
   /** Requests in order, [] when it is so already; or why the engine cannot, as a sentence. */
-  steer(look: EngineLook, command: CommandName): Result<readonly Request[], string>;
+  steer(look: ControllerSnapshot, command: CommandName): Result<readonly Request[], string>;
   /** Takes back what a command left in the object's spec, so that it does not hold for the next release. */
-  undo(look: EngineLook, command: CommandName): readonly Request[];
+  undo(look: ControllerSnapshot, command: CommandName): readonly Request[];
 }

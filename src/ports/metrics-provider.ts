@@ -1,11 +1,11 @@
-import type { Ahead } from '../rollout/model/plan.ts';
+import type { DirectScrape } from '../rollout/model/plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 import type { CredentialEnd } from './auth.ts';
 
 /** Answers queries; never judges. Secrets never appear in findings, samples or logs. */
-export interface MetricSource {
+export interface MetricsProvider {
   /** Asks each query once, bound to stable. Unreachable, credentials refused, no such metric, several series and PromQL errors (with position) are different findings. */
   check(queries: readonly BoundQuery[], signal: AbortSignal): Promise<SourceCheck>;
   /**
@@ -19,7 +19,7 @@ export interface MetricSource {
    */
   history(queries: readonly BoundQuery[], from: Ms, to: Ms, signal: AbortSignal): Promise<readonly Sample[]>;
   /** Finds out for which of stable's queries the pods are read beside the store from now on. null: none is of counters. */
-  readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<Ahead | null>;
+  readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<DirectScrape | null>;
   /** The inputs that it would need for these metrics, in words; null: none. */
   readonly lacks?: (metrics: readonly Pick<BoundQuery, 'endpoint'>[]) => string | null;
   /** Known after `check`. */

@@ -1,7 +1,7 @@
-import type { Bulletin, ReceiverSettings, Stretch } from '../rollout/model/notification.ts';
+import type { Notification, ReceiverSettings, TimelineSpan } from '../rollout/model/notification.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { HttpOptions } from './http.ts';
-import type { Store } from './state-store.ts';
+import type { StateStore } from './state-store.ts';
 
 /** A service outside of GitHub that is told of releases. It says what to send; it neither waits, repeats nor warns. */
 export interface Receiver {
@@ -25,7 +25,7 @@ export interface Given extends ReceiverSettings {
  * Brings the receiver up to date. It gets the newest bulletin only, one call at a time for each release, and is called again
  * after trouble that may pass. `stretches`: all that this job has seen end, oldest first.
  */
-export type Tell = (bulletin: Bulletin, outbox: Outbox, stretches: readonly Stretch[]) => Promise<void>;
+export type Tell = (bulletin: Notification, outbox: Outbox, stretches: readonly TimelineSpan[]) => Promise<void>;
 
 /** Of one receiver and one release. */
 export interface Outbox {
@@ -47,11 +47,11 @@ export interface PostOptions extends Partial<Pick<HttpOptions, 'headers' | 'ca' 
 }
 
 /** What receivers need of a rollout beyond its reports. */
-export interface Witness {
+export interface Notifier {
   /** After every event: reports are too rare to time a wait by. */
   turned(rollout: Rollout): void;
   /** The same store, saving the receivers' memos with the state. */
-  withMemos(store: Store): Store;
+  withMemos(store: StateStore): StateStore;
   /** For a release without a store. */
   memos(rollout: Rollout): NonNullable<Rollout['memos']>;
   /** Reports, and waits a few seconds at most until that is in the memos. Never rejects. */

@@ -1,4 +1,4 @@
-import type { KubeObject, ListRef, Permission, ResourceKind, Seen } from '../kube/objects/objects.ts';
+import type { KubeObject, ListRef, ObjectCache, Permission, ResourceKind } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { Finding, ReasonCode } from '../rollout/model/reason.ts';
@@ -46,7 +46,7 @@ export interface CheckRow {
  * Something that is usually in a cluster, and in the way of a rollout. Pure, like a router. Its lists are read one by one: a
  * kind that is not served is an empty list, and one that may not be read is reported as not checked and is no key of `seen.lists`.
  */
-export interface Check {
+export interface ClusterRule {
   /** kebab-case; one word per check, as the e2e suite `clusters` names it too. */
   readonly name: string;
   readonly rows: readonly CheckRow[];
@@ -55,11 +55,11 @@ export interface Check {
   /** Whether its errors hold with any route: they are told beside an earlier refusal too, when there is no plan and no router. */
   readonly withoutRoute?: true;
   /** Lists in the namespace, or with the namespace `''` of the whole cluster. Beside what workload and router read, which is `seen`. */
-  readonly reads: (situation: Situation, seen: Seen) => readonly ListRef[];
+  readonly reads: (situation: Situation, seen: ObjectCache) => readonly ListRef[];
   /** Lists that few may read: where one is no key of `seen.lists`, `find` tells it. */
-  readonly optional?: (situation: Situation, seen: Seen) => readonly ListRef[];
+  readonly optional?: (situation: Situation, seen: ObjectCache) => readonly ListRef[];
   /** For the Role: all of them `optional`, because what cannot be read is reported. */
   readonly permissions: readonly Permission[];
   /** Errors that may be allowed carry `allow`. `seen` has what was read for all checks, the router's and the workload's too. */
-  readonly find: (situation: Situation, seen: Seen) => readonly Finding[];
+  readonly find: (situation: Situation, seen: ObjectCache) => readonly Finding[];
 }

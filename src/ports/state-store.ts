@@ -49,7 +49,7 @@ export interface OpenRollout {
 export type ListOpen = (namespace: string | null, signal: AbortSignal) => Promise<CallResult<readonly OpenRollout[]>>;
 
 /** State in a ConfigMap, lock in a Lease, both named `canary-rollout-<deployment>`. */
-export interface Store {
+export interface StateStore {
   /** Without taking the lock: is a rollout open? */
   load(signal: AbortSignal): Promise<
     /** `lock`: of a run that has just begun, or that died before it saved anything or after it was done. */

@@ -1,16 +1,16 @@
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import type {
   KubeObject,
+  ObjectCache,
   ObjectRef,
   Permission,
   ReadRef,
   Request,
   ResourceKind,
-  Seen,
 } from '../kube/objects/objects.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
-import type { Abilities, Traffic, Verification } from '../rollout/model/traffic.ts';
+import type { Capabilities, Traffic, Verification } from '../rollout/model/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';
 
 /** With `subsets`, what leads only to those of other Deployments does not lead to it. */
@@ -48,7 +48,7 @@ export interface Coarser {
   readonly allow: string;
 }
 
-export interface PreviewAbility {
+export interface PreviewCapability {
   /** Rights beside those for the weights. */
   readonly permissions: readonly Permission[];
   /** Whether a pod of their own can answer them; else the canary's do, and what they send counts as evidence. */
@@ -72,9 +72,9 @@ export interface TrafficRouter {
   readonly bySubsets?: true;
   /** Kinds beside these that users may come by: told where one leads past the routes. Absent: none are known. */
   readonly unsplit?: readonly UnsplitKind[];
-  readonly abilities: Abilities;
+  readonly abilities: Capabilities;
   /** What leads those who ask for the new version past the weights (`target.preview`); absent: nothing can. */
-  readonly preview?: PreviewAbility;
+  readonly preview?: PreviewCapability;
   /** The fields that it writes, in Markdown, for the table on its page. */
   readonly writes: readonly string[];
   /** Rights in the rollout's namespace. One to list its kinds that is only for finding routes stands alone: it is not needed for those that are named. */
@@ -103,37 +103,43 @@ export interface TrafficRouter {
    * Whether the routes have a form it can work with: before the first write, and after a foreign change. With `original`,
    * rules that were added since are told from rules that lost our entry.
    */
-  check(seen: Seen, target: Target, original?: Json): readonly Finding[];
+  check(seen: ObjectCache, target: Target, original?: Json): readonly Finding[];
   /** The owned fields as they are before the first write, in a form of its own, for `plan` and `restore`. Saved with the state. */
-  original(seen: Seen, target: Target): Json;
+  original(seen: ObjectCache, target: Target): Json;
   /** What the routes do now. A missing or foreign-changed entry of ours is a problem in words; weights of ours that disagree between rules are one too. With `original`, rules that were added since do not count. */
-  current(seen: Seen, target: Target, original?: Json): Result<Traffic, string>;
+  current(seen: ObjectCache, target: Target, original?: Json): Result<Traffic, string>;
   /** Requests that make it so; [] when it is so already. One patch per object with both weights. Guarded by uid, generation, names and the holder mark. */
-  plan(seen: Seen, target: Target, want: Traffic, guard: Guard, original: Json): Result<readonly Request[], string>;
+  plan(
+    seen: ObjectCache,
+    target: Target,
+    want: Traffic,
+    guard: Guard,
+    original: Json,
+  ): Result<readonly Request[], string>;
   /** Requests that return all traffic to stable, with the entry kept: guarded by the way-back mark and names, not by generation. [] when it is so already. */
-  wayBack(seen: Seen, target: Target, guard: Guard, original: Json): readonly Request[];
+  wayBack(seen: ObjectCache, target: Target, guard: Guard, original: Json): readonly Request[];
   /**
    * The way back as somebody else may have to send it later, whatever the weight is then: guarded like `wayBack`, and there
    * even when nothing has to be returned yet. One per object that has an entry of ours.
    */
-  returns(seen: Seen, target: Target, guard: Guard): readonly Request[];
+  returns(seen: ObjectCache, target: Target, guard: Guard): readonly Request[];
   /**
    * Routes that are there and name the canary, and whose form cannot be read any more: `wayBack` and `restore` can do nothing
    * about them, and their controller may hold to the weights of before. Absent: there are never any.
    */
-  readonly unread?: (seen: Seen, target: Target) => readonly ObjectRef[];
+  readonly unread?: (seen: ObjectCache, target: Target) => readonly ObjectRef[];
   /** Requests that remove what is ours and put the owned fields back. Guarded by names and the holder mark. [] when it is so already. */
-  restore(seen: Seen, target: Target, original: Json, guard: Guard): readonly Request[];
+  restore(seen: ObjectCache, target: Target, original: Json, guard: Guard): readonly Request[];
   /** How surely `want` is in force, up to the router's highest rung without traffic. `pending` before the controller's status has moved. */
-  verify(seen: Seen, target: Target, want: Traffic, original?: Json): Verification;
+  verify(seen: ObjectCache, target: Target, want: Traffic, original?: Json): Verification;
   /** How long after a write the data plane of these routes may need, where their status names the implementation. Absent: `abilities.settleMs`. */
-  settleMs?(seen: Seen, target: Target): Ms;
+  settleMs?(seen: ObjectCache, target: Target): Ms;
   /** Objects that `coarser` would like to have seen, and that few may read. */
-  readonly hints?: (seen: Seen, target: Target) => readonly ObjectRef[];
+  readonly hints?: (seen: ObjectCache, target: Target) => readonly ObjectRef[];
   /** Before the start: where it is not known that the routes' controller takes weights as fine as `abilities` says. null: it does. */
-  readonly coarser?: (seen: Seen, target: Target) => Coarser | null;
+  readonly coarser?: (seen: ObjectCache, target: Target) => Coarser | null;
   /** The fields that `plan` writes, as a plan shows them: `spec.rules[0].backendRefs[].weight`. By `refKey`. */
-  fields(seen: Seen, target: Target): Readonly<Record<string, readonly string[]>>;
+  fields(seen: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
   /**
    * Objects that it makes itself, beside the user's routes: `plan` creates and `restore` removes them. They carry both
    * marks and the label of what we manage, and `reads` names them. Told from the target alone.

@@ -1,5 +1,5 @@
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef, Permission, Request, Seen } from '../kube/objects/objects.ts';
+import type { KubeObject, ObjectCache, ObjectRef, Permission, Request } from '../kube/objects/objects.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { Progress } from '../rollout/model/rollout.ts';
 
@@ -42,11 +42,11 @@ export interface Watchdog {
   /** Creates it, whatever is there. `stateUid`: of the ConfigMap, which owns it. [] where no watchdog is asked for, by the plan and by this job. */
   creation(orders: WatchdogOrders, stateUid: string): readonly Request[];
   /** Requests after which it runs, replacing a dead one or an earlier rollout's; [] when it runs, when there is no state to watch, and when none is asked for. */
-  start(seen: Seen, orders: WatchdogOrders): readonly Request[];
+  start(seen: ObjectCache, orders: WatchdogOrders): readonly Request[];
   /** Requests that remove it, with preconditions; [] when it is gone. */
-  remove(seen: Seen, target: Target): readonly Request[];
+  remove(seen: ObjectCache, target: Target): readonly Request[];
   /** What the Job's status says. A Job that an earlier rollout left is `absent`. */
-  health(seen: Seen, target: Target): WatchdogHealth;
+  health(seen: ObjectCache, target: Target): WatchdogHealth;
   /** Whether a watchdog that was just started has read the Lease, and if not, why. */
   startup(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): Progress;
   /** What the user gives its service account: Role and RoleBinding as YAML. null where no watchdog is asked for. */

@@ -1,9 +1,17 @@
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
-import type { KubeObject, ListRef, ObjectRef, Permission, ReadRef, Request, Seen } from '../kube/objects/objects.ts';
+import type {
+  KubeObject,
+  ListRef,
+  ObjectCache,
+  ObjectRef,
+  Permission,
+  ReadRef,
+  Request,
+} from '../kube/objects/objects.ts';
 import type { Peak } from '../rollout/model/outcome.ts';
-import type { Companion, Plan, Target } from '../rollout/model/plan.ts';
+import type { CopiedResource, Plan, Target } from '../rollout/model/plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
-import type { ArmSeen, Progress, WorkloadStage } from '../rollout/model/rollout.ts';
+import type { ArmStatus, Progress, WorkloadStage } from '../rollout/model/rollout.ts';
 import type { CopiedKind, ImageChange, Manifest } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
 import type { Arm, Json, Result } from '../util/units.ts';
@@ -51,47 +59,47 @@ export interface Workload {
    * has the template as the API server completes it. null: the version is no manifest.
    */
   offer(
-    seen: Seen,
+    seen: ObjectCache,
     request: WorkloadRequest,
   ): { readonly write: Request | null; readonly findings: readonly Finding[] };
   /** Objects of other kinds that the name may mean, looked for only where there is no such Deployment; what cannot be read is left out. */
   namesakes(request: WorkloadRequest): readonly ObjectRef[];
   /** Names of the Services that select stable's pods, but for those of this rollout. */
-  services(seen: Seen, request: WorkloadRequest): readonly string[];
+  services(seen: ObjectCache, request: WorkloadRequest): readonly string[];
   /** Finds Service, labels and names, and every reason not to start. Findings of severity error mean `target` must not be used. */
   resolve(
-    seen: Seen,
+    seen: ObjectCache,
     request: WorkloadRequest,
   ): { readonly target: Omit<Target, 'router' | 'routes'> | null; readonly findings: readonly Finding[] };
   /**
    * Further companions, where stable is scraped only through other Services than the route's; none where they are not needed or
    * cannot all be made. `seen`: the survey, with the monitors that could be listed.
    */
-  scrapedCopies?(seen: Seen, request: WorkloadRequest, target: Target): readonly Companion[];
+  scrapedCopies?(seen: ObjectCache, request: WorkloadRequest, target: Target): readonly CopiedResource[];
   /** Whether stable already runs these images, or this template, and is ready; never so for the previous version. */
-  isUnchanged(seen: Seen, request: WorkloadRequest): boolean;
+  isUnchanged(seen: ObjectCache, request: WorkloadRequest): boolean;
   /** Everything the methods below need to have been read. `pods`: also the pods, for their problems and imageIDs. */
   reads(target: Target, pods: boolean): readonly ReadRef[];
   /** Requests that bring the stage about; [] when it is so already. Never touches what is not ours. */
-  plan(seen: Seen, target: Target, stage: WorkloadStage, guard: Guard): Result<readonly Request[], string>;
+  plan(seen: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Result<readonly Request[], string>;
   /** A Pod of the canary's template, only ever sent with dryRun: admission refuses here what it would refuse a ReplicaSet later. */
-  samplePod(seen: Seen, target: Target): Request;
+  samplePod(seen: ObjectCache, target: Target): Request;
   /** What the stage leaves as somebody else set it, in words, from the read that it was planned from. */
-  notes?(seen: Seen, target: Target, stage: WorkloadStage): readonly string[];
+  notes?(seen: ObjectCache, target: Target, stage: WorkloadStage): readonly string[];
   /** The most that the plan runs at a time. `seen` may hold the admitted sample pod, as if it had been read. null: that cannot be told. */
-  peak(seen: Seen, plan: Plan): Peak | null;
-  progress(seen: Seen, target: Target, stage: WorkloadStage): Progress;
-  observe(seen: Seen, target: Target): Readonly<Record<Arm, ArmSeen | null>>;
+  peak(seen: ObjectCache, plan: Plan): Peak | null;
+  progress(seen: ObjectCache, target: Target, stage: WorkloadStage): Progress;
+  observe(seen: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>>;
   /** RE2 for `{{pods}}` of each arm, from its ReplicaSets' names; an exact list of pod names where expressions could match a neighbour. null: the arm has no pods. */
-  podsExpression(seen: Seen, target: Target): Readonly<Record<Arm, string | null>>;
+  podsExpression(seen: ObjectCache, target: Target): Readonly<Record<Arm, string | null>>;
   /** Whether an arm is ready and has no pods because nobody asks it anything: that it counts no requests is no lack of data. */
-  isAsleep?(seen: Seen, target: Target, arm: Arm): boolean;
+  isAsleep?(seen: ObjectCache, target: Target, arm: Arm): boolean;
   /** Where an arm's pods are listed, and no others. */
-  podsOf(seen: Seen, target: Target, arm: Arm): ListRef;
+  podsOf(seen: ObjectCache, target: Target, arm: Arm): ListRef;
   /** Why stable cannot get the new version now; null when it can. Absent: stable is never updated. */
-  cannotUpdate?(seen: Seen, target: Target, guard: Guard): string | null;
+  cannotUpdate?(seen: ObjectCache, target: Target, guard: Guard): string | null;
   /** Names of stable's revisions that have the released version. */
-  revisionsOfRelease?(seen: Seen, target: Target): readonly string[];
+  revisionsOfRelease?(seen: ObjectCache, target: Target): readonly string[];
   /** The object that the user releases. */
   stable(namespace: string, name: string): ObjectRef;
   /** The object that runs the canary's pods. */
@@ -99,5 +107,5 @@ export interface Workload {
   /** The objects that get marks, existing ones only; created ones carry them from birth. */
   marked(target: Target): readonly ObjectRef[];
   /** Pods of an arm that were read, newest first, for logs. */
-  pods(seen: Seen, target: Target, arm: Arm): readonly KubeObject[];
+  pods(seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[];
 }

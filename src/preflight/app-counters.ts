@@ -1,6 +1,6 @@
 // Apps name their counters as they like, so that no list of names is ever complete: here the source says what there is.
 
-import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { PresetVariant } from '../ports/preset.ts';
 import type { BoundQuery, Series } from '../rollout/model/sample.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
@@ -14,7 +14,7 @@ const PLAINLY = { onNoData: 'wait', dryRun: false, replicaLabels: [], ceiling: n
 
 export const browsing =
   (
-    source: Pick<MetricSource, 'sample'>,
+    source: Pick<MetricsProvider, 'sample'>,
     bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
     { now, signal }: { readonly now: Ms; readonly signal: AbortSignal },
   ): Browse =>

@@ -1,4 +1,4 @@
-import type { Seen } from '../kube/objects/objects.ts';
+import type { ObjectCache } from '../kube/objects/objects.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Entry } from '../rollout/model/journal.ts';
@@ -53,7 +53,7 @@ const isOnceScraped = (findings: readonly Finding[]): boolean =>
   errorsIn(findings).some(({ passes }) => passes === 'soon');
 
 /** When the oldest of stable's pods was made; null: none was read. */
-export const stableSince = (workload: Workload, seen: Seen, target: Target): Ms | null => {
+export const stableSince = (workload: Workload, seen: ObjectCache, target: Target): Ms | null => {
   const names = new Set(Object.keys(workload.observe(seen, target).stable?.lives ?? {}));
   const born = [...seen.lists.values()].flat().flatMap(({ metadata }) => {
     const at = names.has(metadata.name) ? Date.parse(metadata.creationTimestamp ?? '') : Number.NaN;

@@ -1,4 +1,4 @@
-import type { Seen } from '../kube/objects/objects.ts';
+import type { ObjectCache } from '../kube/objects/objects.ts';
 import { readAll } from '../kube/objects/read.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -15,14 +15,14 @@ interface Asking {
   readonly log?: (entry: Entry) => void;
 }
 
-type Survey = Awaited<ReturnType<typeof readAll>>;
+type Discovery = Awaited<ReturnType<typeof readAll>>;
 
 /** Most pods are ready by then; who waits longer has time to see to it. */
 const LONGEST_MS: Ms = 120_000;
 const PACE_MS: Ms = 5_000;
 
 /** What is in the way, and may go by itself; null: nothing, or something else is too. */
-const passingIn = (seen: Seen, workload: Workload, request: WorkloadRequest): Finding | null => {
+const passingIn = (seen: ObjectCache, workload: Workload, request: WorkloadRequest): Finding | null => {
   // Which of several Services is meant, a route may tell later.
   const errors = workload
     .resolve(seen, request)
@@ -37,8 +37,8 @@ const passingIn = (seen: Seen, workload: Workload, request: WorkloadRequest): Fi
 export const surveyed = async (
   { cluster, workload, signal, clock, log }: Asking,
   request: WorkloadRequest,
-): Promise<Survey> => {
-  const read = (): Promise<Survey> => readAll(cluster, workload.surveys(request), signal);
+): Promise<Discovery> => {
+  const read = (): Promise<Discovery> => readAll(cluster, workload.surveys(request), signal);
   let survey = await read();
   if (clock === undefined || log === undefined) return survey;
   const until = clock.now() + LONGEST_MS;

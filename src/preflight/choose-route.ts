@@ -1,5 +1,5 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
-import { groupOf, listRef, type ObjectRef, objectRef, refText, type Seen } from '../kube/objects/objects.ts';
+import { groupOf, listRef, type ObjectCache, type ObjectRef, objectRef, refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
@@ -11,7 +11,7 @@ import type { Routing } from '../rollout/reconciler/context.ts';
 import { nearest, someOf } from '../util/nearest.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { type Chosen, findRoute, servedOf, type Wanted } from './find-route.ts';
-import { refusedMesh, refusedNamesake } from './refused-routes.ts';
+import { refusedMesh, refusedSameName } from './refused-routes.ts';
 
 /** The adapter that a choice names, before anything is read; null when it has to be found, also by `ingress/NAME`. */
 export const routerNamed = (routers: readonly TrafficRouter[], choice: RouteChoice | null): TrafficRouter | null => {
@@ -68,7 +68,7 @@ export const routeOf = async (
   },
   name: string | null,
   request: WorkloadRequest,
-  survey: Seen,
+  survey: ObjectCache,
 ): ReturnType<typeof chooseRoute> => {
   const { spec, namespace, cluster, workload, signal } = input;
   const chosen = await chooseRoute(cluster, input, spec.route, { namespace, name }, signal);
@@ -90,7 +90,7 @@ const unserved = async (
   const [named] = wantedIn(choice) ?? [];
   const type = routerNamed(routers, choice)?.kinds.find(({ aliases }) => aliases.includes(named?.kind ?? ''));
   if (named === undefined || type === undefined) return null;
-  return refusedNamesake(cluster, refused, { kind: type.kind, namespace, name: named.name }, signal);
+  return refusedSameName(cluster, refused, { kind: type.kind, namespace, name: named.name }, signal);
 };
 
 const namedRoutes = async (
@@ -154,7 +154,7 @@ export const missingRoutes = (
     routes
       .filter((ref) => !exists(ref))
       .map(async (ref) => {
-        const namesake = await refusedNamesake(cluster, refused, ref, signal);
+        const namesake = await refusedSameName(cluster, refused, ref, signal);
         if (namesake !== null) return namesake;
         const names = await routesThere(cluster, ref, signal);
         const near = nearest(ref.name, names);

@@ -1,5 +1,5 @@
 import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
-import type { Request, Seen } from '../kube/objects/objects.ts';
+import type { ObjectCache, Request } from '../kube/objects/objects.ts';
 import { refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
@@ -25,7 +25,7 @@ export const completeManifest = async (
     signal,
   }: { readonly cluster: Cluster; readonly workload: Workload; readonly signal: AbortSignal },
   request: WorkloadRequest,
-  seen: Seen,
+  seen: ObjectCache,
 ): Promise<Completed> => {
   const { version } = request;
   const { write, findings } = workload.offer(seen, request);

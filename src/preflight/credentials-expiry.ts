@@ -1,6 +1,6 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
-import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import { shortestDuration } from '../rollout/machine/make-plan.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
@@ -34,7 +34,7 @@ export const credentialsEnd = (endsAt: Ms | null, now: Ms, plan: Plan): readonly
  * warns, and a token in a header is refused only where that is sure to happen. `hasPods`: counters are read from the pods, too.
  */
 export const sourceCredentialsEnd = (
-  { source, now }: { readonly source: Pick<MetricSource, 'credentialEnds'> | null; readonly now: Ms },
+  { source, now }: { readonly source: Pick<MetricsProvider, 'credentialEnds'> | null; readonly now: Ms },
   plan: Plan | null,
   hasPods: boolean,
 ): readonly Finding[] => {

@@ -3,7 +3,7 @@ import { listRef } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { WorkloadRequest } from '../ports/workload.ts';
 import { COPIED_KINDS, type CopiedKind } from '../rollout/model/spec.ts';
-import { missingRights } from './rbac.ts';
+import { missingPermissions } from './rbac.ts';
 
 /** One router alone reads it: whoever has that one asks for the copy, and nobody else needs the right to look. */
 const ASKED_ONLY: readonly CopiedKind[] = ['ApisixUpstream'];
@@ -17,7 +17,7 @@ const mayCopy = async (
 ): Promise<boolean> => {
   const listed = await cluster.list(listRef(COPIED[kind], namespace), signal);
   if (listed.kind !== 'ok' || listed.value.length === 0) return false;
-  const missing = await missingRights(cluster, copyPermissions([kind]), namespace, signal);
+  const missing = await missingPermissions(cluster, copyPermissions([kind]), namespace, signal);
   return 'rights' in missing && missing.rights.length === 0;
 };
 

@@ -2,8 +2,8 @@ import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
 import { changedPaths } from '../kube/objects/changed-paths.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import { addAt } from '../kube/objects/json-patch.ts';
-import { type KubeObject, objectIn, type Request, refKey, refText, type Seen } from '../kube/objects/objects.ts';
-import { mergeSeen, readAll } from '../kube/objects/read.ts';
+import { type KubeObject, type ObjectCache, objectIn, type Request, refKey, refText } from '../kube/objects/objects.ts';
+import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
@@ -26,7 +26,7 @@ export interface DryRunInput {
   readonly workload: Workload;
   readonly watchdog: Watchdog | null;
   readonly guard: Guard;
-  readonly seen: Seen;
+  readonly seen: ObjectCache;
   readonly plan: Plan;
 }
 
@@ -97,7 +97,7 @@ export const dryRun = async (input: DryRunInput, signal: AbortSignal): Promise<r
     if (!isPassing || round === MAX_ROUNDS || signal.aborted) return findings;
     const refs = [...router.reads(plan.target), ...madeRefs(plan.target), ...workload.reads(plan.target, true)];
     const fresh = await readAll(cluster, refs, signal);
-    if (fresh.kind === 'read') seen = mergeSeen(seen, fresh.seen);
+    if (fresh.kind === 'read') seen = mergeCaches(seen, fresh.seen);
   }
 };
 
@@ -124,7 +124,7 @@ const sendDry = async (
 };
 
 /** A weight that is an annotation needs the map that the marks will have made by then. */
-const withAnnotations = (request: Request, seen: Seen): Request => {
+const withAnnotations = (request: Request, seen: ObjectCache): Request => {
   const map = '/metadata/annotations';
   const object = objectIn(seen, request.ref);
   if (!Array.isArray(request.body) || object === null || object.metadata.annotations !== undefined) return request;
@@ -153,7 +153,7 @@ const rewritten = (
   const [request] = update.ok ? update.value : [];
   const answer = answers[requests.findIndex((one) => canonical(one) === canonical(request))];
   if (request === undefined || answer?.kind !== 'ok') return [];
-  const after = mergeSeen(seen, { objects: new Map([[refKey(request.ref), answer.value]]), lists: new Map() });
+  const after = mergeCaches(seen, { objects: new Map([[refKey(request.ref), answer.value]]), lists: new Map() });
   const left = workload.plan(after, plan.target, stage, guard);
   if (!left.ok || left.value.length === 0) return [];
   return [
@@ -181,7 +181,7 @@ const otherwiseMade = (
     const isMade = verb === 'create' && names.includes(refKey(ref)) && answer?.kind === 'ok';
     return isMade ? [[refKey(ref), answer.value] as const] : [];
   });
-  const after = mergeSeen(seen, { objects: new Map(made), lists: new Map() });
+  const after = mergeCaches(seen, { objects: new Map(made), lists: new Map() });
   const now = made.length === 0 ? null : router.current(after, plan.target, plan.original);
   if (now === null || now.ok) return [];
   return [

@@ -4,11 +4,11 @@ import {
   type KubeObject,
   type ListRef,
   listRef,
+  type ObjectCache,
   type ObjectRef,
   objectRef,
   type ResourceKind,
   refKey,
-  type Seen,
 } from '../kube/objects/objects.ts';
 import { namesService } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -25,7 +25,7 @@ export interface Chosen {
   /** The first of the words for each kind that was chosen. */
   readonly words: readonly string[];
   /** Where routes were looked for: the objects of each kind, by `refKey` of its list. */
-  readonly lists?: Seen['lists'];
+  readonly lists?: ObjectCache['lists'];
   readonly findings: readonly Finding[];
 }
 
@@ -84,12 +84,12 @@ const kindIn = ({ kinds }: TrafficRouter, ref: Pick<ObjectRef, 'apiVersion' | 'p
 const yieldsTo = (routers: readonly TrafficRouter[], ref: Pick<ObjectRef, 'apiVersion' | 'plural'>): boolean =>
   routers.map((router) => kindIn(router, ref)).some((kind) => kind?.yields === true);
 
-interface Looked {
+interface Polled {
   readonly found: readonly Candidate[];
   /** Objects that name the Service, and that their router does not take for its own. */
   readonly passedOver: readonly Candidate[];
   readonly unlisted: string | null;
-  readonly lists: Seen['lists'];
+  readonly lists: ObjectCache['lists'];
 }
 
 const lookThrough = async (
@@ -97,7 +97,7 @@ const lookThrough = async (
   routers: readonly TrafficRouter[],
   service: NamedService,
   signal: AbortSignal,
-): Promise<Result<Looked, Finding>> => {
+): Promise<Result<Polled, Finding>> => {
   const kinds = routers.flatMap((router) => router.kinds.map((kind) => ({ router, kind })));
   const types = kinds.map(({ kind }) => kind);
   const served = await servedOf(cluster, types, signal);
@@ -267,7 +267,7 @@ const noRoute = async (
   cluster: Cluster,
   { routers, refused }: Routing,
   service: NamedService,
-  { unlisted, passedOver }: Looked,
+  { unlisted, passedOver }: Polled,
   signal: AbortSignal,
 ): Promise<Finding> => {
   const [others, unknown] = await Promise.all([

@@ -1,18 +1,18 @@
 import { isAllowed } from '../findings/allow.ts';
-import { type ObjectRef, refKey, type Seen } from '../kube/objects/objects.ts';
-import { mergeSeen } from '../kube/objects/read.ts';
+import { type ObjectCache, type ObjectRef, refKey } from '../kube/objects/objects.ts';
+import { mergeCaches } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Coarser, TrafficRouter } from '../ports/traffic-router.ts';
 import { writableWeight } from '../rollout/machine/make-plan.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import type { Abilities } from '../rollout/model/traffic.ts';
+import type { Capabilities } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import type { BasisPoints } from '../util/units.ts';
 
 /** What cannot be read is not in the answer: few may read it. */
-const readHints = async (cluster: Cluster, refs: readonly ObjectRef[], signal: AbortSignal): Promise<Seen> => {
+const readHints = async (cluster: Cluster, refs: readonly ObjectRef[], signal: AbortSignal): Promise<ObjectCache> => {
   const answers = await Promise.all(refs.map(async (ref) => ({ ref, answer: await cluster.read(ref, signal) })));
   const found = answers.flatMap(({ ref, answer }) =>
     answer.kind === 'ok' ? [[refKey(ref), answer.value] as const] : [],
@@ -45,8 +45,8 @@ export const finestWeights = async (
   { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },
   router: TrafficRouter,
   target: Target,
-  seen: Seen,
-): Promise<{ readonly abilities: Abilities; readonly findings: readonly Finding[] }> => {
+  seen: ObjectCache,
+): Promise<{ readonly abilities: Capabilities; readonly findings: readonly Finding[] }> => {
   const fineFor = ({ granularity }: Coarser): readonly BasisPoints[] =>
     spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
   const first = router.coarser?.(seen, target) ?? null;
@@ -54,7 +54,7 @@ export const finestWeights = async (
   const whole = { ...router.abilities, granularity: first.granularity };
   if (fineFor(first).length === 0) return { abilities: whole, findings: [] };
   const hints = await readHints(cluster, router.hints?.(seen, target) ?? [], signal);
-  const known = router.coarser?.(mergeSeen(seen, hints), target) ?? null;
+  const known = router.coarser?.(mergeCaches(seen, hints), target) ?? null;
   if (known === null) return { abilities: router.abilities, findings: [] };
   const allowed = isAllowed(known.allow, spec.surroundings.allow);
   return { abilities: allowed ? router.abilities : whole, findings: [findingOf(fineFor(known), known, allowed)] };

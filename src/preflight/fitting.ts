@@ -1,5 +1,5 @@
 import type { Cluster } from '../ports/cluster.ts';
-import type { Check, PathKind } from '../ports/rule.ts';
+import type { ClusterRule, PathKind } from '../ports/rule.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { pathKinds } from './path-kinds.ts';
@@ -7,7 +7,7 @@ import { pathKinds } from './path-kinds.ts';
 interface Adapters {
   readonly spec: Pick<Spec, 'workload'>;
   readonly routers: readonly TrafficRouter[];
-  readonly checks: readonly Check[];
+  readonly checks: readonly ClusterRule[];
   readonly cluster: Cluster;
   readonly signal: AbortSignal;
 }

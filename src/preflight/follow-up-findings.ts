@@ -1,10 +1,10 @@
 import { allowing } from '../findings/allow.ts';
 import { MANAGED_BY, MANAGER } from '../kube/objects/managed.ts';
-import { DEPLOYMENT, type KubeObject, listIn, listRef, SERVICE, type Seen } from '../kube/objects/objects.ts';
-import { mergeSeen, readAll } from '../kube/objects/read.ts';
+import { DEPLOYMENT, type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../kube/objects/objects.ts';
+import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import { type ServiceHost, serviceOfHost } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { Check, Situation } from '../ports/rule.ts';
+import type { ClusterRule, Situation } from '../ports/rule.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import { fittingWeights, tooCoarse } from '../rollout/model/pod-share.ts';
@@ -14,11 +14,11 @@ import { countOf, fieldsOf, textOf } from '../util/shape.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { withRoutes } from './choose-route.ts';
 import type { Chosen } from './find-route.ts';
-import { runChecks } from './run-rules.ts';
+import { runRules } from './run-rules.ts';
 
 // What a refusal alone would keep for the next run to tell, or for none.
 
-const servicesIn = (survey: Seen, namespace: string): readonly KubeObject[] =>
+const servicesIn = (survey: ObjectCache, namespace: string): readonly KubeObject[] =>
   listIn(survey, listRef(SERVICE, namespace));
 
 /**
@@ -29,7 +29,7 @@ export const routeToTakenName = async (
   { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
   resolved: Omit<Target, 'router' | 'routes'>,
   chosen: Chosen,
-  survey: Seen,
+  survey: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const taken = servicesIn(survey, resolved.namespace).find(({ metadata }) => metadata.name === resolved.canaryService);
   if (taken === undefined || taken.metadata.labels?.[MANAGED_BY] === MANAGER || resolved.pair !== null) return [];
@@ -37,13 +37,13 @@ export const routeToTakenName = async (
   const read = await readAll(cluster, chosen.router.reads(target), signal);
   if (read.kind === 'failed') return [];
   return chosen.router
-    .check(mergeSeen(survey, read.seen), target)
+    .check(mergeCaches(survey, read.seen), target)
     .filter(({ severity, code, allow }) => severity === 'error' && code === 'route-unsupported' && allow === undefined)
     .map((finding) => ({ ...finding, code: 'object-exists' }));
 };
 
 /** A route may seem to lead to the Service and name an ExternalName of it, which has no pods to tell apart. */
-const withAliases = (finding: Finding, survey: Seen, namespace: string, name: string | null): Finding => {
+const withAliases = (finding: Finding, survey: ObjectCache, namespace: string, name: string | null): Finding => {
   const isMeant = (host: ServiceHost | null): boolean => host?.name === name && host.namespace === namespace;
   const alias = servicesIn(survey, namespace).find((service) =>
     isMeant(serviceOfHost((textOf(fieldsOf(service['spec'])['externalName']) ?? '').replace(/\.$/, ''), namespace)),
@@ -75,7 +75,7 @@ const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, p
     : { ...finding, advice: [finding.advice.replace(/\.$/, ''), ...limits].join('; ') };
 };
 
-const stablePods = (survey: Seen, namespace: string, name: string): number => {
+const stablePods = (survey: ObjectCache, namespace: string, name: string): number => {
   const stable = listIn(survey, listRef(DEPLOYMENT, namespace)).find(({ metadata }) => metadata.name === name);
   return countOf(fieldsOf(stable?.['spec'])['replicas']) ?? 0;
 };
@@ -86,7 +86,7 @@ export const noRoute = (
   { spec, namespace }: { readonly spec: Spec; readonly namespace: string },
   service: string | null,
   told: readonly Finding[],
-  survey: Seen,
+  survey: ObjectCache,
 ): readonly Finding[] =>
   service === null && problem.where === 'route' && told.some(({ code }) => code === 'ambiguous-service')
     ? []
@@ -102,12 +102,12 @@ export const noRoute = (
 export const whateverTheRoute = async (
   input: Pick<Situation, 'spec' | 'paths'> & {
     readonly cluster: Cluster;
-    readonly checks: readonly Check[];
+    readonly checks: readonly ClusterRule[];
     readonly workload: Workload;
     readonly signal: AbortSignal;
   },
   resolved: Omit<Target, 'router' | 'routes'> | null,
-  survey: Seen,
+  survey: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const { cluster, spec, paths, signal } = input;
   if (resolved === null) return [];
@@ -116,6 +116,6 @@ export const whateverTheRoute = async (
   if (read.kind === 'failed') return [];
   const checks = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
   const situation: Situation = { spec, target, plan: null, fields: {}, paths };
-  const found = await runChecks(cluster, checks, situation, mergeSeen(survey, read.seen), signal);
+  const found = await runRules(cluster, checks, situation, mergeCaches(survey, read.seen), signal);
   return allowing(found, spec.surroundings.allow).filter(({ severity }) => severity === 'error');
 };

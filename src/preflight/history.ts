@@ -1,4 +1,4 @@
-import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { BoundQuery, BucketSeries, Sample, Series } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 
@@ -15,7 +15,7 @@ type Query = Extract<BoundQuery, { readonly kind: 'counted' | 'latency' }>;
  * says why: `no-data` of a source without a memory, else an `error`.
  */
 export const readHistory = async (
-  source: MetricSource,
+  source: MetricsProvider,
   queries: readonly BoundQuery[],
   from: Ms,
   to: Ms,

@@ -2,12 +2,12 @@ import {
   type KubeObject,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   objectRef,
   type ReadRef,
-  type Seen,
 } from '../kube/objects/objects.ts';
-import { mergeSeen, NOTHING_SEEN, readAll } from '../kube/objects/read.ts';
+import { EMPTY_CACHE, mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { PathKind } from '../ports/rule.ts';
@@ -28,7 +28,7 @@ interface Asking {
 interface Place {
   readonly path: PathKind;
   readonly ref: ReadRef;
-  readonly objects: (seen: Seen) => readonly KubeObject[];
+  readonly objects: (seen: ObjectCache) => readonly KubeObject[];
 }
 
 /** The routes that were named, or the lists in which one is looked for. */
@@ -44,7 +44,7 @@ const placesOf = ({ routers, paths }: Asking, choice: RouteChoice | null, namesp
     const path = paths.find((one) => one.router === router.name && one.type.kind === kind);
     if (path === undefined) return [];
     const ref = objectRef(path.type, namespace, name);
-    return [{ path, ref, objects: (seen: Seen) => [objectIn(seen, ref)].filter((object) => object !== null) }];
+    return [{ path, ref, objects: (seen: ObjectCache) => [objectIn(seen, ref)].filter((object) => object !== null) }];
   });
 };
 
@@ -52,17 +52,17 @@ const placesOf = ({ routers, paths }: Asking, choice: RouteChoice | null, namesp
  * Of several Services on stable's pods, as a headless one beside the usual, the only one that the route leads to. What
  * cannot be read is left out: whoever needs it tells that.
  */
-export const withMeantService = async (
+export const withInferredService = async (
   input: Asking,
   request: WorkloadRequest,
-  survey: Seen,
+  survey: ObjectCache,
 ): Promise<WorkloadRequest> => {
   const { namespace, service, unit } = request;
   const names = service === null && unit === 'requests' ? input.workload.services(survey, request) : [];
   if (names.length < 2) return request;
   const places = placesOf(input, input.spec.route, namespace);
   const answers = await Promise.all(places.map(({ ref }) => readAll(input.cluster, [ref], input.signal)));
-  const seen = answers.reduce((all, one) => (one.kind === 'read' ? mergeSeen(all, one.seen) : all), NOTHING_SEEN);
+  const seen = answers.reduce((all, one) => (one.kind === 'read' ? mergeCaches(all, one.seen) : all), EMPTY_CACHE);
   const among = (test: (path: PathKind, object: KubeObject, service: ServiceHost) => boolean): readonly string[] =>
     names.filter((name) =>
       places.some(({ path, objects }) => objects(seen).some((object) => test(path, object, { namespace, name }))),

@@ -1,10 +1,10 @@
-import { type Foresight, foresee } from '../analysis/forecast.ts';
+import { type Forecast, foresee } from '../analysis/forecast.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import { DEPLOYMENT, objectRef, type Request, refKey, refText, SERVICE } from '../kube/objects/objects.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
-import { storeName } from '../kube/objects/state-name.ts';
+import { stateName } from '../kube/objects/state-name.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload } from '../ports/workload.ts';
 import { shortestDuration } from '../rollout/machine/make-plan.ts';
@@ -29,25 +29,25 @@ const PAST_MS: Ms = 3 * 3_600_000;
  * touch. Reading the past takes 20 s at most and is never an error.
  */
 export const planDetails = async (ready: Ready, parts: DetailParts): Promise<PlanDetails> =>
-  detailsOf(ready, parts, await readForesight(ready, parts));
+  detailsOf(ready, parts, await readForecast(ready, parts));
 
 export interface DetailParts {
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly watchdog: Watchdog | null;
-  readonly source: MetricSource | null;
+  readonly source: MetricsProvider | null;
   readonly now: Ms;
   readonly signal: AbortSignal;
 }
 
-const readForesight = async ({ plan, seen }: Ready, parts: DetailParts): Promise<Foresight | null> => {
+const readForecast = async ({ plan, seen }: Ready, parts: DetailParts): Promise<Forecast | null> => {
   const { source, workload, now, signal } = parts;
   const queries = bindQueries(plan.metrics, workload, seen, plan.target, { windowMs: PAST_MS, arms: ['stable'] });
   const samples = source === null ? [] : await readHistory(source, queries, now - PAST_MS, now, signal);
   return foresee(plan, samples, PAST_MS);
 };
 
-const detailsOf = (ready: Ready, parts: DetailParts, foresight: Foresight | null): PlanDetails => {
+const detailsOf = (ready: Ready, parts: DetailParts, foresight: Forecast | null): PlanDetails => {
   const { plan, findings, router, seen, permissions } = ready;
   const guard = guardOf(plan.target.namespace, plan.target.deployment, 'plan', plan.target.rolloutId);
   const { requests } = plannedWrites({ ...parts, router, guard, seen, plan });
@@ -90,7 +90,7 @@ const merged = (touches: readonly Touch[]): readonly Touch[] => {
 
 const ownTouches = ({ target }: Plan): readonly Touch[] =>
   ['ConfigMap', 'Lease'].map((kind) => ({
-    object: `${kind} ${target.namespace}/${storeName(target.deployment)}`,
+    object: `${kind} ${target.namespace}/${stateName(target.deployment)}`,
     action: 'create',
     fields: [kind === 'Lease' ? 'spec' : 'data.state'],
   }));

@@ -1,6 +1,6 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
-import { isListRef, type ObjectRef, objectIn, refKey, type Seen } from '../kube/objects/objects.ts';
+import { isListRef, type ObjectCache, type ObjectRef, objectIn, refKey } from '../kube/objects/objects.ts';
 import { routeOwners, standingTime } from '../kube/objects/owner.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload } from '../ports/workload.ts';
@@ -18,7 +18,7 @@ export const planOf = (
   { spec, run, workload }: { readonly spec: Spec; readonly run: Run; readonly workload: Workload },
   target: Target,
   router: TrafficRouter,
-  seen: Seen,
+  seen: ObjectCache,
   { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, paceMs, ahead }: CheckedMetrics,
 ): { readonly plan: Plan | null; readonly findings: readonly Finding[] } => {
   const { stable } = workload.observe(seen, target);
@@ -66,7 +66,7 @@ const ready = ({ plan, findings }: Planned): { readonly plan: Plan; readonly fin
   findings,
 });
 
-const uidsOf = (seen: Seen, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
+const uidsOf = (seen: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
   Object.fromEntries(
     refs.flatMap((ref) => {
       const uid = isListRef(ref) ? undefined : objectIn(seen, ref)?.metadata.uid;

@@ -4,20 +4,20 @@ import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
 import { copyPermissions } from '../kube/objects/copied-kinds.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
-import { objectIn, type Permission, refText, type Seen } from '../kube/objects/objects.ts';
+import { type ObjectCache, objectIn, type Permission, refText } from '../kube/objects/objects.ts';
 import { OWN_PERMISSIONS } from '../kube/objects/rbac.ts';
-import { mergeSeen, readAll } from '../kube/objects/read.ts';
+import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
-import type { Check, Situation } from '../ports/rule.ts';
+import type { ClusterRule, Situation } from '../ports/rule.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { Plan, Run, Target } from '../rollout/model/plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import type { Means, Routing } from '../rollout/reconciler/context.ts';
+import type { Dependencies, Routing } from '../rollout/reconciler/context.ts';
 import { madeRefs, occupiedNames } from '../rollout/reconciler/router-objects.ts';
 import { surveyed } from './await-stable.ts';
 import { missingRoutes, routeOf, routerNamed, withRoutes } from './choose-route.ts';
@@ -30,16 +30,16 @@ import { finestWeights } from './finest-weight.ts';
 import { checkFirst } from './first-release.ts';
 import { fitting } from './fitting.ts';
 import { noRoute, routeToTakenName, whateverTheRoute } from './follow-up-findings.ts';
-import { withMeantService } from './infer-service.ts';
+import { withInferredService } from './infer-service.ts';
 import { noMetrics } from './no-metrics.ts';
 import { checkComparable } from './other-resources.ts';
 import { pathPermissions } from './path-kinds.ts';
 import { planOf } from './plan-of.ts';
 import { firstSeen, withAddress } from './preview.ts';
-import { checkRights } from './rbac.ts';
+import { checkRbac } from './rbac.ts';
 import { routePermissions } from './rbac-routes.ts';
-import { checkLateRights } from './rbac-target.ts';
-import { checkPermissions, runChecks } from './run-rules.ts';
+import { checkLateRbac } from './rbac-target.ts';
+import { checkPermissions, runRules } from './run-rules.ts';
 import { withSamplePod } from './sample-pod.ts';
 import { withScrapedCopies } from './scraped-copies.ts';
 import { rememberServed } from './served.ts';
@@ -51,16 +51,16 @@ import { withPlaceInFile } from './validate-references.ts';
 import { checkTemplate, REFERENCE_PERMISSIONS } from './validate-template.ts';
 import { requestOf } from './workload-request.ts';
 
-export interface PreflightInput extends Routing, Partial<Pick<Means, 'clock' | 'log'>> {
+export interface PreflightInput extends Routing, Partial<Pick<Dependencies, 'clock' | 'log'>> {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
   readonly run: Run;
   readonly cluster: Cluster;
   readonly workload: Workload;
-  readonly checks: readonly Check[];
+  readonly checks: readonly ClusterRule[];
   readonly watchdog: Watchdog | null;
-  readonly source: MetricSource | null;
+  readonly source: MetricsProvider | null;
   readonly presets: readonly Preset[];
   readonly sourcePermissions: readonly Permission[];
   /** What a plan tells of the sources. */
@@ -79,7 +79,7 @@ export type Preflight =
       readonly plan: Plan;
       readonly findings: readonly Finding[];
       readonly router: TrafficRouter;
-      readonly seen: Seen;
+      readonly seen: ObjectCache;
       readonly permissions: readonly Permission[];
     };
 
@@ -91,7 +91,7 @@ export const preflight = async (given: PreflightInput): Promise<Preflight> => {
   const input = await fitting({ ...given, cluster: rememberServed(given.cluster) });
   const { spec, workload, namespace, cluster, signal } = input;
   const permissions = [...permissionsFor(input), ...pathPermissions(input.paths)];
-  const rights = await checkRights(cluster, permissions, namespace, signal);
+  const rights = await checkRbac(cluster, permissions, namespace, signal);
   if (hasErrors(rights)) return { kind: 'rejected', findings: rights };
   const wanted = await withUnaskedCopies(cluster, requestOf(input), spec.surroundings.allow, signal);
   const survey = await surveyed(input, wanted);
@@ -99,7 +99,7 @@ export const preflight = async (given: PreflightInput): Promise<Preflight> => {
     return { kind: 'rejected', findings: [problemFinding(survey.problem, survey.what, cluster.server)] };
   const nowhere = await nothingThere(cluster, survey.seen, namespace, signal, spec.manifest !== null);
   if (nowhere !== null) return { kind: 'rejected', findings: [nowhere] };
-  const asked = await withMeantService(input, wanted, survey.seen);
+  const asked = await withInferredService(input, wanted, survey.seen);
   const { request, creation, findings: ofManifest } = await completeManifest(input, asked, survey.seen);
   if (creation !== null) {
     // All but that there is no such Deployment: its name may be that of something else.
@@ -127,7 +127,7 @@ export const preflight = async (given: PreflightInput): Promise<Preflight> => {
 
 interface Surveyed {
   readonly request: WorkloadRequest;
-  readonly survey: Seen;
+  readonly survey: ObjectCache;
   /** As resolved before the router was known. */
   readonly first: ReturnType<Workload['resolve']>;
   readonly ofManifest: readonly Finding[];
@@ -169,7 +169,7 @@ const withRoute = async (
     survey,
     withRoutes(previewed.target, chosen.value),
   );
-  const { found: missing, needed } = await checkLateRights(input, target, permissions, chosen.value);
+  const { found: missing, needed } = await checkLateRbac(input, target, permissions, chosen.value);
   if (missing.length > 0) return rejected([...early, ...missing]);
   return withTarget(input, target, chosen.value, survey, [...early, ...findings], needed);
 };
@@ -178,12 +178,12 @@ const withRoute = async (
 const resolveIn = async (
   { cluster, workload, signal }: PreflightInput,
   request: WorkloadRequest,
-  seen: Seen,
+  seen: ObjectCache,
 ): Promise<ReturnType<Workload['resolve']>> => {
   const resolved = workload.resolve(seen, request);
   if (!resolved.findings.some(({ code }) => code === 'deployment-not-found')) return resolved;
   const others = await Promise.all(workload.namesakes(request).map((ref) => readAll(cluster, [ref], signal)));
-  const found = others.reduce((all, one) => (one.kind === 'read' ? mergeSeen(all, one.seen) : all), seen);
+  const found = others.reduce((all, one) => (one.kind === 'read' ? mergeCaches(all, one.seen) : all), seen);
   return workload.resolve(found, request);
 };
 
@@ -219,7 +219,7 @@ const withTarget = async (
   input: PreflightInput & Pick<Situation, 'paths'>,
   given: Target,
   { router, routes, lists = new Map() }: Chosen,
-  survey: Seen,
+  survey: ObjectCache,
   early: readonly Finding[],
   permissions: readonly Permission[],
 ): Promise<Preflight> => {
@@ -228,7 +228,7 @@ const withTarget = async (
   const read = await readAll(cluster, refs, signal);
   if (read.kind === 'failed')
     return { kind: 'rejected', findings: [...early, problemFinding(read.problem, read.what, cluster.server)] };
-  const seen = mergeSeen(survey, read.seen);
+  const seen = mergeCaches(survey, read.seen);
   const target = withAddress(given, router, seen);
   const exists = (ref: (typeof routes)[number]): boolean => objectIn(seen, ref) !== null;
   const missing = await missingRoutes(cluster, routes, exists, signal, router.kinds, input.refused);
@@ -241,11 +241,11 @@ const withTarget = async (
   ]);
   const planned = planOf(input, target, { ...router, abilities: finest.abilities }, seen, metrics);
   const { allow } = spec.surroundings;
-  const checks = await runChecks(
+  const checks = await runRules(
     cluster,
     input.checks,
     { spec, target, plan: planned.plan, fields: router.fields(seen, target), paths: input.paths },
-    mergeSeen({ objects: new Map(), lists }, admitted),
+    mergeCaches({ objects: new Map(), lists }, admitted),
     signal,
   );
   const beside = checks.flatMap((finding) => finding.beside ?? []).slice(0, MOST_BESIDE);

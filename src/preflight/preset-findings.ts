@@ -30,7 +30,7 @@ const notThere = (spec: PresetSpec, message: string, advice: string | null): Res
 
 export const whereOf = ({ name }: { readonly name: string }): string => `metric "${name}"`;
 
-export type Looked =
+export type Polled =
   | {
       readonly kind: 'empty';
       readonly preset: Preset;
@@ -91,7 +91,7 @@ export const noLatency = (spec: PresetSpec, { name, advice }: Named, { histogram
     : errorFinding('metric-not-found', whereOf(spec), `${message}, and \`bound\` is set`, advice);
 };
 
-export const notUsable = (spec: PresetSpec, presets: readonly Preset[], looked: Looked | null): Resolved => {
+export const notUsable = (spec: PresetSpec, presets: readonly Preset[], looked: Polled | null): Resolved => {
   if (looked === null) {
     const known = [AUTO, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
     return refused(spec, 'invalid-config', `unknown preset \`${spec.preset}\`; known: ${known}`, null);
@@ -115,7 +115,7 @@ const adviceFor = ({ kind, blended, advice }: Preset): string =>
 
 const listed = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-export const nothingFound = (spec: PresetSpec, looked: readonly Looked[]): Resolved => {
+export const nothingFound = (spec: PresetSpec, looked: readonly Polled[]): Resolved => {
   const counters = looked.flatMap((one) => (one.kind === 'empty' ? one.counters : []));
   const [blind] = looked.flatMap((one) => (one.kind === 'empty' ? one.blind : []));
   const blended = looked.flatMap((one) => (one.kind === 'blended' ? [one] : []));

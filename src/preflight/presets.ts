@@ -9,7 +9,6 @@ import { asOtherLabels, byOtherLabels } from './pod-labels.ts';
 import {
   AUTO,
   chosenFinding,
-  type Looked,
   metricOf,
   type Named,
   noLatency,
@@ -18,6 +17,7 @@ import {
   onlyHalf,
   ownChosen,
   ownUnclear,
+  type Polled,
   type Resolved,
   type ResolvedPresets,
   whereOf,
@@ -108,8 +108,8 @@ const lookThrough = async (
   target: Target,
   probe: Probe,
   browse: Browse,
-): Promise<Resolved | Looked[]> => {
-  const looked: Looked[] = [];
+): Promise<Resolved | Polled[]> => {
+  const looked: Polled[] = [];
   for (const preset of candidates) {
     const one = await lookFor(spec, preset, target, probe);
     if (one.kind === 'unasked') return { metrics: [], findings: [one.finding], unasked: true };
@@ -131,7 +131,7 @@ const lookFor = async (
   preset: Preset,
   target: Target,
   probe: Probe,
-): Promise<Found | Looked | { readonly kind: 'unasked'; readonly finding: Finding }> => {
+): Promise<Found | Polled | { readonly kind: 'unasked'; readonly finding: Finding }> => {
   const why = whyNotSeparate(preset, target);
   // Whoever asked for it by name is told why; `auto` tells it only where the store has such series.
   if (why !== null && (spec.preset !== AUTO || preset.variants.length > 0)) return { kind: 'blended', preset, why };

@@ -1,5 +1,5 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
-import { objectIn, type Permission, type Seen } from '../kube/objects/objects.ts';
+import { type ObjectCache, objectIn, type Permission } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { cohortText, PLAIN_ADDRESS } from '../rollout/model/cohort-text.ts';
 import type { Target } from '../rollout/model/plan.ts';
@@ -10,7 +10,7 @@ import { mirrorFor } from './mirror.ts';
 import { routePermissions } from './rbac-routes.ts';
 
 type Resolved = Omit<Target, 'router' | 'routes'>;
-type Judged = { readonly metrics: readonly unknown[] };
+type Analysed = { readonly metrics: readonly unknown[] };
 
 const WHERE = 'preview';
 
@@ -34,7 +34,7 @@ const counted = (cohort: Cohort, why: string): Finding => ({
 /** Who may have the new version first, as this router can do it. */
 export const previewFor = (
   target: Resolved,
-  spec: Pick<Spec, 'preview' | 'match'> & Judged,
+  spec: Pick<Spec, 'preview' | 'match'> & Analysed,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
 ): { readonly target: Resolved; readonly findings: readonly Finding[] } => {
@@ -63,7 +63,7 @@ export const previewFor = (
 /** What the canary answers before its first user: testers, and copies of requests. */
 export const firstSeen = (
   target: Resolved,
-  spec: Pick<Spec, 'mirror' | 'preview' | 'match'> & Judged,
+  spec: Pick<Spec, 'mirror' | 'preview' | 'match'> & Analysed,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
 ): ReturnType<typeof previewFor> => {
@@ -73,7 +73,7 @@ export const firstSeen = (
 };
 
 /** With the address by which testers reach it, now that the routes were read. */
-export const withAddress = (target: Target, router: TrafficRouter, seen: Seen): Target => {
+export const withAddress = (target: Target, router: TrafficRouter, seen: ObjectCache): Target => {
   const { preview, service, routes } = target;
   if (preview === undefined || service === null) return target;
   const [address] = routes.flatMap((ref) => {

@@ -8,9 +8,9 @@ import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Chosen } from './find-route.ts';
 import { previewPermissions } from './preview.ts';
-import { APPLY, checkRights, missingRights } from './rbac.ts';
+import { APPLY, checkRbac, missingPermissions } from './rbac.ts';
 import { routePermissions } from './rbac-routes.ts';
-import { whoAsks } from './self-subject-review.ts';
+import { actorOf } from './self-subject-review.ts';
 
 interface LateInput {
   readonly spec: Pick<Spec, 'route' | 'preview' | 'match'>;
@@ -38,17 +38,17 @@ const autoscalerPermissions = ({ autoscaler, companions }: Target): readonly Per
   ]);
 
 /** What is in no Role until something is copied that nobody asked to copy. */
-const copyRights = ({ companions }: Target): readonly Permission[] =>
+const permissionsForCopies = ({ companions }: Target): readonly Permission[] =>
   copyPermissions([...new Set(companions.flatMap(({ ref }) => copiedKindOf(ref) ?? []))]);
 
 /** Rights that are needed only because something scales stable: one finding, with the Role that has them. */
-export const checkAutoscalerRights = async (
+export const checkAutoscalerRbac = async (
   cluster: Cluster,
   target: Target,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment } = target;
-  const missing = await missingRights(cluster, autoscalerPermissions(target), namespace, signal);
+  const missing = await missingPermissions(cluster, autoscalerPermissions(target), namespace, signal);
   if (!('rights' in missing)) return [missing.problem];
   const [first] = missing.rights;
   if (first === undefined) return [];
@@ -58,13 +58,13 @@ export const checkAutoscalerRights = async (
       'autoscaler',
       first.resource,
       `something scales Deployment ${namespace}/${deployment}, and these credentials may not ${names} in the namespace ${namespace}: it could take stable's pods away while the canary is judged`,
-      `${APPLY}\n${grantYaml(missing.rights, namespace, await whoAsks(cluster, signal))}`,
+      `${APPLY}\n${grantYaml(missing.rights, namespace, await actorOf(cluster, signal))}`,
     ),
   ];
 };
 
 /** Rights that are known to be needed only when the target is: on a route that was looked for, and on what scales stable. */
-export const checkLateRights = async (
+export const checkLateRbac = async (
   { spec, cluster, namespace, signal }: LateInput,
   target: Target,
   permissions: readonly Permission[],
@@ -74,10 +74,10 @@ export const checkLateRights = async (
     ...(spec.route === null ? routePermissions(router, words, true) : []),
     ...previewPermissions(spec, router, words),
   ];
-  const needed = [...permissions, ...ofRoute, ...autoscalerPermissions(target), ...copyRights(target)];
+  const needed = [...permissions, ...ofRoute, ...autoscalerPermissions(target), ...permissionsForCopies(target)];
   const found = await Promise.all([
-    ofRoute.length === 0 ? [] : checkRights(cluster, ofRoute, namespace, signal),
-    checkAutoscalerRights(cluster, target, signal),
+    ofRoute.length === 0 ? [] : checkRbac(cluster, ofRoute, namespace, signal),
+    checkAutoscalerRbac(cluster, target, signal),
   ]);
   return { found: found.flat(), needed };
 };

@@ -4,7 +4,7 @@ import { grantYaml, mergePermissions } from '../kube/objects/rbac.ts';
 import type { AccessQuestion, Cluster } from '../ports/cluster.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import { nearest } from '../util/nearest.ts';
-import { NOBODY, whoAsks } from './self-subject-review.ts';
+import { actorOf, NOBODY } from './self-subject-review.ts';
 import { missingNamespace } from './validate-namespace.ts';
 
 /** Above a Role and its RoleBinding. */
@@ -20,17 +20,17 @@ type Missing = Permission & { readonly namespace: string };
  * Asks the API server for every right at once (SelfSubjectAccessReview). What is missing is one finding a namespace, with
  * the Role and RoleBinding that give it and nothing else.
  */
-export const checkRights = async (
+export const checkRbac = async (
   cluster: Cluster,
   permissions: readonly Permission[],
   namespace: string,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
   const asked = mergePermissions(permissions.map((one) => ({ ...one, namespace: one.namespace ?? namespace })));
-  const missing = await missingRights(cluster, asked, namespace, signal);
+  const missing = await missingPermissions(cluster, asked, namespace, signal);
   if (!('rights' in missing)) return [missing.problem];
   if (missing.rights.length === 0) return [];
-  const user = await whoAsks(cluster, signal);
+  const user = await actorOf(cluster, signal);
   if (user === NOBODY) return [unknownCredentials(cluster)];
   const namespaces = [...new Set(missing.rights.map((one) => one.namespace))];
   return Promise.all(
@@ -48,7 +48,7 @@ export const checkRights = async (
 const countOf = (rights: readonly Permission[]): number => rights.reduce((sum, { verbs }) => sum + verbs.length, 0);
 
 /** Of these permissions, those verbs that are refused. */
-export const missingRights = async (
+export const missingPermissions = async (
   cluster: Cluster,
   permissions: readonly Permission[],
   namespace: string,

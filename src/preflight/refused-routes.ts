@@ -93,7 +93,7 @@ export const refusedMesh = async (
 };
 
 /** A named route that is there after all, but in a group that is refused; null: it is not. Best effort, as `refusedIn`. */
-export const refusedNamesake = async (
+export const refusedSameName = async (
   cluster: Cluster,
   refused: readonly RefusedRoute[],
   { kind, namespace, name }: Pick<ObjectRef, 'kind' | 'namespace' | 'name'>,

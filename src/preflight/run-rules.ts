@@ -1,17 +1,17 @@
-import { type KubeObject, type ListRef, type Permission, refKey, type Seen } from '../kube/objects/objects.ts';
-import { mergeSeen } from '../kube/objects/read.ts';
+import { type KubeObject, type ListRef, type ObjectCache, type Permission, refKey } from '../kube/objects/objects.ts';
+import { mergeCaches } from '../kube/objects/read.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { Check, Situation } from '../ports/rule.ts';
+import type { ClusterRule, Situation } from '../ports/rule.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 
 type Listed = CallResult<readonly KubeObject[]>;
 
 /** Looks for every check, from what was read and from lists of their own. What cannot be read is reported as not checked. */
-export const runChecks = async (
+export const runRules = async (
   cluster: Cluster,
-  checks: readonly Check[],
+  checks: readonly ClusterRule[],
   situation: Situation,
-  seen: Seen,
+  seen: ObjectCache,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
   const told = new Set(checks.flatMap(({ reads }) => reads(situation, seen)).map(refKey));
@@ -30,7 +30,7 @@ export const runChecks = async (
       return listed === null ? [] : [[refKey(ref), listed] as const];
     }),
   );
-  const all = mergeSeen(seen, { objects: new Map(), lists });
+  const all = mergeCaches(seen, { objects: new Map(), lists });
   const unread = answers.filter(({ ref, answer }) => told.has(refKey(ref)) && listIn(answer) === null);
   return [...checks.flatMap((check) => check.find(situation, all)), ...notChecked(unread)];
 };
@@ -71,5 +71,5 @@ const notChecked = (unread: readonly { readonly ref: ListRef; readonly answer: L
   ];
 };
 
-export const checkPermissions = (checks: readonly Check[]): readonly Permission[] =>
+export const checkPermissions = (checks: readonly ClusterRule[]): readonly Permission[] =>
   checks.flatMap(({ permissions }) => permissions);

@@ -1,5 +1,5 @@
-import { refKey, type Seen } from '../kube/objects/objects.ts';
-import { mergeSeen } from '../kube/objects/read.ts';
+import { type ObjectCache, refKey } from '../kube/objects/objects.ts';
+import { mergeCaches } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Target } from '../rollout/model/plan.ts';
@@ -14,11 +14,11 @@ interface SampleInput {
 export const withSamplePod = async (
   { cluster, workload, signal }: SampleInput,
   target: Target,
-  seen: Seen,
-): Promise<Seen> => {
+  seen: ObjectCache,
+): Promise<ObjectCache> => {
   const request = workload.samplePod(seen, target);
   const answer = await cluster.send(request, { dryRun: true, signal });
   return answer.kind === 'ok'
-    ? mergeSeen(seen, { objects: new Map([[refKey(request.ref), answer.value]]), lists: new Map() })
+    ? mergeCaches(seen, { objects: new Map([[refKey(request.ref), answer.value]]), lists: new Map() })
     : seen;
 };

@@ -5,16 +5,16 @@ import {
   type KubeObject,
   listIn,
   listRef,
+  type ObjectCache,
   RESOURCE_QUOTA,
   refText,
   SERVICE,
-  type Seen,
 } from '../kube/objects/objects.ts';
 import { quantityOf } from '../kube/objects/quantity.ts';
-import { mergeSeen, readAll } from '../kube/objects/read.ts';
+import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import type { Companion, Target } from '../rollout/model/plan.ts';
+import type { CopiedResource, Target } from '../rollout/model/plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { fieldsOf } from '../util/shape.ts';
@@ -28,10 +28,14 @@ interface Asking {
 }
 
 /** The rights to list these are optional: what cannot be read is left out, and the checks say so. */
-const withSurroundings = async ({ cluster, signal }: Asking, survey: Seen, namespace: string): Promise<Seen> => {
+const withSurroundings = async (
+  { cluster, signal }: Asking,
+  survey: ObjectCache,
+  namespace: string,
+): Promise<ObjectCache> => {
   const refs = [...MONITOR_KINDS.map((kind) => COPIED[kind]), RESOURCE_QUOTA].map((type) => listRef(type, namespace));
   const read = await Promise.all(refs.map((ref) => readAll(cluster, [ref], signal)));
-  return read.reduce((all, one) => (one.kind === 'read' ? mergeSeen(one.seen, all) : all), survey);
+  return read.reduce((all, one) => (one.kind === 'read' ? mergeCaches(one.seen, all) : all), survey);
 };
 
 const roomIn = (quota: KubeObject, existing: number): number => {
@@ -43,7 +47,7 @@ const roomIn = (quota: KubeObject, existing: number): number => {
 };
 
 /** Each dry run is counted by itself: with room for one more Service, both the canary's and the copy would pass it. */
-const withoutRoom = (seen: Seen, target: Target, copies: readonly Companion[]): string | null => {
+const withoutRoom = (seen: ObjectCache, target: Target, copies: readonly CopiedResource[]): string | null => {
   const { namespace, canaryService, preview } = target;
   const others = [canaryService, preview?.own ?? null].filter((one) => one !== null).length;
   const needed = others + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
@@ -57,9 +61,9 @@ const isRefusal = ({ kind }: CallResult<unknown>): boolean => kind !== 'unreacha
 
 const refusalOf = async (
   { cluster, workload, signal }: Asking,
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
-  companions: readonly Companion[],
+  companions: readonly CopiedResource[],
 ): Promise<string | null> => {
   const guard = guardOf(target.namespace, target.deployment, DRY_TOKEN, target.rolloutId);
   const planned = workload.plan(seen, { ...target, companions }, { kind: 'companions' }, guard);
@@ -76,7 +80,7 @@ const refusalOf = async (
 export const withScrapedCopies = async (
   input: Asking,
   request: WorkloadRequest,
-  survey: Seen,
+  survey: ObjectCache,
   target: Target,
 ): Promise<{ readonly target: Target; readonly findings: readonly Finding[] }> => {
   const { spec, workload } = input;

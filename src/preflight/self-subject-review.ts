@@ -18,7 +18,7 @@ export const NOBODY = 'system:anonymous';
  * As whom the API server knows these credentials; null: it does not say. Nothing is written by asking (kubernetes
  * pkg/registry/authentication/selfsubjectreview/rest.go), and who may not ask is named in the refusal.
  */
-export const whoAsks = async (cluster: Pick<Cluster, 'send'>, signal: AbortSignal): Promise<string | null> => {
+export const actorOf = async (cluster: Pick<Cluster, 'send'>, signal: AbortSignal): Promise<string | null> => {
   const { apiVersion, kind } = SELF_SUBJECT_REVIEW;
   const answer = await cluster.send(
     {

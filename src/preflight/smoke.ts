@@ -1,7 +1,14 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import { CHECK_JOB_PERMISSION } from '../kube/objects/check-job.ts';
-import { DEPLOYMENT, objectIn, objectRef, type Permission, SERVICE, type Seen } from '../kube/objects/objects.ts';
+import {
+  DEPLOYMENT,
+  type ObjectCache,
+  objectIn,
+  objectRef,
+  type Permission,
+  SERVICE,
+} from '../kube/objects/objects.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload } from '../ports/workload.ts';
@@ -39,7 +46,7 @@ const portText = (value: unknown): string | null => {
 };
 
 /** Where users are served: by the Service's port for them, or its first; without a Service by the first of the containers'. */
-const placeOf = ({ namespace, service, deployment, template, succeeds }: Target, seen: Seen): Place | null => {
+const placeOf = ({ namespace, service, deployment, template, succeeds }: Target, seen: ObjectCache): Place | null => {
   const stable = objectIn(seen, objectRef(DEPLOYMENT, namespace, deployment));
   const pods = fieldsOf(template ?? succeeds?.released ?? fieldsOf(stable?.['spec'])['template']);
   const object = service === null ? null : objectIn(seen, objectRef(SERVICE, namespace, service));
@@ -62,7 +69,11 @@ const planned = (check: SmokeCheck, place: Place | null): PlannedCheck | null =>
 };
 
 /** The user's checks with the ports that they ask. Those that no port is known for are reported by `tryChecks`. */
-export const plannedChecks = ({ smoke }: Pick<Spec, 'smoke'>, target: Target, seen: Seen): readonly PlannedCheck[] => {
+export const plannedChecks = (
+  { smoke }: Pick<Spec, 'smoke'>,
+  target: Target,
+  seen: ObjectCache,
+): readonly PlannedCheck[] => {
   const place = placeOf(target, seen);
   return smoke.map((check) => planned(check, place)).filter((check) => check !== null);
 };
@@ -79,7 +90,7 @@ interface Trying {
 export const tryChecks = async (
   { spec, cluster, workload, signal, clock = systemClock }: Trying,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
-  seen: Seen,
+  seen: ObjectCache,
 ): Promise<readonly Finding[]> => {
   if (smoke.length < spec.smoke.length)
     return [

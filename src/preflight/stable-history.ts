@@ -3,7 +3,7 @@ import { calibrate } from '../analysis/calibration.ts';
 import { requestsPerMs } from '../analysis/traffic-estimate.ts';
 import { ofUsers } from '../analysis/user-history.ts';
 import type { EvidenceSpec } from '../analysis/verdict.ts';
-import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Facts } from '../rollout/machine/make-plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
@@ -41,7 +41,7 @@ export const withoutProbes = ({ history, current }: Past, metrics: readonly Evid
 
 export const readPast = async (
   { now, signal }: { readonly now: Ms; readonly signal: AbortSignal },
-  source: MetricSource,
+  source: MetricsProvider,
   queries: readonly BoundQuery[],
 ): Promise<Past> => {
   const asked = queries.filter(({ kind }) => kind !== 'measured');

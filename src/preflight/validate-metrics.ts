@@ -5,10 +5,10 @@ import type { EvidenceSpec } from '../analysis/verdict.ts';
 import { allowing } from '../findings/allow.ts';
 import { hasErrors } from '../findings/cluster-errors.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
-import { objectIn, type Seen } from '../kube/objects/objects.ts';
+import { type ObjectCache, objectIn } from '../kube/objects/objects.ts';
 import { type PodProbe, podProbes } from '../kube/objects/pod-probes.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { MetricSource, SourceCheck } from '../ports/metrics-provider.ts';
+import type { MetricsProvider, SourceCheck } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Facts } from '../rollout/machine/make-plan.ts';
@@ -29,7 +29,7 @@ import { calibrateAll, type Past, pastOf, readPast, sampleOf, withoutProbes } fr
 
 export interface MetricsInput {
   readonly spec: Spec;
-  readonly source: MetricSource | null;
+  readonly source: MetricsProvider | null;
   readonly presets: readonly Preset[];
   readonly workload: Workload;
   readonly now: Ms;
@@ -62,14 +62,14 @@ const NOTHING: CheckedMetrics = {
 };
 
 /** Presets become metrics, the source answers each query for stable, and stable's history sets what evidence weighs. */
-export const checkMetrics = async (input: MetricsInput, target: Target, seen: Seen): Promise<CheckedMetrics> => {
+export const checkMetrics = async (input: MetricsInput, target: Target, seen: ObjectCache): Promise<CheckedMetrics> => {
   const { clock, log, signal, workload } = input;
   if (clock === undefined || log === undefined) return checkOnce(input, target, seen);
   const check = (now: Ms): Promise<CheckedMetrics> => checkOnce({ ...input, now }, target, seen);
   return whenScraped(check, { clock, log, signal }, stableSince(workload, seen, target));
 };
 
-const checkOnce = async (input: MetricsInput, target: Target, seen: Seen): Promise<CheckedMetrics> => {
+const checkOnce = async (input: MetricsInput, target: Target, seen: ObjectCache): Promise<CheckedMetrics> => {
   const { source, spec, signal } = input;
   if (source === null || spec.metrics.length === 0) return NOTHING;
   const ask = (metrics: readonly MetricSpec[]): readonly BoundQuery[] => queriesOfStable(input, target, seen, metrics);
@@ -128,7 +128,7 @@ const checkOnce = async (input: MetricsInput, target: Target, seen: Seen): Promi
 /** The source's own check, and then the checks that the configuration left to stable's data. */
 const checkOnStable = async (
   { spec, now, signal }: MetricsInput,
-  source: MetricSource,
+  source: MetricsProvider,
   metrics: readonly MetricSpec[],
   bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
 ): Promise<SourceCheck> => {
@@ -144,14 +144,14 @@ const checkOnStable = async (
 };
 
 /** Of the containers that are released: a sidecar answers its own probes. */
-const probesOf = ({ workload }: MetricsInput, target: Target, seen: Seen): readonly PodProbe[] => {
+const probesOf = ({ workload }: MetricsInput, target: Target, seen: ObjectCache): readonly PodProbe[] => {
   const probes = workload.pods(seen, target, 'stable').slice(0, 1).flatMap(podProbes);
   const released = target.images.map(({ container }) => container);
   return probes.filter(({ container }) => released.length === 0 || released.includes(container));
 };
 
 /** With the spellings that the routes tell. */
-const presetsFor = ({ presets }: MetricsInput, target: Target, seen: Seen): readonly Preset[] => {
+const presetsFor = ({ presets }: MetricsInput, target: Target, seen: ObjectCache): readonly Preset[] => {
   const routes = target.routes.flatMap((ref) => objectIn(seen, ref) ?? []);
   return presets.map((preset) => {
     const told = preset.variantsOf?.(routes, target) ?? [];
@@ -162,7 +162,7 @@ const presetsFor = ({ presets }: MetricsInput, target: Target, seen: Seen): read
 const queriesOfStable = (
   { spec, workload }: MetricsInput,
   target: Target,
-  seen: Seen,
+  seen: ObjectCache,
   metrics: readonly MetricSpec[],
 ): readonly BoundQuery[] => {
   const shortest = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));

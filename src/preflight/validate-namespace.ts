@@ -1,5 +1,5 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
-import { listRef, NAMESPACE, objectRef, type Seen } from '../kube/objects/objects.ts';
+import { listRef, NAMESPACE, type ObjectCache, objectRef } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import { suggestion } from '../util/nearest.ts';
@@ -33,7 +33,7 @@ export const missingNamespace = async (
  */
 export const nothingThere = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
-  { lists }: Pick<Seen, 'lists'>,
+  { lists }: Pick<ObjectCache, 'lists'>,
   namespace: string,
   signal: AbortSignal,
   mayBeFirst: boolean,

@@ -1,15 +1,15 @@
 import type { Clock } from '../ports/clock.ts';
-import type { MetricSource, SourceCheck } from '../ports/metrics-provider.ts';
+import type { MetricsProvider, SourceCheck } from '../ports/metrics-provider.ts';
 import type { Finding } from '../rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 import type { Surveyed } from './scrape/check.ts';
 import { isOfCounters, needsPrometheus, type PodSource } from './scrape/pod-source.ts';
 import { ROUND_EVERY_MS } from './scrape/pods-check.ts';
-import { seldom } from './throttled.ts';
+import { throttle } from './throttled.ts';
 
 /** Which source answers a metric, by its name. */
-type Chosen = Map<string, MetricSource>;
+type Chosen = Map<string, MetricsProvider>;
 
 /**
  * Counters come from the pods themselves where those have them: the app's, else the router's, else the store. That is
@@ -18,16 +18,16 @@ type Chosen = Map<string, MetricSource>;
  */
 export const sourceOfSeveral = (
   pods: readonly PodSource[],
-  store: MetricSource | null,
+  store: MetricsProvider | null,
   clock: Pick<Clock, 'now'>,
-): MetricSource => {
-  const slow = store === null ? null : seldom(store, clock);
-  const all: readonly MetricSource[] = slow === null ? pods : [...pods, slow];
+): MetricsProvider => {
+  const slow = store === null ? null : throttle(store, clock);
+  const all: readonly MetricsProvider[] = slow === null ? pods : [...pods, slow];
   const chosen: Chosen = new Map();
   return {
     check: (queries, signal) => checkAll(pods, slow, chosen, queries, signal),
     sample: async (queries, from, to, signal) => {
-      const ask = (source: MetricSource, some: readonly BoundQuery[]) => source.sample(some, from, to, signal);
+      const ask = (source: MetricsProvider, some: readonly BoundQuery[]) => source.sample(some, from, to, signal);
       const found = await decide(
         all,
         chosen,
@@ -35,7 +35,7 @@ export const sourceOfSeveral = (
         ask,
       );
       const rest = queries.filter((query) => !found.has(query));
-      const sourceFor = (query: BoundQuery): MetricSource | undefined =>
+      const sourceFor = (query: BoundQuery): MetricsProvider | undefined =>
         isOfCounters(query) ? chosen.get(query.metric) : (slow ?? pods[0]);
       await Promise.all(
         all.map(async (source) => {
@@ -50,13 +50,13 @@ export const sourceOfSeveral = (
   };
 };
 
-type Ask = (source: MetricSource, queries: readonly BoundQuery[]) => Promise<readonly Sample[]>;
+type Ask = (source: MetricsProvider, queries: readonly BoundQuery[]) => Promise<readonly Sample[]>;
 
 const hasData = (sample: Sample | undefined): boolean => sample?.kind === 'counters' || sample?.kind === 'buckets';
 
 /** Each source is asked in turn for what no earlier one has of stable. What nobody has stays open, with the first one's answer. */
 const decide = async (
-  all: readonly MetricSource[],
+  all: readonly MetricsProvider[],
   chosen: Chosen,
   open: readonly BoundQuery[],
   ask: Ask,
@@ -98,7 +98,7 @@ interface Answering {
 /** Pods are asked in turn for what no earlier ones have; the store for the rest, and for expressions. */
 const checkAll = async (
   pods: readonly PodSource[],
-  store: MetricSource | null,
+  store: MetricsProvider | null,
   chosen: Chosen,
   queries: readonly BoundQuery[],
   signal: AbortSignal,

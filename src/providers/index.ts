@@ -7,7 +7,7 @@ import { LIST_BINDINGS } from './vendors/target-groups.ts';
 export { createSources } from './select.ts';
 
 /** Where metrics may come from, for tables and error texts; by the input that names it. */
-export const METRIC_SOURCES = [
+export const METRICS_PROVIDERS = [
   { name: 'prometheus', title: 'Prometheus and what speaks its query API: Thanos, Mimir, VictoriaMetrics' },
   { name: 'scrape', title: "the app's pods themselves, every second: sees a new pod at once, has no history" },
   { name: 'scrape-router', title: "the router's pods themselves, every second: sees failures that the app never saw" },

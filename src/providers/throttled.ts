@@ -1,5 +1,5 @@
 import type { Clock } from '../ports/clock.ts';
-import type { MetricSource } from '../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 
@@ -12,7 +12,7 @@ const SLACK_MS: Ms = 250;
  * A store beside sources that are asked every second: what it said about counters is its answer until it may be asked
  * again. Points that were counted already are not counted twice. Expressions have their own pace.
  */
-export const seldom = (source: MetricSource, clock: Pick<Clock, 'now'>): MetricSource => {
+export const throttle = (source: MetricsProvider, clock: Pick<Clock, 'now'>): MetricsProvider => {
   const known = new Map<
     string,
     { readonly askedAt: Ms; readonly query: string; readonly sample: Sample | undefined }

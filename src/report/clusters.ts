@@ -20,9 +20,9 @@ export const STANDINGS = {
   done: { sign: '🟢', words: 'done', state: 'success' },
 } as const;
 
-export type Standing = keyof typeof STANDINGS;
+export type ControllerStatus = keyof typeof STANDINGS;
 
-export const WORST_FIRST = Object.keys(STANDINGS) as readonly Standing[];
+export const WORST_FIRST = Object.keys(STANDINGS) as readonly ControllerStatus[];
 
 export const situationOf = (rollout: Rollout): Situation => ({
   kind: rollout.finishedAt === null ? 'running' : 'finished',
@@ -30,7 +30,7 @@ export const situationOf = (rollout: Rollout): Situation => ({
 });
 
 /** null: it says nothing of a release. */
-export const standingOf = (situation: Situation): Standing | null => {
+export const statusOfRelease = (situation: Situation): ControllerStatus | null => {
   if (situation.kind === 'running') {
     const { phase, undoes, waits } = situation.rollout;
     // Clusters that are cancelled because of a bad one must not look like the cause.
@@ -47,7 +47,7 @@ export interface ClusterRow {
   readonly cluster: string;
   /** From 1; null: it reports on the commit, and is not among `clusters`. */
   readonly wave: number | null;
-  readonly standing: Standing;
+  readonly standing: ControllerStatus;
   /** Hostile text. */
   readonly text: string;
   readonly runUrl: string | null;
@@ -60,7 +60,7 @@ export interface ClustersReport {
   readonly rows: readonly ClusterRow[];
 }
 
-export const worstOf = (rows: readonly ClusterRow[]): Standing =>
+export const worstOf = (rows: readonly ClusterRow[]): ControllerStatus =>
   WORST_FIRST.find((standing) => rows.some((row) => row.standing === standing)) ?? 'not-started';
 
 const NAMED = 3;
@@ -69,7 +69,7 @@ const NAMED = 3;
 export const clustersLine = ({ deployment, rows }: ClustersReport): Inline => {
   const worst = worstOf(rows);
   const { sign, words } = STANDINGS[worst];
-  const those = (standing: Standing): readonly string[] =>
+  const those = (standing: ControllerStatus): readonly string[] =>
     rows.filter((row) => row.standing === standing).map(({ cluster }) => cluster);
   if (worst === 'done' && rows.length > 1) return say`${sign} ${deployment}: done in all ${rows.length} clusters`;
   const names = those(worst);

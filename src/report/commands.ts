@@ -1,4 +1,4 @@
-import { storeName } from '../kube/objects/state-name.ts';
+import { stateName } from '../kube/objects/state-name.ts';
 import { refusal } from '../rollout/machine/commands.ts';
 import { reopen } from '../rollout/machine/reopen.ts';
 import type { CommandName } from '../rollout/model/command.ts';
@@ -18,11 +18,11 @@ const isPlainWord = (word: string): boolean => /^[A-Za-z0-9._:/@=-]{1,512}$/.tes
 /** The line that hands a command over without GitHub; null where a name could not be pasted safely. */
 export const annotateLine = (target: Target, command: CommandName): string | null => {
   const { namespace, deployment, rolloutId } = target;
-  const names = [namespace, storeName(deployment)];
+  const names = [namespace, stateName(deployment)];
   // For this rollout only: a line that is pasted too late must not steer the next one.
   const value = `${command}@${rolloutId}`;
   if (!names.every(isPlainName) || !isPlainWord(value)) return null;
-  return `kubectl -n ${namespace} annotate configmap ${storeName(deployment)} --overwrite ${COMMAND}=${value}`;
+  return `kubectl -n ${namespace} annotate configmap ${stateName(deployment)} --overwrite ${COMMAND}=${value}`;
 };
 
 /** A line of `kubectl` for the namespace of the rollout; null where a word could not be pasted safely. */
@@ -48,7 +48,7 @@ export const accepts = (rollout: Rollout, name: CommandName): boolean =>
   refusal(reopen(rollout, null, rollout.savedAt), { name, rolloutId: null, by: null, id: null, raw: name }) === null;
 
 /** Under a report of a rollout that runs: how it is stopped, held or hurried. null: nothing of that can be done any more. */
-export const steeringLine = (rollout: Rollout): string | null => {
+export const commandsLine = (rollout: Rollout): string | null => {
   const isOpen = rollout.phase === 'preparing' || rollout.phase === 'progressing' || rollout.phase === 'promoting';
   if (!isOpen || rollout.committedAt !== null) return null;
   const { target } = rollout.plan;

@@ -1,11 +1,11 @@
 import { nextStep } from '../findings/advice-by-reason.ts';
 import type { Entry } from '../rollout/model/journal.ts';
-import type { Signs } from '../rollout/model/pod-diagnostics.ts';
+import type { PodDiagnostics } from '../rollout/model/pod-diagnostics.ts';
 import type { ReasonCode } from '../rollout/model/reason.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { auditSection } from './audit.ts';
-import { leftBlocks, steeringLine } from './commands.ts';
+import { commandsLine, leftBlocks } from './commands.ts';
 import { decisionSection, journalSection, type PodWords, podSection, warningSection } from './details.ts';
 import { COMMENT_LIMIT, type Document, render, type Section, SUMMARY_LIMIT, section } from './document.ts';
 import { markdownFence } from './escape.ts';
@@ -17,7 +17,7 @@ import { code, joined, prose, say, strong, toMarkdown } from './inline.ts';
 import { type OtherCluster, otherClusterSection } from './other-cluster.ts';
 import { overviewSections } from './overview.ts';
 import { planSections } from './plan.ts';
-import { signSections, whatNowLine } from './pod-diagnostics.ts';
+import { diagnosticsSections, whatNowLine } from './pod-diagnostics.ts';
 import { previewLine } from './preview.ts';
 import { findingSections, rejectedSections } from './rejected.ts';
 import { responseSection } from './responses.ts';
@@ -57,7 +57,7 @@ const sections = (situation: Situation, extras: Extras): readonly (Section | nul
   if (rollout?.plan.engine !== undefined)
     return [
       ...followedSections(rollout, rollout.plan.engine, extras.now),
-      ...signSections(rollout, signs, extras.podLines),
+      ...diagnosticsSections(rollout, signs, extras.podLines),
       warningSection(rollout.warnings),
       auditSection(rollout),
       podSection(extras.pods, extras.podLines),
@@ -95,11 +95,15 @@ const firstSections = (
   role === null ? null : section(say`Rights it needs`, [markdownFence(role, 'yaml')]),
 ];
 
-const rolloutSections = (rollout: Rollout, extras: Extras, signs: Signs | undefined): readonly (Section | null)[] => [
+const rolloutSections = (
+  rollout: Rollout,
+  extras: Extras,
+  signs: PodDiagnostics | undefined,
+): readonly (Section | null)[] => [
   section(null, [subjectLine(rollout, extras.now)]),
   section(null, storyLines(rollout, extras.now)),
   responseSection(rollout),
-  ...signSections(rollout, signs, extras.podLines),
+  ...diagnosticsSections(rollout, signs, extras.podLines),
   section(null, [previewLine(rollout)]),
   section(null, testingLines(rollout)),
   section(null, [
@@ -112,7 +116,7 @@ const rolloutSections = (rollout: Rollout, extras: Extras, signs: Signs | undefi
   // What ended before its first step has none to show.
   section(null, [
     rollout.steps.length === 0 && rollout.finishedAt !== null ? null : stepTable(rollout),
-    steeringLine(rollout),
+    commandsLine(rollout),
   ]),
   warningSection(rollout.warnings),
   auditSection(rollout),

@@ -3,7 +3,7 @@ import { calibrationOf, type EvidenceSpec } from '../analysis/verdict.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { previewObjects } from '../kube/objects/preview-objects.ts';
 import type { Entry } from '../rollout/model/journal.ts';
-import type { PlannedJudgement } from '../rollout/model/plan.ts';
+import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
@@ -14,7 +14,7 @@ import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
 import { clockTime } from './numbers.ts';
 import { aheadLine } from './pod-diagnostics.ts';
 import { adviceBlock } from './rejected.ts';
-import { RUNGS, routeNames } from './subject.ts';
+import { routeNames, VERIFICATION_LEVELS } from './subject.ts';
 
 /** What a pod said last; hostile text. */
 export interface PodWords {
@@ -78,7 +78,7 @@ const routerLine = (rollout: Rollout): Inline => {
   const { target, abilities } = rollout.plan;
   const routes = joined(routeNames(target).map(code), ', ');
   const unit = abilities.unit === 'requests' ? 'splits requests' : 'splits by the number of pods';
-  return say`Router ${code(target.router)} (${unit}) on ${routes}; without traffic it can confirm a weight as ${RUNGS[abilities.rung]} (${abilities.rung}).`;
+  return say`Router ${code(target.router)} (${unit}) on ${routes}; without traffic it can confirm a weight as ${VERIFICATION_LEVELS[abilities.rung]} (${abilities.rung}).`;
 };
 
 const timesTable = (rollout: Rollout): string => {
@@ -86,7 +86,7 @@ const timesTable = (rollout: Rollout): string => {
     formatWeight(step.weight),
     clockTime(step.startedAt),
     step.verifiedAt === null ? '' : clockTime(step.verifiedAt),
-    step.verification === null ? '' : `${RUNGS[step.verification]} (${step.verification})`,
+    step.verification === null ? '' : `${VERIFICATION_LEVELS[step.verification]} (${step.verification})`,
     step.endedAt === null ? '' : clockTime(step.endedAt),
   ]);
   const align = ['r', 'l', 'l', 'l', 'l'];
@@ -96,7 +96,7 @@ const timesTable = (rollout: Rollout): string => {
   });
 };
 
-const metricTitle = (spec: MetricSpec, judgement: PlannedJudgement): Inline => {
+const metricTitle = (spec: MetricSpec, judgement: PlannedAnalysis): Inline => {
   const dry = spec.dryRun || judgement.mode === 'dry-run' ? say`, dry run: it decides nothing` : say``;
   const noData = say`, without data: ${spec.onNoData}`;
   if (spec.kind !== 'measured') return say`${evidenceTitle(spec, judgement)}${noData}${dry}`;
@@ -113,7 +113,7 @@ const metricTitle = (spec: MetricSpec, judgement: PlannedJudgement): Inline => {
 };
 
 /** What was fixed before the first request, and where it comes from. */
-const evidenceTitle = (spec: EvidenceSpec, judgement: PlannedJudgement): Inline => {
+const evidenceTitle = (spec: EvidenceSpec, judgement: PlannedAnalysis): Inline => {
   const { phi, tolerance, bounds, history, learns } = calibrationOf(judgement, spec.name);
   const what =
     spec.kind === 'counted'

@@ -1,8 +1,8 @@
-import type { Foresight, Known, MetricForesight } from '../analysis/forecast.ts';
+import type { Forecast, Known, MetricForecast } from '../analysis/forecast.ts';
 import type { Worse } from '../analysis/power.ts';
 
 /** What a plan foretells, in the `result` of `plan`. Users parse it. */
-export interface ResultForesight {
+export interface ResultForecast {
   /** null: it could not be replayed. */
   readonly placebo: { readonly releases: number; readonly rolledBack: number; readonly held: number } | null;
   /** Those with a past. */
@@ -21,7 +21,7 @@ export interface ResultForesight {
   }[];
 }
 
-export const resultForesight = (foresight: Foresight | null): ResultForesight | null => {
+export const resultForecast = (foresight: Forecast | null): ResultForecast | null => {
   if (foresight === null) return null;
   const { placebo, metrics } = foresight;
   return {
@@ -33,7 +33,7 @@ export const resultForesight = (foresight: Foresight | null): ResultForesight | 
   };
 };
 
-const metricPart = (metric: MetricForesight & Known): ResultForesight['metrics'][number] => {
+const metricPart = (metric: MetricForecast & Known): ResultForecast['metrics'][number] => {
   const { name, dryRun, phi, tolerance, requestsPerSecond, rates, whole, cost } = metric;
   const seen = whole.find(({ isSure, ms }) => isSure && ms !== null);
   return {

@@ -1,7 +1,7 @@
 import { markdownTable } from 'markdown-table';
 import type { Advice } from '../analysis/advice.ts';
-import type { Placebo, Remedy } from '../analysis/backtest.ts';
-import type { Foresight, Known, MetricForesight } from '../analysis/forecast.ts';
+import type { Backtest, Remedy } from '../analysis/backtest.ts';
+import type { Forecast, Known, MetricForecast } from '../analysis/forecast.ts';
 import type { Cost, Sight, Worse } from '../analysis/power.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
@@ -16,13 +16,13 @@ const COLUMNS = 4;
 const LISTED = 20;
 const NAME_LIMIT = 60;
 
-type KnownMetric = MetricForesight & Known;
-type UnknownMetric = Exclude<MetricForesight, Known>;
+type KnownMetric = MetricForecast & Known;
+type UnknownMetric = Exclude<MetricForecast, Known>;
 
-const isKnown = (metric: MetricForesight): metric is KnownMetric => metric.kind === 'known';
+const isKnown = (metric: MetricForecast): metric is KnownMetric => metric.kind === 'known';
 
 /** What stable's past tells about a plan: false alarms, what each step can see, what a total failure costs, what would be better. */
-export const foresightSections = (plan: Plan, foresight: Foresight | null): readonly (Section | null)[] => {
+export const forecastSections = (plan: Plan, foresight: Forecast | null): readonly (Section | null)[] => {
   if (foresight === null) return [];
   const known = foresight.metrics.filter(isKnown);
   const past = pastText(Math.max(0, ...known.map(({ ms }) => ms)));
@@ -30,7 +30,7 @@ export const foresightSections = (plan: Plan, foresight: Foresight | null): read
     known.length === 0 ? say`No past to foresee from` : say`What stable's last ${past} tell about this plan`;
   const left = foresight.metrics.length - LISTED;
   const lines: readonly Inline[] = [
-    ...(foresight.placebo === null ? [] : placeboLines(foresight.placebo, known)),
+    ...(foresight.placebo === null ? [] : backtestLines(foresight.placebo, known)),
     ...foresight.metrics.slice(0, LISTED).map((metric) => metricLine(metric, foresight)),
     ...(left > 0 ? [say`${left} more metrics are not listed.`] : []),
   ];
@@ -46,7 +46,7 @@ export const foresightSections = (plan: Plan, foresight: Foresight | null): read
 
 // --- false alarms -----------------------------------------------------------------
 
-const placeboLines = (placebo: Placebo, known: readonly KnownMetric[]): readonly Inline[] => {
+const backtestLines = (placebo: Backtest, known: readonly KnownMetric[]): readonly Inline[] => {
   if (placebo.kind === 'impossible')
     return [
       placebo.why === 'pods'
@@ -88,7 +88,7 @@ const remedyText = (remedy: Remedy, known: readonly KnownMetric[]): Inline => {
 
 // --- each metric ------------------------------------------------------------------
 
-const metricLine = (metric: MetricForesight, { askedMs }: Foresight): Inline => {
+const metricLine = (metric: MetricForecast, { askedMs }: Forecast): Inline => {
   const name = metric.dryRun ? say`${code(metric.name)} (dry run)` : say`${code(metric.name)}`;
   if (!isKnown(metric)) return say`${name}: ${unknownText(metric, askedMs)}`;
   return say`${name}: ${perSecond(metric.requestsPerSecond)} requests/s, ${rateText(metric)}${clumpText(metric)} ${costText(metric)}`;

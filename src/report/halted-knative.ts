@@ -1,12 +1,12 @@
 import type { CommandName } from '../rollout/model/command.ts';
-import type { Succession } from '../rollout/model/plan.ts';
+import type { RevisionStrategy } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { accepts, annotateLine, isPlainName, kubectlLine } from './commands.ts';
 import { markdownFence } from './escape.ts';
 import { code, type Inline, say, toMarkdown } from './inline.ts';
 
 /** Where the canary is the next stable: who serves, and what is left to be done. */
-const stateOf = (rollout: Rollout, { stable, title }: Succession): readonly Inline[] => {
+const stateOf = (rollout: Rollout, { stable, title }: RevisionStrategy): readonly Inline[] => {
   const { target } = rollout.plan;
   const job = (command: CommandName): Inline =>
     accepts(rollout, command)
@@ -24,7 +24,7 @@ const stateOf = (rollout: Rollout, { stable, title }: Succession): readonly Inli
 };
 
 /** For `halted`, where there is no second Deployment to care for. */
-export const haltedVersions = (rollout: Rollout, succession: Succession): readonly string[] => {
+export const haltedVersions = (rollout: Rollout, succession: RevisionStrategy): readonly string[] => {
   const { target } = rollout.plan;
   const [first, ...rest] = stateOf(rollout, succession).map(toMarkdown);
   const look = target.routes.map(({ plural, apiVersion, name }) =>

@@ -1,9 +1,9 @@
 import type { ObjectRef } from '../kube/objects/objects.ts';
-import { storeName } from '../kube/objects/state-name.ts';
+import { stateName } from '../kube/objects/state-name.ts';
 import { isDeployedByUser, isInPlace } from '../rollout/machine/phases/in-place.ts';
 import { isStableGone } from '../rollout/machine/transitions.ts';
 import type { ContainerImage, Pair, Target } from '../rollout/model/plan.ts';
-import type { ArmSeen, Rollout } from '../rollout/model/rollout.ts';
+import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
 import { formatTime, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { accepts, annotateLine, canaryEnds, isPlainName, kubectlLine } from './commands.ts';
@@ -121,7 +121,7 @@ const commandBlocks = (rollout: Rollout): readonly string[] => {
     ? block('Run each group only after the one before it has taken effect.', byHandGroups(rollout))
     : [];
   return [
-    ...block('**Inspect**', [commandGroup('look, nothing is written', lookCommands(target))]),
+    ...block('**Inspect**', [commandGroup('look, nothing is written', inspectCommands(target))]),
     ...block('**Finish**', [isCommitted ? steer('promote') : null]),
     ...block('**Undo**', steer('abort') === null ? [] : [stableBack, steer('abort')]),
     ...byHand.map((text) => `<details><summary>Undo by hand, if no job can run</summary>\n\n${text}\n\n</details>`),
@@ -132,7 +132,7 @@ const commandBlocks = (rollout: Rollout): readonly string[] => {
 const commandGroup = (title: string, commands: readonly (string | null)[]): string | null =>
   commands.length === 0 || commands.includes(null) ? null : [`# ${title}`, ...commands].join('\n');
 
-const lookCommands = (target: Target): readonly (string | null)[] => {
+const inspectCommands = (target: Target): readonly (string | null)[] => {
   const { deployment, canaryDeployment, made = [] } = target;
   const routes = [...target.routes, ...made];
   const isSafe =
@@ -175,7 +175,7 @@ const byHandGroups = (rollout: Rollout): readonly (string | null)[] => {
     ...copyWords(target),
   ];
   const back = pair === null ? [] : giveBackCommands(target, pair);
-  const state = storeName(deployment);
+  const state = stateName(deployment);
   return [
     stableBack,
     commandGroup('then all weight to stable, and the entry of the canary out of the route', [
@@ -210,7 +210,7 @@ const stableBackCommands = ({ plan }: Rollout): readonly (string | null)[] => {
 
 // --- what is where ----------------------------------------------------------------
 
-const arm = (name: string, seen: ArmSeen | null): Inline => {
+const arm = (name: string, seen: ArmStatus | null): Inline => {
   if (seen === null) return say`${name}: not there`;
   const images = joined(
     seen.images.map(({ image }) => code(versionOf(image))),

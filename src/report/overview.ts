@@ -5,7 +5,7 @@ import type { Rollout, Wait } from '../rollout/model/rollout.ts';
 import { formatWeight as share } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { type Section, section } from './document.ts';
-import { standingText } from './external/describe.ts';
+import { releaseStatusText } from './external/describe.ts';
 import { code, type Inline, joined, linkedRuns, NOTHING, prose, runLink, say, toMarkdown } from './inline.ts';
 import { instant, isoTime } from './numbers.ts';
 import { whatNowLine } from './pod-diagnostics.ts';
@@ -197,7 +197,7 @@ const sign = (entry: RolloutEntry): string => {
 export const phaseText = (entry: RolloutEntry, now: Ms): Inline => {
   const { rollout } = entry;
   if (rollout === null) return say`its state cannot be read`;
-  if (rollout.plan.engine !== undefined) return say`${prose(standingText(rollout))}${because(rollout)}`;
+  if (rollout.plan.engine !== undefined) return say`${prose(releaseStatusText(rollout))}${because(rollout)}`;
   switch (rollout.phase) {
     case 'preparing':
       return say`starting the canary, no traffic on it yet`;

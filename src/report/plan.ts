@@ -6,13 +6,13 @@ import type { Plan } from '../rollout/model/plan.ts';
 import { formatAmount, formatDuration, formatWeight } from '../util/format.ts';
 import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
-import { engineLine } from './external/sections.ts';
-import { foresightSections } from './forecast.ts';
+import { controllerLine } from './external/sections.ts';
+import { forecastSections } from './forecast.ts';
 import { code, type Inline, joined, link, say, toMarkdown } from './inline.ts';
 import { metricsSection } from './plan-metrics.ts';
 import { aheadLine, podsPlanLine } from './pod-diagnostics.ts';
 import { previewPlanLine } from './preview.ts';
-import { storeLines, withStoreText } from './provider-delay.ts';
+import { storeLines, withProviderText } from './provider-delay.ts';
 import { findingSections } from './rejected.ts';
 import { besideText, routeNames, versions } from './subject.ts';
 import { plannedWorkflows } from './workflows.ts';
@@ -25,10 +25,10 @@ export const planSections = (details: PlanDetails): readonly (Section | null)[] 
   section(null, [
     `At least ${formatDuration(details.durationMs)} when all is well${details.peak === null ? '' : `, up to ${peakText(details.peak)}`}.`,
     ...storeLines(details.plan, details.durationMs),
-    ...conductLines(details.plan),
+    ...policyLines(details.plan),
   ]),
   metricsSection(details.plan),
-  ...foresightSections(details.plan, details.foresight),
+  ...forecastSections(details.plan, details.foresight),
   section(say`What would be written`, [touchTable(details)]),
   section(say`Rights it needs`, [markdownFence(details.role, 'yaml')]),
   details.watchdogRole === null
@@ -61,8 +61,8 @@ const subject = ({ target, run, fromImages, ...plan }: Plan): string => {
 };
 
 /** Where it will wait for a person, and who returns the traffic when its runner is lost. */
-const conductLines = (plan: Plan): readonly string[] => {
-  if (plan.engine !== undefined) return [toMarkdown(engineLine(plan, plan.engine))];
+const policyLines = (plan: Plan): readonly string[] => {
+  if (plan.engine !== undefined) return [toMarkdown(controllerLine(plan, plan.engine))];
   const { conduct, steps, watchdog } = plan;
   const { until, holdMs, approval } = conduct;
   const hold = say`${code('resume')} goes on; after ${formatDuration(holdMs)} without it (${code('hold')})`;
@@ -115,7 +115,7 @@ const stepTable = (plan: Plan): string => {
     step.asked === step.weight
       ? `${formatWeight(step.weight)}${besideText(step)}`
       : `${formatWeight(step.asked)} (as ${formatWeight(step.weight)})`,
-    formatDuration(step.intervalMs) + withStoreText(plan, index),
+    formatDuration(step.intervalMs) + withProviderText(plan, index),
     ...(hasPods ? [String(step.canaryReplicas)] : []),
     ...(hasApproval ? [step.approval ? 'needed' : ''] : []),
   ]);

@@ -2,7 +2,7 @@ import type { ErrorKind } from '../analysis/pods/error-lines.ts';
 import { podsText, podsVerdict } from '../analysis/pods.ts';
 import { ROLLED_BACK_PAGE } from '../findings/advice-by-reason.ts';
 import type { Plan } from '../rollout/model/plan.ts';
-import type { Signs, Usage } from '../rollout/model/pod-diagnostics.ts';
+import type { PodDiagnostics, Usage } from '../rollout/model/pod-diagnostics.ts';
 import { PODS } from '../rollout/model/pod-health.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { formatAmount, formatCount, formatWeight } from '../util/format.ts';
@@ -13,9 +13,9 @@ import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from 
 const MOST_SHOWN = 5;
 
 /** What stands beside the verdict. `withLines`: the user allowed the pods' output here. */
-export const signSections = (
+export const diagnosticsSections = (
   rollout: Rollout,
-  signs: Signs | undefined,
+  signs: PodDiagnostics | undefined,
   withLines: boolean,
 ): readonly (Section | null)[] => [
   errorSection(rollout, signs, withLines),
@@ -26,7 +26,7 @@ export const signSections = (
 /** Of a release that went on only what is new is worth a look. */
 export const errorSection = (
   { phase }: Pick<Rollout, 'phase'>,
-  signs: Signs | undefined,
+  signs: PodDiagnostics | undefined,
   withLines: boolean,
 ): Section | null => {
   const isBack = phase === 'rolled-back';
@@ -53,7 +53,7 @@ const kindLine = ({ line, count, isNew }: ErrorKind): string =>
   `(${formatCount(count)}×${isNew === null ? '' : isNew ? ', new' : ', stable too'}) ${cut(line, 1_000)}`;
 
 /** What Kubernetes says of the pods, where it is not the reason of the report. */
-const healthSection = (rollout: Rollout, signs: Signs | undefined): Section | null =>
+const healthSection = (rollout: Rollout, signs: PodDiagnostics | undefined): Section | null =>
   section(
     null,
     [troubleLine(rollout), usageLine(signs)].map((line) => line && toMarkdown(line)),
@@ -72,7 +72,7 @@ const troubleLine = ({ pods, plan: { judgement }, reason }: Rollout): Inline | n
 const usageText = ({ cpu, memory }: Usage): string =>
   `${formatAmount('cpu', cpu)} and ${formatAmount('memory', memory)}`;
 
-const usageLine = (signs: Signs | undefined): Inline | null => {
+const usageLine = (signs: PodDiagnostics | undefined): Inline | null => {
   if (signs?.usage.canary == null) return null;
   const { canary, stable } = signs.usage;
   const beside = stable === null ? '' : `, one of stable ${usageText(stable)}`;

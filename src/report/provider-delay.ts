@@ -1,4 +1,4 @@
-import { awaitedStore, bucketSlack, slackInAll, toldAfter } from '../analysis/providers/planned-buckets.ts';
+import { awaitedProvider, bucketSlack, slackInAll, toldAfter } from '../analysis/providers/planned-buckets.ts';
 import { heldAtLeast } from '../analysis/query-windows.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import { formatCount, formatDuration } from '../util/format.ts';
@@ -9,7 +9,7 @@ import { code, say, toMarkdown } from './inline.ts';
 const FIRST_LOOKS = 2;
 
 /** What a step really takes, to stand behind its interval; '' where no store is waited for. */
-export const withStoreText = (plan: Plan, step: number): string => {
+export const withProviderText = (plan: Plan, step: number): string => {
   if (toldAfter(plan, step) === 0) return '';
   const least = heldAtLeast(plan, step);
   return `; with the store's delay ${formatDuration(least)} to ${formatDuration(least + bucketSlack(plan))}`;
@@ -22,7 +22,7 @@ export const storeLines = (plan: Plan, durationMs: Ms): readonly string[] => {
   const { name, bucketMs, delayMs, requests } = store;
   const all = requests * (FIRST_LOOKS + Math.ceil((durationMs + slackInAll(plan)) / bucketMs));
   const waits =
-    awaitedStore(plan) === null
+    awaitedProvider(plan) === null
       ? 'No step waits for it, because none of its metrics decides.'
       : 'Each step waits for the data of its end, and a bad release keeps its share at least that long.';
   return [

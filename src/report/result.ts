@@ -2,7 +2,7 @@ import type { FirstRelease, Outcome, Status } from '../rollout/model/outcome.ts'
 import { REASONS, type Reason } from '../rollout/model/reason.ts';
 import type { Rollout, StepRecord } from '../rollout/model/rollout.ts';
 import { unreachable } from '../util/units.ts';
-import { type ResultForesight, resultForesight } from './forecast-result.ts';
+import { type ResultForecast, resultForecast } from './forecast-result.ts';
 import { harmOf } from './harm.ts';
 import { isoTime } from './numbers.ts';
 import { type ResultRollout, resultRollouts } from './overview.ts';
@@ -46,7 +46,7 @@ export interface ResultJson {
   /** Of `status` and `sweep` only: every open rollout that was found. */
   readonly rollouts?: readonly ResultRollout[];
   /** Of `plan` only: what stable's past tells; null: nothing is judged on evidence. */
-  readonly foresight?: ResultForesight | null;
+  readonly foresight?: ResultForecast | null;
 }
 
 type ResultMetric = StepRecord['metrics'][number];
@@ -209,7 +209,7 @@ export const resultOf = (outcome: Outcome, cluster?: string): ResultJson => {
     warnings: warningsOf(outcome),
     ...(rollout?.workflows === undefined ? {} : { workflows: resultWorkflows(rollout) }),
     ...(outcome.kind === 'accepted' && LISTS.has(code) ? { rollouts: resultRollouts(outcome.rollouts) } : {}),
-    ...(outcome.kind === 'planned' ? { foresight: resultForesight(outcome.details.foresight) } : {}),
+    ...(outcome.kind === 'planned' ? { foresight: resultForecast(outcome.details.foresight) } : {}),
   };
 };
 

@@ -7,7 +7,16 @@ import type { Ms } from '../util/units.ts';
 import { harmLine } from './harm.ts';
 import { code, type Inline, joined, link, prose, say, strong, toMarkdown } from './inline.ts';
 import { clockMinute, exactDuration, instant } from './numbers.ts';
-import { currentStep, elapsed, isReturned, metricOf, RUNGS, returnedTo, versions, wasAborted } from './subject.ts';
+import {
+  currentStep,
+  elapsed,
+  isReturned,
+  metricOf,
+  returnedTo,
+  VERIFICATION_LEVELS,
+  versions,
+  wasAborted,
+} from './subject.ts';
 import { unwatchedLines, waitingLines } from './waiting.ts';
 
 /** `shop/checkout` · `1.4.1` → `1.4.2` · since 10:02 UTC · run 812 */
@@ -103,7 +112,7 @@ const trafficReturn = (rollout: Rollout): Inline | null => {
   if (!isReturned(rollout)) {
     return say`The request that returns all traffic to ${from} was accepted at ${when}; not confirmed yet.`;
   }
-  const rung = traffic.rung === null ? '' : `: ${RUNGS[traffic.rung]} (${traffic.rung})`;
+  const rung = traffic.rung === null ? '' : `: ${VERIFICATION_LEVELS[traffic.rung]} (${traffic.rung})`;
   return say`All traffic is on ${from} again, returned at ${when}, and confirmed${rung}.`;
 };
 

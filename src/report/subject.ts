@@ -5,7 +5,7 @@ import type { Outcome } from '../rollout/model/outcome.ts';
 import type { ContainerImage, Plan, PlannedStep, Target } from '../rollout/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
-import type { Rung } from '../rollout/model/traffic.ts';
+import type { VerificationLevel } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
 import { code, type Inline, say } from './inline.ts';
@@ -86,7 +86,7 @@ const routeWord = (router: string, ref: ObjectRef): string => {
 export const routeNames = ({ router, routes }: Target): readonly string[] =>
   routes.length === 0 ? [router] : routes.map((ref) => `${routeWord(router, ref)}/${ref.name}`);
 
-export const RUNGS: Readonly<Record<Rung, string>> = {
+export const VERIFICATION_LEVELS: Readonly<Record<VerificationLevel, string>> = {
   V0: 'written in the route',
   V1: 'accepted by the router',
   V2: 'applied by the data plane',

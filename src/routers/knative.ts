@@ -1,5 +1,5 @@
 import { isTrue } from '../kube/objects/conditions.ts';
-import { type Guard, type Mark, markOn, markPath } from '../kube/objects/fencing-tokens.ts';
+import { type FencingToken, type Guard, markOn, markPath } from '../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../kube/objects/json-patch.ts';
 import {
   conditionNow,
@@ -14,7 +14,14 @@ import {
   templateOf,
   trafficOf,
 } from '../kube/objects/knative.ts';
-import { type KubeObject, type ObjectRef, objectIn, refKey, refText, type Seen } from '../kube/objects/objects.ts';
+import {
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  objectIn,
+  refKey,
+  refText,
+} from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Finding } from '../rollout/model/reason.ts';
@@ -43,7 +50,7 @@ interface Route extends Places {
 const foundAt = (original: Json | undefined, ref: ObjectRef): Entry | null =>
   entriesOf(fieldsOf(original)[refKey(ref)] ?? [])?.find(({ percent }) => percent > 0) ?? null;
 
-const routeOf = (seen: Seen, target: Target, original?: Json): Result<Route, string> => {
+const routeOf = (seen: ObjectCache, target: Target, original?: Json): Result<Route, string> => {
   const [ref] = target.routes;
   if (ref === undefined) return problem('no Service of Knative is named');
   const object = objectIn(seen, ref);
@@ -111,7 +118,7 @@ const plan: TrafficRouter['plan'] = (seen, target, want, guard, original) => {
   return ok([forward(route.value, guard, withOwn(route.value, own))]);
 };
 
-const markTest = ({ ref }: Route, mark: Mark): Operation => testOf(markPath(ref.kind, mark), mark.value);
+const markTest = ({ ref }: Route, mark: FencingToken): Operation => testOf(markPath(ref.kind, mark), mark.value);
 const nameTest = (index: number, name: string): Operation => testOf(`${LIST}/${index}/revisionName`, name);
 
 /** What gives stable all that both have, whatever each has when it arrives. */

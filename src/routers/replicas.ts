@@ -1,4 +1,4 @@
-import { type Mark, markPath } from '../kube/objects/fencing-tokens.ts';
+import { type FencingToken, markPath } from '../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../kube/objects/json-patch.ts';
 import {
   DEPLOYMENT,
@@ -7,13 +7,13 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   objectRef,
   refKey,
   refText,
   SERVICE,
-  type Seen,
 } from '../kube/objects/objects.ts';
 import { isUntouched } from '../kube/objects/pair.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
@@ -48,7 +48,7 @@ const canaryPods = (target: Target, canary: KubeObject | null): number =>
 const startOf = (original: Json | undefined): number => countOf(fieldsOf(original)['stableReplicas']) ?? 0;
 
 /** Pods of stable that shares are measured against: never fewer than at the start. */
-const baseOf = (seen: Seen, target: Target, original: Json | undefined): number =>
+const baseOf = (seen: ObjectCache, target: Target, original: Json | undefined): number =>
   Math.max(startOf(original), replicasOf(objectIn(seen, stableRef(target))) ?? 0);
 
 /**
@@ -76,7 +76,7 @@ const current: TrafficRouter['current'] = (seen, target, original) => {
 const unsupported = ({ cohort, mirror }: Traffic): string | null =>
   cohort === null && mirror === 0 ? null : 'replicas can neither follow headers or cookies nor mirror';
 
-const scale = (canary: KubeObject, target: Target, replicas: number, mark: Mark): readonly Operation[] => [
+const scale = (canary: KubeObject, target: Target, replicas: number, mark: FencingToken): readonly Operation[] => [
   testOf(markPath('Deployment', mark), mark.value),
   ...(canary.metadata.uid === undefined ? [] : [testOf('/metadata/uid', canary.metadata.uid)]),
   testOf('/metadata/name', target.canaryDeployment),
@@ -118,7 +118,7 @@ const readyEndpoints = (slices: readonly KubeObject[], target: Target): number =
   return new Set(ready).size;
 };
 
-const readiness = (seen: Seen, target: Target, canary: KubeObject | null, wanted: number): Verification => {
+const readiness = (seen: ObjectCache, target: Target, canary: KubeObject | null, wanted: number): Verification => {
   const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
   const status = fieldsOf(canary?.['status']);
   if (canary !== null && (countOf(status['observedGeneration']) ?? 0) < (canary.metadata.generation ?? 0))
@@ -145,7 +145,7 @@ const verify: TrafficRouter['verify'] = (seen, target, want, original) => {
 };
 
 /** What makes a share of pods another one than the share of requests. */
-const serviceWarnings = (seen: Seen, target: Target): readonly Finding[] => {
+const serviceWarnings = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const ref = serviceRef(target);
   const service = ref === null ? null : objectIn(seen, ref);
   if (ref === null || service === null) return [];

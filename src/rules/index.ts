@@ -1,4 +1,4 @@
-import type { Check } from '../ports/rule.ts';
+import type { ClusterRule } from '../ports/rule.ts';
 import { gitops } from './gitops/gitops.ts';
 import { disruptionBudgets, monitors, networkPolicies } from './policies/copied.ts';
 import { meshPolicies } from './policies/mesh.ts';
@@ -20,7 +20,7 @@ import { verticalAutoscaler } from './workload/vertical-autoscaler.ts';
 import { volumes } from './workload/volumes.ts';
 
 /** Every check that is looked for, in the order of the table. One file each, one line here. */
-export const CHECKS: readonly Check[] = [
+export const CLUSTER_RULES: readonly ClusterRule[] = [
   manifest,
   strategy,
   readinessProbe,

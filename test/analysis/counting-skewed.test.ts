@@ -25,13 +25,13 @@ interface Pod {
 }
 
 /** Whose clock is ahead by `skew`, and that scrapes each pod in its own moment. */
-interface Store {
+interface StateStore {
   readonly skew: Ms;
   readonly phase: Ms;
 }
 
 interface Case {
-  readonly stores: readonly Store[];
+  readonly stores: readonly StateStore[];
   /** Both stores in one answer, as one series: they differ in replica labels only. */
   readonly merged: boolean;
   readonly restarts: boolean;
@@ -52,13 +52,13 @@ const aPod = (name: string, arm: Arm, random: () => number, { restarts, failing 
   return { name, arm, restartsAt, requests, failures };
 };
 
-const scraped = (counts: readonly number[], store: Store, until: Ms): Series['points'] =>
+const scraped = (counts: readonly number[], store: StateStore, until: Ms): Series['points'] =>
   Array.from({ length: Math.floor((until - store.phase) / SCRAPE) + 1 }, (_, index) => {
     const at = store.phase + index * SCRAPE;
     return [START + at + store.skew, counts[Math.floor(at / 1_000)] ?? 0] as const;
   }).filter(([at]) => at <= START + until && at > START + until - 60_000);
 
-const answer = (pods: readonly Pod[], asked: readonly Store[], until: Ms, arm: Arm): Sample => {
+const answer = (pods: readonly Pod[], asked: readonly StateStore[], until: Ms, arm: Arm): Sample => {
   const series = (of: 'requests' | 'failures'): readonly Series[] =>
     pods
       .filter((pod) => pod.arm === arm)
@@ -129,7 +129,7 @@ const truth = (pods: readonly Pod[], arm: Arm, of: 'requests' | 'failures', seco
       return sum + before + (pod[of][second] ?? 0);
     }, 0);
 
-const SKEWED: readonly Store[] = [
+const SKEWED: readonly StateStore[] = [
   { skew: 0, phase: 0 },
   { skew: 3_400, phase: 2_100 },
 ];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Placebo, replayPlacebo } from '../../src/analysis/backtest.ts';
+import { type Backtest, runBacktest } from '../../src/analysis/backtest.ts';
 import type { Course, PastMetric } from '../../src/analysis/backtest-grid.ts';
 import { calibrate } from '../../src/analysis/calibration.ts';
 import type { Calibration } from '../../src/rollout/model/plan.ts';
@@ -25,10 +25,10 @@ const metric = (
   streams: [{ bound: null, ticks: aPast(traffic) }],
 });
 
-type Replayed = Extract<Placebo, { kind: 'replayed' }>;
+type Replayed = Extract<Backtest, { kind: 'replayed' }>;
 
 const replayed = (past: readonly PastMetric[], changes: Partial<Course> = {}): Replayed => {
-  const placebo = replayPlacebo(past, { ...course, ...changes });
+  const placebo = runBacktest(past, { ...course, ...changes });
   if (placebo.kind !== 'replayed') throw new Error(`could not be replayed: ${placebo.why}`);
   return placebo;
 };
@@ -130,16 +130,16 @@ describe('the placebo', () => {
   });
 
   test('cannot be done with one pod', () => {
-    expect(replayPlacebo([metric({ ...quiet, pods: 1 })], course)).toEqual({ kind: 'impossible', why: 'pods' });
+    expect(runBacktest([metric({ ...quiet, pods: 1 })], course)).toEqual({ kind: 'impossible', why: 'pods' });
   });
 
   test('cannot be done without traffic or without a past', () => {
     const idle = metric({ ...quiet, requestsPerSecond: 0 });
     const none: PastMetric = { ...idle, streams: [{ bound: null, ticks: [] }] };
 
-    expect(replayPlacebo([idle], course)).toEqual({ kind: 'impossible', why: 'short' });
-    expect(replayPlacebo([none], course)).toEqual({ kind: 'impossible', why: 'short' });
-    expect(replayPlacebo([], course)).toEqual({ kind: 'impossible', why: 'short' });
+    expect(runBacktest([idle], course)).toEqual({ kind: 'impossible', why: 'short' });
+    expect(runBacktest([none], course)).toEqual({ kind: 'impossible', why: 'short' });
+    expect(runBacktest([], course)).toEqual({ kind: 'impossible', why: 'short' });
   });
 
   test('a plan longer than the past is replayed on its first part', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Foresight, foresee, type Known } from '../../src/analysis/forecast.ts';
+import { type Forecast, foresee, type Known } from '../../src/analysis/forecast.ts';
 import type { Calibration, Plan } from '../../src/rollout/model/plan.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import type { LatencySpec, MetricSpec } from '../../src/rollout/model/spec.ts';
@@ -23,13 +23,13 @@ const aCourse = (metrics: readonly MetricSpec[], changes: Partial<Plan> = {}, al
     ...changes,
   });
 
-const foreseen = (plan: Plan, samples: readonly Sample[]): Foresight => {
+const foreseen = (plan: Plan, samples: readonly Sample[]): Forecast => {
   const foresight = foresee(plan, samples, THREE_HOURS);
   if (foresight === null) throw new Error('nothing to foresee');
   return foresight;
 };
 
-const knownOf = ({ metrics }: Foresight, name: string): Known => {
+const knownOf = ({ metrics }: Forecast, name: string): Known => {
   const metric = metrics.find((one) => one.name === name);
   if (metric?.kind !== 'known') throw new Error(`${name} is not known`);
   return metric;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { judgeMeasured, type Measurements, measure } from '../../src/analysis/threshold.ts';
+import { analyseMeasured, type Measurements, measure } from '../../src/analysis/threshold.ts';
 import { LATENCY } from '../rollout/plan.ts';
 
 describe('a measurement', () => {
@@ -28,9 +28,9 @@ describe('a measurement', () => {
   ] as const)('of %i with %i failed under a limit of 2 is %s', (measurements, failed, kind) => {
     const spec = { ...limits, failureLimit: 2 };
 
-    expect(judgeMeasured(spec, { measurements, failed, failedInAll: failed, why: null, subject: 'canary' }).kind).toBe(
-      kind,
-    );
+    expect(
+      analyseMeasured(spec, { measurements, failed, failedInAll: failed, why: null, subject: 'canary' }).kind,
+    ).toBe(kind);
   });
 });
 
@@ -67,7 +67,7 @@ describe('what a threshold says', () => {
       "the canary's value was out of its limits before (3 failed measurements, 2 tolerated)",
     ],
   ])('%s', (_, spec, change, sentence) => {
-    expect(judgeMeasured(spec, seen(change)).explanation).toBe(sentence);
+    expect(analyseMeasured(spec, seen(change)).explanation).toBe(sentence);
   });
 });
 
@@ -103,6 +103,6 @@ describe('checks that may fail so many times in a whole rollout', () => {
       'not measured yet',
     ],
   ])('%s', (_, change, kind, sentence) => {
-    expect(judgeMeasured(spec, seen(change))).toEqual({ kind, odds: null, explanation: sentence });
+    expect(analyseMeasured(spec, seen(change))).toEqual({ kind, odds: null, explanation: sentence });
   });
 });

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { finish, type Release, release } from '../../src/commands/release.ts';
 import { objectRef, POD } from '../../src/kube/objects/objects.ts';
-import type { MetricSource } from '../../src/ports/metrics-provider.ts';
-import type { Acquired, SavedRollout, Store } from '../../src/ports/state-store.ts';
+import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
+import type { Acquired, SavedRollout, StateStore } from '../../src/ports/state-store.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import { startRollout } from '../../src/rollout/machine/start.ts';
-import { driveToEnd } from '../../src/rollout/reconciler/run-to-end.ts';
+import { reconcileToEnd } from '../../src/rollout/reconciler/run-to-end.ts';
 import { fakeClock } from '../fakes/clock.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { anObservation } from '../fakes/rollout.ts';
@@ -23,7 +23,7 @@ const sampling: Workload = {
   }),
 };
 
-const aRelease = (store: Partial<Store>): Release => ({
+const aRelease = (store: Partial<StateStore>): Release => ({
   ...anInput(fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] }), { workload: sampling }),
   holder: { id: 'me', runUrl: null },
   workloads: [sampling],
@@ -98,7 +98,7 @@ describe('reports', () => {
     };
     let waits = 0;
     const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
-    const flapping: MetricSource = {
+    const flapping: MetricsProvider = {
       check: async () => ({ findings: [], scrapeIntervalMs: 1_000, paceMs: 5_000 }),
       history: async () => [],
       sample: async (queries) =>
@@ -116,7 +116,7 @@ describe('reports', () => {
     const both: Workload = { ...workload, observe: () => ({ stable: arm('template-1'), canary: arm('template-2') }) };
     const context = aContext(cluster, { clock, source: flapping, workload: both });
 
-    const { outcome } = await driveToEnd(
+    const { outcome } = await reconcileToEnd(
       { progress, store: aStore() },
       context,
       startRollout({ ...plan, steps }, clock.now()),
@@ -140,7 +140,7 @@ describe('the lock at the end', () => {
           : { kind: 'failed', problem: { kind: 'unreachable', message: 'connection refused' } };
       },
     });
-    const { outcome } = await driveToEnd({ progress: () => undefined, store }, aContext(fakeCluster()), ended);
+    const { outcome } = await reconcileToEnd({ progress: () => undefined, store }, aContext(fakeCluster()), ended);
     return outcome.kind === 'finished' ? outcome.rollout.warnings : null;
   };
 

@@ -34,7 +34,7 @@ const stepsOf = (text: string, inputs: Inputs): string =>
 
 const STAGING = { environment: 'staging' };
 const PRODUCTION = { environment: 'production' };
-const JUDGED = `${TOP}prometheus: https://metrics.example\nmetrics: [{ preset: http }, { preset: otel }]\n`;
+const ANALYSED = `${TOP}prometheus: https://metrics.example\nmetrics: [{ preset: http }, { preset: otel }]\n`;
 
 describe('an environment of the config file', () => {
   test('replaces the keys that it has, and an input replaces both', () => {
@@ -52,14 +52,16 @@ describe('an environment of the config file', () => {
 
   test('replaces a list as a whole, in every form that the top of the file takes', () => {
     for (const metrics of ['[{ preset: istio }]', '{ preset: istio }', '|\n  - preset: istio'])
-      expect(specOf(fileWith(`metrics: ${metrics}`, JUDGED), PRODUCTION).metrics).toMatchObject([{ preset: 'istio' }]);
+      expect(specOf(fileWith(`metrics: ${metrics}`, ANALYSED), PRODUCTION).metrics).toMatchObject([
+        { preset: 'istio' },
+      ]);
   });
 
   test('takes a key away by null, and not by a value that was forgotten', () => {
-    const file = fileWith('metrics: null', JUDGED);
+    const file = fileWith('metrics: null', ANALYSED);
 
     for (const text of [file, file.replaceAll('\n', '\r\n')]) expect(specOf(text, PRODUCTION).metrics).toEqual([]);
-    expect(mistakes(fileWith('metrics:', JUDGED), PRODUCTION)).toEqual([expect.stringContaining('is empty')]);
+    expect(mistakes(fileWith('metrics:', ANALYSED), PRODUCTION)).toEqual([expect.stringContaining('is empty')]);
   });
 
   test('may share keys with another, and have dots in its name', () => {

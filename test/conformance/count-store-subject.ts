@@ -5,9 +5,9 @@ import { AWS_KEYS, storeInputs, usageOf } from '../../sandbox/stores/usages.ts';
 import { type ConfigRead, readSpec } from '../../src/config/read.ts';
 import { listRef, POD } from '../../src/kube/objects/objects.ts';
 import type { Http, HttpOptions } from '../../src/ports/http.ts';
-import { createLogins } from '../../src/providers/auth/index.ts';
+import { createAuthenticators } from '../../src/providers/auth/index.ts';
 import { createSources, type SourcesOptions } from '../../src/providers/select.ts';
-import { STORES } from '../../src/providers/vendors/index.ts';
+import { VENDORS } from '../../src/providers/vendors/index.ts';
 import type { Finding } from '../../src/rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
@@ -51,7 +51,7 @@ export const readInputs = (inputs: Inputs, file: string | null = null): ConfigRe
       unknownInputs: [],
       file: file === null ? null : { path: 'canary.yml', text: file },
     },
-    { routeKinds: [], wordsInstead: [], presets: [], stores: STORES },
+    { routeKinds: [], wordsInstead: [], presets: [], stores: VENDORS },
   );
 
 export const specOf = (inputs: Inputs): Spec => {
@@ -105,7 +105,7 @@ const waysTo = (answer: Behind['answer'], namespace: string, now: () => number):
   };
   const clock = { now, sleepUntil: unasked };
   return {
-    ...createLogins({ http, clock, environment: AWS_KEYS, readFile: unasked, mask: () => undefined }),
+    ...createAuthenticators({ http, clock, environment: AWS_KEYS, readFile: unasked, mask: () => undefined }),
     cluster,
     clock,
   };

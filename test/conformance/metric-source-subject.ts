@@ -1,5 +1,5 @@
 import { listRef, POD } from '../../src/kube/objects/objects.ts';
-import type { MetricSource, SourceCheck } from '../../src/ports/metrics-provider.ts';
+import type { MetricsProvider, SourceCheck } from '../../src/ports/metrics-provider.ts';
 import type { Endpoint } from '../../src/rollout/model/endpoint.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 
@@ -20,7 +20,7 @@ export type Scripted =
   | { readonly kind: 'silent' | 'broken' };
 
 export interface MetricSourceSubject {
-  readonly source: MetricSource;
+  readonly source: MetricsProvider;
   /** In the headers or the address the source was made with; echoed by the store where it can be. */
   readonly secret: string;
   readonly measured: string;

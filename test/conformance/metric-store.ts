@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { listRef, POD } from '../../src/kube/objects/objects.ts';
-import type { MetricSource } from '../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import { createPrometheus } from '../../src/providers/prometheus/index.ts';
 import type { BoundQuery, BucketSeries, Sample, Series } from '../../src/rollout/model/sample.ts';
 import { createHttp } from '../../src/util/http/http.ts';
@@ -17,7 +17,7 @@ export interface LiveStore {
 
 interface Context {
   store: LiveStore;
-  source: MetricSource;
+  source: MetricsProvider;
   /** A moment whose points are all there. */
   now: number;
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSource } from '../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 import type { Arm } from '../../src/util/units.ts';
 
@@ -7,7 +7,7 @@ import type { Arm } from '../../src/util/units.ts';
 export type Shown = Readonly<Record<Arm, Readonly<Record<string, number>>>>;
 
 export interface ScrapeSubject {
-  readonly source: MetricSource;
+  readonly source: MetricsProvider;
   readonly counted: (arm: Arm) => BoundQuery;
   readonly latency: (arm: Arm) => BoundQuery;
   readonly measured: BoundQuery;

@@ -3,9 +3,9 @@ import { connect as connectCluster } from '../../src/kube/client/cluster.ts';
 import { CONFIG_MAP, LEASE, objectRef } from '../../src/kube/objects/objects.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
-import type { Store } from '../../src/ports/state-store.ts';
+import type { StateStore } from '../../src/ports/state-store.ts';
 import { listOpen } from '../../src/rollout/state/open-rollouts.ts';
-import { createStore } from '../../src/rollout/state/state-store.ts';
+import { createStateStore } from '../../src/rollout/state/state-store.ts';
 import { aPlan, aRollout } from '../fakes/rollout.ts';
 import type { Entrance, Rule } from './api-client.ts';
 
@@ -65,8 +65,8 @@ const clusterFor = (entrance: Entrance, token: string, onRequest: () => void = (
   return made.value;
 };
 
-const storeFor = (cluster: Cluster, namespace: string, deployment: string, ticking: Clock = clock): Store =>
-  createStore({
+const storeFor = (cluster: Cluster, namespace: string, deployment: string, ticking: Clock = clock): StateStore =>
+  createStateStore({
     cluster,
     namespace,
     deployment,
@@ -183,9 +183,9 @@ const commands = (context: Context): void => {
 };
 
 const lock = (context: Context): void => {
-  const storesOf = (deployment: string, count: number): readonly Store[] =>
+  const storesOf = (deployment: string, count: number): readonly StateStore[] =>
     Array.from({ length: count }, () => storeFor(context.admin, context.entrance.namespace, deployment, impatient));
-  const race = async (stores: readonly Store[]): Promise<readonly (readonly [string, Store])[]> =>
+  const race = async (stores: readonly StateStore[]): Promise<readonly (readonly [string, StateStore])[]> =>
     Promise.all(
       stores.map(async (store, index) => {
         const taken = await store.acquire({ id: `run-${index}`, runUrl: null }, signal);

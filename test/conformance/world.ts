@@ -1,11 +1,11 @@
 import {
   isListRef,
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   type ReadRef,
   type Request,
   refKey,
-  type Seen,
 } from '../../src/kube/objects/objects.ts';
 import { canonical } from '../../src/util/shape.ts';
 import { patched } from '../fakes/json-patch.ts';
@@ -40,7 +40,7 @@ const matches = (object: KubeObject, selector: string): boolean =>
     });
 
 /** A fresh read of what the adapter asked for. */
-export const seenOf = (world: World, reads: readonly ReadRef[]): Seen => ({
+export const seenOf = (world: World, reads: readonly ReadRef[]): ObjectCache => ({
   objects: new Map(reads.filter((ref) => !isListRef(ref)).map((ref) => [refKey(ref), world.get(refKey(ref)) ?? null])),
   lists: new Map(
     reads

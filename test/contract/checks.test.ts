@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
 import { REASONS } from '../../src/rollout/model/reason.ts';
-import { CHECKS } from '../../src/rules/index.ts';
+import { CLUSTER_RULES } from '../../src/rules/index.ts';
 
 const suite = files('e2e/suites/clusters/*.ts').map(textOf).join('\n');
-const names = CHECKS.map(({ name }) => name);
+const names = CLUSTER_RULES.map(({ name }) => name);
 
 describe('the list of checks', () => {
   test('has names of one form, each once', () => {
@@ -17,15 +17,15 @@ describe('the list of checks', () => {
   });
 
   test('tells of each what it is, what is done, and a reason code that exists', () => {
-    const rows = CHECKS.flatMap(({ name, rows: own }) => own.map((row) => ({ name, ...row })));
+    const rows = CLUSTER_RULES.flatMap(({ name, rows: own }) => own.map((row) => ({ name, ...row })));
 
-    expect(CHECKS.filter(({ rows: own }) => own.length === 0).map(({ name }) => name)).toEqual([]);
+    expect(CLUSTER_RULES.filter(({ rows: own }) => own.length === 0).map(({ name }) => name)).toEqual([]);
     expect(rows.filter(({ found, handling }) => found === '' || handling === '')).toEqual([]);
     expect(rows.filter(({ code }) => code !== null && !(code in REASONS))).toEqual([]);
   });
 
   test('asks for no right that is not optional: what cannot be read is told, and refuses nothing', () => {
-    const needed = CHECKS.flatMap(({ permissions }) => permissions).filter(({ verbs }) => verbs.length > 0);
+    const needed = CLUSTER_RULES.flatMap(({ permissions }) => permissions).filter(({ verbs }) => verbs.length > 0);
 
     expect(needed).toEqual([]);
   });

@@ -3,7 +3,7 @@ import { readSpec } from '../../src/config/read.ts';
 import { renderIssue } from '../../src/config/text/render.ts';
 import { groupOf } from '../../src/kube/objects/objects.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
-import { STORES } from '../../src/providers/vendors/index.ts';
+import { VENDORS } from '../../src/providers/vendors/index.ts';
 import { routeKinds } from '../../src/routers/index.ts';
 import { type Example, examples, isOurs, mapOf, usesIn, workflows } from './examples.ts';
 
@@ -11,7 +11,7 @@ const catalogue = {
   routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: groupOf(kind) })),
   wordsInstead: [],
   presets: PRESET_NAMES,
-  stores: STORES,
+  stores: VENDORS,
 };
 
 /** What the inputs of a workflow_dispatch and the like could be. */

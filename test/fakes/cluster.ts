@@ -4,7 +4,7 @@ import type { AccessQuestion, CallProblem, CallResult, Cluster, WatchEvent } fro
 import { patched } from './json-patch.ts';
 
 type Verb = 'read' | 'list' | 'watch' | Request['verb'];
-type Stored = KubeObject & { readonly metadata: { readonly uid: string; readonly resourceVersion: string } };
+type PlannedProvider = KubeObject & { readonly metadata: { readonly uid: string; readonly resourceVersion: string } };
 
 /** Answers instead of the cluster; undefined: the cluster answers. */
 export type Interference = (verb: Verb, ref: ObjectRef | ListRef, request: Request | null) => CallProblem | undefined;
@@ -37,7 +37,7 @@ export interface FakeCluster extends Cluster {
  * run, label selectors, watches. No controllers, no admission, no defaults.
  */
 export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
-  const objects = new Map<string, Stored>();
+  const objects = new Map<string, PlannedProvider>();
   const writes: { request: Request; dryRun: boolean; result: string }[] = [];
   const watchers = new Set<(event: WatchEvent) => void>();
   let version = 1000;
@@ -51,7 +51,7 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
   const tell = (type: WatchEvent['type'], object: KubeObject): void => {
     for (const watcher of watchers) watcher({ type, object });
   };
-  const store = (key: string, object: KubeObject, old: Stored | undefined): Stored => {
+  const store = (key: string, object: KubeObject, old: PlannedProvider | undefined): PlannedProvider => {
     const moved = stamped(object, old, next());
     objects.set(key, moved);
     tell(old === undefined ? 'ADDED' : 'MODIFIED', moved);
@@ -134,7 +134,7 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
   };
 };
 
-const stamped = (object: KubeObject, old: Stored | undefined, resourceVersion: string): Stored => {
+const stamped = (object: KubeObject, old: PlannedProvider | undefined, resourceVersion: string): PlannedProvider => {
   const isSameSpec = JSON.stringify(object['spec']) === JSON.stringify(old?.['spec']);
   const generation = old === undefined ? 1 : (old.metadata.generation ?? 1) + (isSameSpec ? 0 : 1);
   const uid = old?.metadata.uid ?? object.metadata.uid ?? `uid-${resourceVersion}`;
@@ -148,7 +148,7 @@ const missing = (ref: ObjectRef | ListRef): CallProblem => ({
 const conflict = (message: string): CallProblem => ({ kind: 'conflict', message });
 
 /** What the object would be; null: gone. */
-const plan = (request: Request, old: Stored | undefined): CallResult<KubeObject | null> => {
+const plan = (request: Request, old: PlannedProvider | undefined): CallResult<KubeObject | null> => {
   const { verb, ref, contentType } = request;
   const body = structuredClone(request.body);
   if (verb === 'create') {

@@ -1,7 +1,7 @@
-import type { Conduct } from '../../src/rollout/model/spec.ts';
+import type { RolloutPolicy } from '../../src/rollout/model/spec.ts';
 
 /** Nobody is asked, nothing is waited for. */
-export const CONDUCT: Conduct = {
+export const CONDUCT: RolloutPolicy = {
   until: null,
   holdMs: 3_600_000,
   onCancel: 'rollback',

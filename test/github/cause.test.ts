@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { workflowRunEvent } from '../../sandbox/github/events.ts';
 import type { GitHub } from '../../sandbox/github/index.ts';
 import { userOf } from '../../sandbox/github/people.ts';
-import { findAsker, mayNotRelease } from '../../src/github/actor.ts';
+import { findActor, mayNotRelease } from '../../src/github/actor.ts';
 import type { RunContext } from '../../src/github/context.ts';
 import { causeOf } from '../../src/github/event-trust.ts';
 import { clientOf, empty, openGitHub } from './commented.ts';
@@ -30,7 +30,7 @@ const pull = (action: string, sender: string, merged = false): RunContext =>
 
 /** `ok`, or why not. */
 const steers = async (context: RunContext, command = 'promote', client = clientOf(held.github)): Promise<string> => {
-  const found = await findAsker(context, client, command);
+  const found = await findActor(context, client, command);
   if ('ok' in found) return 'ok';
   expect(found.refused.code).toBe('untrusted-event');
   return found.refused.text;
@@ -44,7 +44,7 @@ describe('a command by a run that another run began', () => {
     'is obeyed where that began with `%s`, and nobody is asked',
     async (event) => {
       expect(await steers(chained(event, 'helper[bot]'))).toBe('ok');
-      expect(await findAsker(chained(event, 'mona'), null, 'promote')).toMatchObject({ ok: { by: 'mona' } });
+      expect(await findActor(chained(event, 'mona'), null, 'promote')).toMatchObject({ ok: { by: 'mona' } });
       expect(held.github.requests).toEqual([]);
     },
   );
@@ -76,7 +76,7 @@ describe('a command by a run that another run began', () => {
   });
 
   test('is refused where nobody can be asked who may write', async () => {
-    expect(await findAsker(chained('issue_comment', 'mona'), null, 'abort')).toMatchObject({
+    expect(await findActor(chained('issue_comment', 'mona'), null, 'abort')).toMatchObject({
       refused: { code: 'untrusted-event', text: expect.stringContaining('`github-token`') },
     });
     held.github.faults.push({

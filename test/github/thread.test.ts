@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { GitHub } from '../../sandbox/github/index.ts';
-import { findAsker, whoAsks } from '../../src/github/actor.ts';
+import { actorOf, findActor } from '../../src/github/actor.ts';
 import type { GitHubClient } from '../../src/github/client.ts';
 import { openThread } from '../../src/github/command-reply.ts';
 import type { RunContext } from '../../src/github/context.ts';
@@ -42,15 +42,15 @@ const handedOver: Outcome = {
 
 describe('who asks', () => {
   test('is whoever started this attempt, not who started the first', () => {
-    expect(whoAsks(aContext({ actor: 'mona', triggeringActor: 'hubot' }))).toBe('hubot');
-    expect(whoAsks(aContext({ actor: 'mona', triggeringActor: null }))).toBe('mona');
-    expect(whoAsks(aContext({ actor: null, triggeringActor: null }))).toBeNull();
+    expect(actorOf(aContext({ actor: 'mona', triggeringActor: 'hubot' }))).toBe('hubot');
+    expect(actorOf(aContext({ actor: 'mona', triggeringActor: null }))).toBe('mona');
+    expect(actorOf(aContext({ actor: null, triggeringActor: null }))).toBeNull();
   });
 
   test.each(['workflow_dispatch', 'schedule', 'push', 'workflow_run', ''])(
     'in a job of the event %j is taken at its word',
     async (event) => {
-      expect(await findAsker(aContext({ event }), null, 'abort')).toEqual({ ok: { by: 'mona', comment: null } });
+      expect(await findActor(aContext({ event }), null, 'abort')).toEqual({ ok: { by: 'mona', comment: null } });
     },
   );
 
@@ -63,7 +63,7 @@ describe('who asks', () => {
     'gollum',
     'new_event',
   ])('in an event that anybody can cause, %s, is not', async (event) => {
-    expect(await findAsker(aContext({ event }), clientOf(held.github), 'status')).toEqual({
+    expect(await findActor(aContext({ event }), clientOf(held.github), 'status')).toEqual({
       refused: { code: 'untrusted-event', text: expect.stringContaining(`\`${event}\``), metric: null },
     });
   });
@@ -71,7 +71,7 @@ describe('who asks', () => {
   test.each(['fork', 'unknown'] as const)('from a pull request of origin %s is refused', async (origin) => {
     const context = aContext({ event: 'pull_request_target', origin });
 
-    expect(await findAsker(context, clientOf(held.github), 'abort')).toMatchObject({
+    expect(await findActor(context, clientOf(held.github), 'abort')).toMatchObject({
       refused: { code: 'untrusted-event' },
     });
   });
@@ -79,14 +79,14 @@ describe('who asks', () => {
   test('in a comment is proven, also on a fork’s pull request', async () => {
     const comment = saying(held.github, '/canary abort');
 
-    expect(await findAsker(contextOf(comment), clientOf(held.github), 'abort')).toMatchObject({
+    expect(await findActor(contextOf(comment), clientOf(held.github), 'abort')).toMatchObject({
       ok: { by: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
     });
   });
 
   test('in a comment for a rollback is told where to start it, and nothing else', async () => {
     const context = contextOf(saying(held.github, '/canary rollback'));
-    const asker = await findAsker(context, clientOf(held.github), 'rollback');
+    const asker = await findActor(context, clientOf(held.github), 'rollback');
 
     expect(asker).toEqual({
       refused: { code: 'command-refused', text: expect.stringContaining(context.workflowUrl ?? '-'), metric: null },
@@ -104,7 +104,7 @@ describe('who asks', () => {
     held.github.roles['mona'] = 'read';
     const context = contextOf(saying(held.github, '/canary rollback'));
 
-    expect(await findAsker(context, clientOf(held.github), 'rollback')).toMatchObject({
+    expect(await findActor(context, clientOf(held.github), 'rollback')).toMatchObject({
       refused: { text: expect.stringContaining('role `read`') },
     });
   });

@@ -10,12 +10,12 @@ import { teams } from '../../src/notifiers/teams.ts';
 import { headline } from '../../src/report/headline.ts';
 import { toPlain } from '../../src/report/inline.ts';
 import { words } from '../../src/report/notification/blocks.ts';
-import { bulletinOf } from '../../src/report/notification/notification.ts';
+import { notificationOf } from '../../src/report/notification/notification.ts';
 import { plainLine } from '../../src/rollout/model/notification.ts';
 import { hostileStory } from '../fakes/stories.ts';
 import { ALL_STORIES, bulletin, opened, RUN, VALUES } from './world.ts';
 
-const TOLD = Object.values(ALL_STORIES).filter(({ situation, now }) => bulletinOf(situation, RUN, now) !== null);
+const TOLD = Object.values(ALL_STORIES).filter(({ situation, now }) => notificationOf(situation, RUN, now) !== null);
 
 describe('a bulletin', () => {
   test('has the first line of the pull request, no markup, and no line of a pod', () => {

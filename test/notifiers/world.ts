@@ -1,17 +1,17 @@
 import { createOutbox } from '../../src/notifiers/shared/outbox.ts';
 import type { Http, HttpOptions } from '../../src/ports/http.ts';
 import type { Given, Receiver } from '../../src/ports/receiver.ts';
-import { bulletinOf } from '../../src/report/notification/notification.ts';
-import type { Bulletin, Stretch } from '../../src/rollout/model/notification.ts';
+import { notificationOf } from '../../src/report/notification/notification.ts';
+import type { Notification, TimelineSpan } from '../../src/rollout/model/notification.ts';
 import { STORIES, type Story } from '../fakes/stories.ts';
 import { OPEN_STORIES } from '../report/stories.ts';
 
 export const ALL_STORIES: Readonly<Record<string, Story>> = { ...STORIES, ...OPEN_STORIES };
 export const RUN = { id: '812', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
-export const bulletin = (given: string | Story): Bulletin => {
+export const bulletin = (given: string | Story): Notification => {
   const story = typeof given === 'string' ? ALL_STORIES[given] : given;
-  const made = story === undefined ? null : bulletinOf(story.situation, RUN, story.now);
+  const made = story === undefined ? null : notificationOf(story.situation, RUN, story.now);
   if (made === null) throw new Error(`no bulletin is made of ${given}`);
   return made;
 };
@@ -53,7 +53,7 @@ export const opened = (receiver: Receiver, given: Partial<Given> = {}, memos = n
   };
   const outbox = createOutbox(receiver, memos, { http, signal: new AbortController().signal, complain: warn });
   const teller = receiver.open({ values: VALUES, headers: {}, environment: OTLP, warn, ...given });
-  const tell = async (news: string | Bulletin, stretches: readonly Stretch[] = []) =>
+  const tell = async (news: string | Notification, stretches: readonly TimelineSpan[] = []) =>
     teller?.(typeof news === 'string' ? bulletin(news) : news, outbox, stretches);
   return { sent, warnings, answers, memos, tell };
 };

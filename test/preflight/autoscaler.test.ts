@@ -3,7 +3,7 @@ import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, refText, SCALED_OBJECT } fr
 import { readAll } from '../../src/kube/objects/read.ts';
 import type { AccessQuestion } from '../../src/ports/cluster.ts';
 import { dryRun, plannedWrites } from '../../src/preflight/dry-run.ts';
-import { checkAutoscalerRights } from '../../src/preflight/rbac-target.ts';
+import { checkAutoscalerRbac } from '../../src/preflight/rbac-target.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
@@ -21,7 +21,7 @@ const KEDA = object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'check
 
 describe('the rights for an autoscaler', () => {
   const findings = (others: readonly KubeObject[], allowed: (question: AccessQuestion) => boolean) =>
-    checkAutoscalerRights(fakeCluster({ objects: [], allowed }), targetIn([...OBJECTS, ...others]), signal());
+    checkAutoscalerRbac(fakeCluster({ objects: [], allowed }), targetIn([...OBJECTS, ...others]), signal());
 
   test('are not asked for where nothing scales stable', async () => {
     expect(await findings([], () => false)).toEqual([]);

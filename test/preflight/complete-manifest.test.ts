@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DEPLOYMENT, type KubeObject, objectRef, refKey, type Seen } from '../../src/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject, type ObjectCache, objectRef, refKey } from '../../src/kube/objects/objects.ts';
 import { completeManifest } from '../../src/preflight/complete-manifest.ts';
 import { checkFirst } from '../../src/preflight/first-release.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
@@ -12,7 +12,10 @@ const REF = objectRef(DEPLOYMENT, 'shop', 'checkout');
 const MANIFEST = aManifest();
 const ASKED = request({ version: { kind: 'manifest', manifest: MANIFEST, template: null } });
 
-const seenWith = (stable: KubeObject | null): Seen => ({ objects: new Map([[refKey(REF), stable]]), lists: new Map() });
+const seenWith = (stable: KubeObject | null): ObjectCache => ({
+  objects: new Map([[refKey(REF), stable]]),
+  lists: new Map(),
+});
 
 /** An API server that fills in what the template leaves out. */
 const defaulting = (stable: KubeObject | null) => {

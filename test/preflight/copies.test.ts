@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { COPIED } from '../../src/kube/objects/copied-kinds.ts';
 import { guardOf, markOn } from '../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, objectRef, type Request } from '../../src/kube/objects/objects.ts';
-import { NOTHING_SEEN } from '../../src/kube/objects/read.ts';
+import { EMPTY_CACHE } from '../../src/kube/objects/read.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import { plannedWrites } from '../../src/preflight/dry-run.ts';
 import { preflight } from '../../src/preflight/preflight.ts';
@@ -46,7 +46,7 @@ describe('copies for the canary', () => {
       workload: copying,
       watchdog: null,
       guard,
-      seen: NOTHING_SEEN,
+      seen: EMPTY_CACHE,
       plan: planned(),
     });
 
@@ -64,7 +64,7 @@ describe('copies for the canary', () => {
       aContext(cluster, { workload: copying, guard: LATER }),
       startRollout(planned(), 0),
       { kind: 'hold' },
-      NOTHING_SEEN,
+      EMPTY_CACHE,
       { signal: signal(), remember: () => undefined },
     );
 
@@ -80,7 +80,7 @@ describe('copies for the canary', () => {
     cluster.interfere((_verb, ref) => (ref.kind === COPY.kind ? { kind: 'forbidden', message: 'no' } : undefined));
     const context = aContext(cluster, { workload: copying });
     const options = { signal: signal(), remember: () => undefined };
-    const carryOut = (intent: Intent) => write(context, startRollout(planned(), 0), intent, NOTHING_SEEN, options);
+    const carryOut = (intent: Intent) => write(context, startRollout(planned(), 0), intent, EMPTY_CACHE, options);
 
     expect(await carryOut({ kind: 'traffic', want: weightOnly(700) })).toMatchObject({ kind: 'done' });
     expect(await carryOut({ kind: 'way-back' })).toMatchObject({ kind: 'done' });

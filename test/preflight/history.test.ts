@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSource } from '../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import { readHistory } from '../../src/preflight/history.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 
@@ -17,10 +17,10 @@ const TO = Date.parse('2026-03-01T10:00:00Z');
 const FROM = TO - 90 * MINUTE;
 const NEVER = new AbortController().signal;
 
-type History = MetricSource['history'];
+type History = MetricsProvider['history'];
 
 /** Only its memory is asked. */
-const source = (history: History): MetricSource => ({
+const source = (history: History): MetricsProvider => ({
   check: () => Promise.reject(new Error('not asked')),
   sample: () => Promise.reject(new Error('not asked')),
   history,

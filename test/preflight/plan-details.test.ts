@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSource } from '../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import { type DetailParts, planDetails } from '../../src/preflight/plan-details.ts';
 import type { Preflight } from '../../src/preflight/preflight.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
@@ -15,9 +15,9 @@ const HOUR = 3_600_000;
 type Asked = readonly [queries: readonly BoundQuery[], from: number, to: number];
 
 /** It remembers no further back than the first piece it is asked for. */
-const remembering = (samples: readonly Sample[]): { readonly asked: Asked[]; readonly source: MetricSource } => {
+const remembering = (samples: readonly Sample[]): { readonly asked: Asked[]; readonly source: MetricsProvider } => {
   const asked: Asked[] = [];
-  const source: MetricSource = {
+  const source: MetricsProvider = {
     check: () => Promise.reject(new Error('not asked')),
     sample: () => Promise.reject(new Error('not asked')),
     history: async (queries, from, to) => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, listRef, objectIn, objectRef, POD, refKey } from '../../src/kube/objects/objects.ts';
-import type { Check } from '../../src/ports/rule.ts';
+import type { ClusterRule } from '../../src/ports/rule.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import { preflight } from '../../src/preflight/preflight.ts';
 import type { Finding } from '../../src/rollout/model/reason.ts';
@@ -21,7 +21,7 @@ const told = (message: string, severity: Finding['severity'] = 'warning'): Findi
   advice: null,
 });
 
-const checked = (cluster: FakeCluster, change: Partial<Workload>, checks: readonly Check[] = []) =>
+const checked = (cluster: FakeCluster, change: Partial<Workload>, checks: readonly ClusterRule[] = []) =>
   preflight(
     anInput(cluster, {
       workload: {
@@ -67,7 +67,7 @@ describe('a Deployment that does not exist', () => {
 });
 
 describe('checks', () => {
-  const looking: Check = {
+  const looking: ClusterRule = {
     name: 'looking',
     rows: [],
     reads: () => [],

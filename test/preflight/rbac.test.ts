@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { NAMESPACE, type Permission } from '../../src/kube/objects/objects.ts';
 import type { AccessQuestion, Cluster } from '../../src/ports/cluster.ts';
-import { checkRights } from '../../src/preflight/rbac.ts';
+import { checkRbac } from '../../src/preflight/rbac.ts';
 import type { Finding } from '../../src/rollout/model/reason.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 
@@ -35,7 +35,7 @@ const found = async ({ allowed, namespace = 'shop', user, mayRead = true }: Righ
             value: { ...SHOP, metadata: { name: '' }, status: { userInfo: { username: user } } },
           },
   };
-  return checkRights(answered, PERMISSIONS, namespace, signal());
+  return checkRbac(answered, PERMISSIONS, namespace, signal());
 };
 
 /** What is below the sentence, as it would be pasted. */

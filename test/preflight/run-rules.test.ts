@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, listIn, listRef, type Seen } from '../../src/kube/objects/objects.ts';
-import type { Check, Situation } from '../../src/ports/rule.ts';
-import { runChecks } from '../../src/preflight/run-rules.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache } from '../../src/kube/objects/objects.ts';
+import type { ClusterRule, Situation } from '../../src/ports/rule.ts';
+import { runRules } from '../../src/preflight/run-rules.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { aPlan } from '../rollout/plan.ts';
@@ -16,7 +16,7 @@ const PLAN = aPlan();
 const SITUATION: Situation = { spec: aSpec(), target: PLAN.target, plan: PLAN, fields: {}, paths: [] };
 
 /** Tells the names of the guards that it sees. */
-const check: Check = {
+const check: ClusterRule = {
   name: 'guards',
   rows: [],
   reads: () => [listRef(GUARD, 'shop')],
@@ -31,11 +31,11 @@ const check: Check = {
     })),
 };
 
-const nothing: Seen = { objects: new Map(), lists: new Map() };
+const nothing: ObjectCache = { objects: new Map(), lists: new Map() };
 const messages = async (cluster: FakeCluster, discovered: readonly string[] | 'forbidden', seen = nothing) => {
   const discover: FakeCluster['discover'] = async () =>
     discovered === 'forbidden' ? FORBIDDEN : { kind: 'ok', value: [discovered] };
-  const findings = await runChecks({ ...cluster, discover }, [check], SITUATION, seen, signal());
+  const findings = await runRules({ ...cluster, discover }, [check], SITUATION, seen, signal());
   return findings.map(({ severity, message }) => `${severity} ${message}`);
 };
 const forbidding = (): FakeCluster => {
@@ -70,7 +70,10 @@ describe('kinds that are looked into', () => {
   });
 
   test('are not read again when the survey has them', async () => {
-    const seen: Seen = { objects: new Map(), lists: new Map([[`${GUARD.apiVersion}/Guard/shop?`, [object('v2')]]]) };
+    const seen: ObjectCache = {
+      objects: new Map(),
+      lists: new Map([[`${GUARD.apiVersion}/Guard/shop?`, [object('v2')]]]),
+    };
 
     expect(await messages(forbidding(), [], seen)).toEqual(['error example.com/v2']);
   });

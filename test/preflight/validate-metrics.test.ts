@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSource } from '../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import { HISTORY_MS } from '../../src/preflight/stable-history.ts';
 import { checkMetrics } from '../../src/preflight/validate-metrics.ts';
 import type { Finding } from '../../src/rollout/model/reason.ts';
@@ -36,7 +36,7 @@ const past = (requests: readonly number[], failures: readonly number[]): Sample 
   return { metric: 'errors', arm: 'stable', kind: 'counters', requests: series(requests), failures: series(failures) };
 };
 
-interface Store {
+interface StateStore {
   readonly found?: readonly Finding[];
   readonly notices?: readonly Finding[];
   readonly now?: Sample;
@@ -44,7 +44,7 @@ interface Store {
   readonly asked?: BoundQuery[][];
 }
 
-const source = ({ now, history = [], asked = [], found = [], notices = [] }: Store): MetricSource => ({
+const source = ({ now, history = [], asked = [], found = [], notices = [] }: StateStore): MetricsProvider => ({
   check: async () => ({ findings: found, notices, scrapeIntervalMs: 1_000, paceMs: 5_000 }),
   sample: async (queries) => (now === undefined || queries.length === 0 ? [] : [now]),
   history: async (queries, from, to) => {
@@ -54,7 +54,7 @@ const source = ({ now, history = [], asked = [], found = [], notices = [] }: Sto
   },
 });
 
-const checked = (metrics: readonly MetricSpec[], store: Store, change: Partial<Spec> = {}) =>
+const checked = (metrics: readonly MetricSpec[], store: StateStore, change: Partial<Spec> = {}) =>
   checkMetrics(
     { spec: aSpec({ metrics, ...change }), source: source(store), presets: [], workload, now: NOW, signal: signal() },
     aPlan().target,
@@ -98,7 +98,7 @@ describe('the checks of metrics', () => {
   });
 
   const allowing = (...allow: string[]): Partial<Spec> => ({ surroundings: { ...aSpec().surroundings, allow } });
-  const told = async (store: Store, change: Partial<Spec> = {}) =>
+  const told = async (store: StateStore, change: Partial<Spec> = {}) =>
     (await checked([ERRORS], store, change)).findings.map(({ severity, message }) => `${severity}: ${message}`);
   const ALL_FAIL = past([1_000, 1_500, 2_000], [900, 1_395, 1_890]);
 
@@ -142,7 +142,7 @@ describe('the checks of metrics', () => {
       [],
     );
     const inAll = { judgement: { ...aSpec().judgement, mode: 'dry-run' } } as const;
-    const severities = async (store: Store, metric: MetricSpec, change: Partial<Spec> = {}) =>
+    const severities = async (store: StateStore, metric: MetricSpec, change: Partial<Spec> = {}) =>
       (await checked([metric], store, change)).findings.map(({ severity }) => severity);
 
     for (const [metric, change] of [[{ ...ERRORS, dryRun: true }, {}] as const, [ERRORS, inAll] as const]) {

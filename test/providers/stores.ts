@@ -2,7 +2,7 @@ import { evaluate } from '../../sandbox/prometheus/promql.ts';
 import { append, type Samples } from '../../sandbox/prometheus/samples.ts';
 import type { Value } from '../../sandbox/prometheus/values.ts';
 import type { Http } from '../../src/ports/http.ts';
-import type { MetricSource } from '../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import { createPrometheus } from '../../src/providers/prometheus/index.ts';
 import { NOW } from './pods.ts';
 
@@ -42,13 +42,13 @@ const bodyOf = (value: Value): string => {
   return JSON.stringify({ status: 'success', data: { resultType: value.kind, result } });
 };
 
-export interface Store {
-  readonly source: MetricSource;
+export interface StateStore {
+  readonly source: MetricsProvider;
   readonly asked: string[];
 }
 
 /** A store with these samples. `answer` may take a query over. */
-export const storeWith = (samples: Samples, answer?: (query: string) => ReturnType<Http['get']> | null): Store => {
+export const storeWith = (samples: Samples, answer?: (query: string) => ReturnType<Http['get']> | null): StateStore => {
   const asked: string[] = [];
   const source = createPrometheus({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },

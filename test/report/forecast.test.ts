@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Advice } from '../../src/analysis/advice.ts';
-import type { Placebo } from '../../src/analysis/backtest.ts';
-import type { Foresight, Known, MetricForesight } from '../../src/analysis/forecast.ts';
+import type { Backtest } from '../../src/analysis/backtest.ts';
+import type { Forecast, Known, MetricForecast } from '../../src/analysis/forecast.ts';
 import type { Sight, Worse } from '../../src/analysis/power.ts';
 import { renderComment, renderSummary } from '../../src/report/comment.ts';
 import { resultOf } from '../../src/report/result.ts';
@@ -17,7 +17,7 @@ const WHOLE = sights([1.3, null, false], [2, 180, true], [5, 30, true], [10, 10,
 const steps = (first: readonly Sight[], later: readonly Sight[]): Known['steps'] =>
   [500, 1000, 2000, 5000, 8000].map((weight) => ({ weight, ms: 60_000, sights: weight < 2000 ? first : later }));
 
-const errors: MetricForesight & Known = {
+const errors: MetricForecast & Known = {
   name: 'errors',
   dryRun: false,
   kind: 'known',
@@ -33,7 +33,7 @@ const errors: MetricForesight & Known = {
   cost: { ms: 5_000, requests: 25, mostRequests: 50 },
 };
 
-const slow: MetricForesight & Known = {
+const slow: MetricForecast & Known = {
   ...errors,
   name: 'p99 | latency',
   dryRun: true,
@@ -47,7 +47,7 @@ const slow: MetricForesight & Known = {
   cost: { ms: 10_000, requests: 50, mostRequests: 50 },
 };
 
-const calm: Placebo = {
+const calm: Backtest = {
   kind: 'replayed',
   pods: 4,
   windowMs: 300_000,
@@ -73,7 +73,7 @@ const advice: readonly Advice[] = [
   },
 ];
 
-const foresight = (changes: Partial<Foresight> = {}): Foresight => ({
+const foresight = (changes: Partial<Forecast> = {}): Forecast => ({
   askedMs: 10_800_000,
   metrics: [errors],
   placebo: calm,
@@ -81,7 +81,7 @@ const foresight = (changes: Partial<Foresight> = {}): Foresight => ({
   ...changes,
 });
 
-const planned = (told: Foresight | null, plan = aPlan()) =>
+const planned = (told: Forecast | null, plan = aPlan()) =>
   ({
     kind: 'planned',
     reason: { code: 'planned', text: 'The plan was made and nothing was written.', metric: null },
@@ -99,14 +99,14 @@ const planned = (told: Foresight | null, plan = aPlan()) =>
 
 const extras = { now: at('10:02:00'), journal: [], pods: [], podLines: false };
 
-const unknown = (why: Extract<MetricForesight, { kind: 'unknown' }>['why']): MetricForesight => ({
+const unknown = (why: Extract<MetricForecast, { kind: 'unknown' }>['why']): MetricForecast => ({
   name: 'errors',
   dryRun: false,
   kind: 'unknown',
   why,
 });
 
-const STORIES: Readonly<Record<string, Foresight>> = {
+const STORIES: Readonly<Record<string, Forecast>> = {
   calm: foresight({ metrics: [errors, slow] }),
   'false-alarms': foresight({
     metrics: [{ ...errors, phi: 1.2 }, slow],

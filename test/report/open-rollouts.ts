@@ -3,7 +3,7 @@ import type { Outcome, RolloutEntry } from '../../src/rollout/model/outcome.ts';
 import type { Plan, PlannedStep } from '../../src/rollout/model/plan.ts';
 import type { ReasonCode } from '../../src/rollout/model/reason.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
-import type { Conduct } from '../../src/rollout/model/spec.ts';
+import type { RolloutPolicy } from '../../src/rollout/model/spec.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { CONDUCT } from '../fakes/conduct.ts';
 import { anObservation, aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
@@ -11,7 +11,7 @@ import { promoted, type Story } from '../fakes/stories.ts';
 
 /** Rollouts that a person steers, that nobody drives, or that stopped half way. */
 
-export const planWith = (conduct: Partial<Conduct>, changes: Partial<Plan> = {}): Plan =>
+export const planWith = (conduct: Partial<RolloutPolicy>, changes: Partial<Plan> = {}): Plan =>
   aPlan({ conduct: { ...CONDUCT, ...conduct }, ...changes });
 
 export const withApproval = (index: number): readonly PlannedStep[] =>

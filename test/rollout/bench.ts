@@ -7,7 +7,7 @@ import {
   judge,
   settingsOf,
 } from '../../src/analysis/verdict.ts';
-import type { Calibration, PlannedJudgement } from '../../src/rollout/model/plan.ts';
+import type { Calibration, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
 import type { MetricVerdict, Stream, Tally } from '../../src/rollout/model/rollout.ts';
 import type { LatencySpec } from '../../src/rollout/model/spec.ts';
 import { ERRORS, JUDGEMENT } from './plan.ts';
@@ -58,7 +58,7 @@ const tally = ([failures, requests]: readonly [number, number]): Tally => ({ req
 
 const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
-const planned = (told: readonly Told[], judgement: PlannedJudgement): PlannedJudgement => ({
+const planned = (told: readonly Told[], judgement: PlannedAnalysis): PlannedAnalysis => ({
   ...judgement,
   metrics: Object.fromEntries(
     told.map(({ spec = ERRORS, calibration }) => [spec.name, { ...CALIBRATION, ...calibration }]),

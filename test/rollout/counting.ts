@@ -1,6 +1,6 @@
 import { type Counted, type CountingScope, countArm, tallyOf, withLives } from '../../src/analysis/counting.ts';
 import { newMetric } from '../../src/analysis/metric-state.ts';
-import type { ArmSeen, MetricState } from '../../src/rollout/model/rollout.ts';
+import type { ArmStatus, MetricState } from '../../src/rollout/model/rollout.ts';
 import type { BucketSeries, Sample, Series } from '../../src/rollout/model/sample.ts';
 import type { Arm } from '../../src/util/units.ts';
 
@@ -19,7 +19,7 @@ export const SCOPE: CountingScope = {
   now: 0,
 };
 
-export const seen = (lives: ArmSeen['lives']): ArmSeen => ({
+export const seen = (lives: ArmStatus['lives']): ArmStatus => ({
   uid: 'u',
   replicas: 1,
   ready: 1,

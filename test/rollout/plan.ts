@@ -1,10 +1,10 @@
 import { HORIZONTAL_POD_AUTOSCALER } from '../../src/kube/objects/objects.ts';
-import type { Plan, PlannedJudgement } from '../../src/rollout/model/plan.ts';
+import type { Plan, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
 import type { CountedSpec, MeasuredSpec } from '../../src/rollout/model/spec.ts';
-import type { Abilities } from '../../src/rollout/model/traffic.ts';
+import type { Capabilities } from '../../src/rollout/model/traffic.ts';
 import { CONDUCT } from '../fakes/conduct.ts';
 
-const ROUTER: Abilities = {
+const ROUTER: Capabilities = {
   unit: 'requests',
   granularity: 10,
   rung: 'V1',
@@ -16,7 +16,7 @@ const ROUTER: Abilities = {
   mirror: false,
 };
 
-export const PODS: Abilities = { ...ROUTER, unit: 'pods', rung: 'V2', zeroWeightEntry: false, allTraffic: false };
+export const PODS: Capabilities = { ...ROUTER, unit: 'pods', rung: 'V2', zeroWeightEntry: false, allTraffic: false };
 
 export const ERRORS: CountedSpec = {
   kind: 'counted',
@@ -47,7 +47,7 @@ export const LATENCY: MeasuredSpec = {
   replicaLabels: [],
 };
 
-export const JUDGEMENT: PlannedJudgement = {
+export const JUDGEMENT: PlannedAnalysis = {
   rollbackOdds: 30,
   holdOdds: 5,
   minFailures: 3,

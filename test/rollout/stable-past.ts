@@ -1,5 +1,5 @@
 import type { PodTick } from '../../src/analysis/history.ts';
-import type { Calibration, PlannedJudgement } from '../../src/rollout/model/plan.ts';
+import type { Calibration, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import { ERRORS, JUDGEMENT as PLANNED } from './plan.ts';
 import { seeded } from './random.ts';
@@ -15,7 +15,7 @@ export const aCalibration = (changes: Partial<Calibration> = {}): Calibration =>
   ...changes,
 });
 
-export const JUDGEMENT: PlannedJudgement = { ...PLANNED, metrics: { errors: aCalibration() } };
+export const JUDGEMENT: PlannedAnalysis = { ...PLANNED, metrics: { errors: aCalibration() } };
 
 /** Knuth's for small means, a rounded normal above. */
 export const poisson = (random: () => number, mean: number): number => {

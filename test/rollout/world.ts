@@ -1,6 +1,6 @@
 import { isInPlace } from '../../src/rollout/machine/phases/in-place.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
-import type { ArmSeen, Effect, Intent, Observation, WriteOutcome } from '../../src/rollout/model/rollout.ts';
+import type { ArmStatus, Effect, Intent, Observation, WriteOutcome } from '../../src/rollout/model/rollout.ts';
 import type { Arm, BasisPoints, Ms } from '../../src/util/units.ts';
 import { hasSucceeded, succeed } from './succession.ts';
 
@@ -295,7 +295,7 @@ const landStage = (world: World, plan: Plan, stage: Extract<Intent, { kind: 'wor
 export const isStableUp = (world: World, trouble: Trouble): boolean =>
   world.stableImage === 'old' || (trouble.stableStarts && !trouble.stableDies && world.now >= world.stableReadyAt);
 
-const arm = (replicas: number, ready: number, template: string, lives: ArmSeen['lives']): ArmSeen => ({
+const arm = (replicas: number, ready: number, template: string, lives: ArmStatus['lives']): ArmStatus => ({
   uid: template,
   replicas,
   ready,

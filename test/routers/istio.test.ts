@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import type { Companion, Target } from '../../src/rollout/model/plan.ts';
+import type { CopiedResource, Target } from '../../src/rollout/model/plan.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { istio } from '../../src/routers/istio/istio.ts';
 import { objectAt, operationsOf, seenOf, sendAll, type World, worldOf, write } from '../conformance/world.ts';
@@ -37,7 +37,7 @@ const set = (world: World, weight: number, original = originalOf(world), of = ta
 const entries = (world: World) => entriesOf(rulesOf(objectAt(world, ref))[0]);
 const routes = (...route: readonly unknown[]): World => claimed(worldWith({ http: [{ route }] }));
 
-const copyFor = (host: string, ...subsets: readonly string[]): Companion => ({
+const copyFor = (host: string, ...subsets: readonly string[]): CopiedResource => ({
   ref: { ...ref, kind: 'DestinationRule', plural: 'destinationrules', name: 'checkout-canary' },
   body: { spec: { host, subsets: subsets.map((name) => ({ name, labels: {} })) } },
 });

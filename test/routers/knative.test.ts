@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, refKey, type Seen } from '../../src/kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, refKey } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { knative } from '../../src/routers/knative.ts';
 import { objectAt, sendAll, worldOf } from '../conformance/world.ts';
@@ -23,7 +23,7 @@ const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
 const MARKS = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
 const COMMITTED = { [guard.holder.key]: 'token-1' };
 
-const seen = (object: KubeObject): Seen => ({ objects: new Map([[refKey(ref), object]]), lists: new Map() });
+const seen = (object: KubeObject): ObjectCache => ({ objects: new Map([[refKey(ref), object]]), lists: new Map() });
 const original = { [refKey(ref)]: [LATEST] };
 
 /** What `restore` leaves of this traffic. */

@@ -2,12 +2,12 @@ import {
   groupOf,
   type KubeObject,
   type ListRef,
+  type ObjectCache,
   type ObjectRef,
   refKey,
-  type Seen,
 } from '../../src/kube/objects/objects.ts';
-import { mergeSeen } from '../../src/kube/objects/read.ts';
-import type { Check } from '../../src/ports/rule.ts';
+import { mergeCaches } from '../../src/kube/objects/read.ts';
+import type { ClusterRule } from '../../src/ports/rule.ts';
 import { pathsIn } from '../../src/preflight/path-kinds.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import type { Finding } from '../../src/rollout/model/reason.ts';
@@ -44,7 +44,7 @@ const podOf = (stable: KubeObject): readonly KubeObject[] => {
   return [owner, { ...one, spec: { ...template.spec, nodeName: 'node-1' } }];
 };
 
-const listed = (refs: readonly ListRef[], objects: readonly KubeObject[], unread: readonly string[]): Seen => ({
+const listed = (refs: readonly ListRef[], objects: readonly KubeObject[], unread: readonly string[]): ObjectCache => ({
   objects: new Map(),
   lists: new Map(
     refs
@@ -57,7 +57,7 @@ const listed = (refs: readonly ListRef[], objects: readonly KubeObject[], unread
 });
 
 /** What a check finds in a shop with these things around it: three healthy pods of stable, a Service and a route. */
-export const findAround = (check: Check, around: Around = {}): readonly Finding[] => {
+export const findAround = (check: ClusterRule, around: Around = {}): readonly Finding[] => {
   const { stable = deployment(), others = [], unread = [], changes = {}, admit = (sent) => sent } = around;
   const [owner, bare] = podOf(stable);
   if (owner === undefined || bare === undefined) throw new Error('stable has no pod');
@@ -74,10 +74,10 @@ export const findAround = (check: Check, around: Around = {}): readonly Finding[
   const seen = seeFor(target, objects);
   const { ref, body } = deploymentWorkload.samplePod(seen, target);
   const admitted = admit === null ? null : admit(JSON.parse(JSON.stringify(body)) as KubeObject);
-  const known = mergeSeen(seen, { objects: new Map([[refKey(ref), admitted]]), lists: new Map() });
+  const known = mergeCaches(seen, { objects: new Map([[refKey(ref), admitted]]), lists: new Map() });
   const situation = { spec: aSpec(around.spec), target, plan, fields: {}, paths: pathsIn(routers, null) };
   const refs = [...check.reads(situation, known), ...(check.optional?.(situation, known) ?? [])];
-  return check.find(situation, mergeSeen(known, listed(refs, objects, unread)));
+  return check.find(situation, mergeCaches(known, listed(refs, objects, unread)));
 };
 
 /** Severity and what would allow it, one a finding. */

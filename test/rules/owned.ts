@@ -1,5 +1,5 @@
 import type { KubeObject, Metadata } from '../../src/kube/objects/objects.ts';
-import { DEPLOYMENT, objectRef, refKey, type Seen } from '../../src/kube/objects/objects.ts';
+import { DEPLOYMENT, type ObjectCache, objectRef, refKey } from '../../src/kube/objects/objects.ts';
 import type { Situation } from '../../src/ports/rule.ts';
 import type { Plan, Target } from '../../src/rollout/model/plan.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
@@ -75,7 +75,7 @@ export const HELM_RELEASE: Marked = {
   },
 };
 
-export const seeing = (...objects: readonly KubeObject[]): Seen => ({
+export const seeing = (...objects: readonly KubeObject[]): ObjectCache => ({
   objects: new Map(
     objects.map((one) => {
       const ref = {

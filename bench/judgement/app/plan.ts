@@ -2,8 +2,8 @@
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import { evaluate } from '../../../sandbox/prometheus/promql.ts';
 import type { Samples } from '../../../sandbox/prometheus/samples.ts';
-import { type KubeObject, listRef, POD, type Seen } from '../../../src/kube/objects/objects.ts';
-import type { MetricSource } from '../../../src/ports/metrics-provider.ts';
+import { type KubeObject, listRef, type ObjectCache, POD } from '../../../src/kube/objects/objects.ts';
+import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
 import { checkMetrics } from '../../../src/preflight/validate-metrics.ts';
 import { PRESETS } from '../../../src/providers/presets/index.ts';
@@ -12,12 +12,12 @@ import { historyOf, sampleQuery } from '../../../src/providers/prometheus/sample
 import { checkQueries } from '../../../src/providers/prometheus/validate.ts';
 import { DEFAULT_WEIGHTS, makePlan } from '../../../src/rollout/machine/make-plan.ts';
 import type { Plan, Target } from '../../../src/rollout/model/plan.ts';
-import type { ArmSeen } from '../../../src/rollout/model/rollout.ts';
+import type { ArmStatus } from '../../../src/rollout/model/rollout.ts';
 import type { Spec } from '../../../src/rollout/model/spec.ts';
 import { ok } from '../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../src/workloads/deployment/index.ts';
 
-export const SEEN: Seen = { objects: new Map(), lists: new Map() };
+export const SEEN: ObjectCache = { objects: new Map(), lists: new Map() };
 export const SIGNAL = new AbortController().signal;
 const MINUTE = 60_000;
 
@@ -51,7 +51,7 @@ const SPEC: Spec = {
   smoke: [],
 };
 
-export const armSeen = (ready: number): ArmSeen => ({
+export const armStatus = (ready: number): ArmStatus => ({
   ...{ uid: '', replicas: ready, ready, endpoints: ready, rolledOut: true, template: '' },
   ...{ images: [], imageIds: [], problem: null, lives: null },
 });
@@ -62,14 +62,14 @@ export const workloadOf = ({ replicas = 3, probePath = '/healthz', probeSeconds 
   const pod: KubeObject = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'checkout-old-0' }, spec: { containers } };
   return {
     ...deploymentWorkload,
-    observe: () => ({ stable: armSeen(replicas), canary: null }),
+    observe: () => ({ stable: armStatus(replicas), canary: null }),
     pods: () => [pod],
     podsOf: () => listRef(POD, 'shop', ''),
     podsExpression: () => ({ stable: 'checkout-old-.+', canary: 'checkout-canary-.+' }),
   };
 };
 
-export const sourceOf = (samples: Samples, now: () => number): MetricSource => {
+export const sourceOf = (samples: Samples, now: () => number): MetricsProvider => {
   const ask: Ask = async (query, asked) => {
     const at = asked ?? now();
     const value = evaluate(query, samples, at);
@@ -85,7 +85,7 @@ export const sourceOf = (samples: Samples, now: () => number): MetricSource => {
   };
 };
 
-export const planOf = async (scenario: Scenario, source: MetricSource, now: number): Promise<Plan> => {
+export const planOf = async (scenario: Scenario, source: MetricsProvider, now: number): Promise<Plan> => {
   const input = { spec: SPEC, source, presets: PRESETS, workload: workloadOf(scenario), now, signal: SIGNAL };
   const checked = await checkMetrics(input, TARGET, SEEN);
   const planned = makePlan(SPEC, {

@@ -13,7 +13,7 @@ import type { Reason } from '../../../src/rollout/model/reason.ts';
 import type { Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
 import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
-import { armSeen, planOf, SEEN, SIGNAL, sourceOf, workloadOf } from './plan.ts';
+import { armStatus, planOf, SEEN, SIGNAL, sourceOf, workloadOf } from './plan.ts';
 
 const START = Date.parse('2026-03-01T10:00:00Z');
 const HISTORY_MS = 15 * 60_000;
@@ -80,7 +80,7 @@ const observationOf = ({ plan }: Rollout, world: World): Observation => ({
     asWanted: true,
   },
   ...{ verification: null, progress: null, restored: false },
-  ...{ stable: armSeen(plan.stableReplicas), canary: armSeen(world.readyPods()) },
+  ...{ stable: armStatus(plan.stableReplicas), canary: armStatus(world.readyPods()) },
 });
 
 const atStep = (rollout: Rollout, step: number, now: number): Rollout => {

@@ -1,6 +1,6 @@
 import { nameOf } from '../../github/report-target.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import { situationOf, standingOf } from '../../report/clusters.ts';
+import { situationOf, statusOfRelease } from '../../report/clusters.ts';
 import { toPlain } from '../../report/inline.ts';
 import { isAbandoned, phaseText, stepCell, versionCell } from '../../report/overview.ts';
 import type { History, Open, Snapshot } from '../../report/page/snapshot.ts';
@@ -31,7 +31,7 @@ const openOf = (entry: RolloutEntry, now: Ms): Open => {
   return {
     namespace,
     deployment,
-    standing: (rollout === null || isLost ? null : standingOf(situationOf(rollout))) ?? 'halted',
+    standing: (rollout === null || isLost ? null : statusOfRelease(situationOf(rollout))) ?? 'halted',
     text: `${isLost ? 'no run drives it; last: ' : ''}${toPlain(phaseText(entry, now))}`,
     runUrl,
     versions: toPlain(versionCell(rollout)),

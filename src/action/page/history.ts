@@ -3,7 +3,7 @@ import { problemText } from '../../github/api-errors.ts';
 import type { GitHubClient, GitHubProblem } from '../../github/client.ts';
 import { ALL_CLUSTERS } from '../../github/clusters/rows.ts';
 import { listOf, textAt } from '../../github/json.ts';
-import { readStatuses, type StatusSeen } from '../../github/read-statuses.ts';
+import { type CommitStatusRead, readStatuses } from '../../github/read-statuses.ts';
 import { targetIn } from '../../github/status-context.ts';
 import { STANDINGS } from '../../report/clusters.ts';
 import { plain } from '../../report/escape.ts';
@@ -15,7 +15,7 @@ const COMMITS = 30;
 const PULLS = 10;
 
 /** A run says that it goes back, and then that it went; only its last word is the end. */
-const endsAmong = (newestFirst: readonly StatusSeen[]): readonly StatusSeen[] =>
+const endsAmong = (newestFirst: readonly CommitStatusRead[]): readonly CommitStatusRead[] =>
   [...Map.groupBy(newestFirst, ({ context }) => context).values()].flatMap((own) =>
     own.filter(({ standing, text, runUrl }, index) => {
       if (STANDINGS[standing].state === 'pending' || /^(?:rolling|going back|nothing to do)\b/.test(text)) return false;
@@ -24,7 +24,7 @@ const endsAmong = (newestFirst: readonly StatusSeen[]): readonly StatusSeen[] =>
     }),
   );
 
-const pastOf = (statuses: readonly StatusSeen[], commit: string, title: string): readonly Past[] =>
+const pastOf = (statuses: readonly CommitStatusRead[], commit: string, title: string): readonly Past[] =>
   endsAmong(statuses).flatMap(({ context, standing, text, runUrl, at }) => {
     const [target, time] = [targetIn(context), Date.parse(at ?? '')];
     if (target?.namespace == null || target.cluster === ALL_CLUSTERS || Number.isNaN(time)) return [];

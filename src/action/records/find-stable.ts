@@ -1,6 +1,6 @@
 import { ownerIn } from '../../external/arms.ts';
-import { ENGINES } from '../../external/controllers/index.ts';
-import { type Listed, listEngines, lookAgain, meantAmong } from '../../external/observe.ts';
+import { CONTROLLERS } from '../../external/controllers/index.ts';
+import { type Listed, listControllers, lookAgain, meantAmong } from '../../external/observe.ts';
 import { DEPLOYMENT, type KubeObject, objectRef } from '../../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import { systemClock } from '../../util/clock.ts';
@@ -12,10 +12,10 @@ export type FindStable = (namespace: string, name: string) => Promise<CallResult
  * version that was rolled back.
  */
 export const stableFinder = (cluster: Cluster, signal: AbortSignal): FindStable => {
-  const means = { cluster, engines: ENGINES, clock: systemClock, cancelled: signal };
+  const means = { cluster, engines: CONTROLLERS, clock: systemClock, cancelled: signal };
   const lists = new Map<string, Promise<Listed>>();
   return async (namespace, name) => {
-    const listing = lists.get(namespace) ?? listEngines(means, namespace);
+    const listing = lists.get(namespace) ?? listControllers(means, namespace);
     lists.set(namespace, listing);
     const { looks, unread } = await listing;
     const meant = await meantAmong(means, looks, name);

@@ -3,31 +3,31 @@ import {
   type KubeObject,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   type Permission,
   POD,
   REPLICA_SET,
   type Request,
   refText,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { cannotStart } from '../../kube/objects/pod-start.ts';
-import { NOTHING_SEEN, readAll } from '../../kube/objects/read.ts';
+import { EMPTY_CACHE, readAll } from '../../kube/objects/read.ts';
 import type { PodNote } from '../../ports/reporter.ts';
-import type { Store } from '../../ports/state-store.ts';
+import type { StateStore } from '../../ports/state-store.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
 import type { FirstRelease, Subject } from '../../rollout/model/outcome.ts';
 import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
 import { rejection } from '../../rollout/model/rejection.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import type { Means } from '../../rollout/reconciler/context.ts';
+import type { Dependencies } from '../../rollout/reconciler/context.ts';
 import { notesOf } from '../../rollout/reconciler/pod-notes.ts';
 import { type Released, released } from '../../rollout/reconciler/run-to-end.ts';
 import { formatDuration } from '../../util/format.ts';
 import { canonical, fieldsOf } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { firstMark, forgetFirst } from './marker.ts';
-import { type End, endOf, LOOK_EVERY_MS, pause, removed, SEND_MS, TRIES } from './remove.ts';
+import { type End, endOf, POLL_EVERY_MS, pause, removed, SEND_MS, TRIES } from './remove.ts';
 
 /** Everything is checked, and the Deployment does not exist yet. */
 export interface FirstReady {
@@ -38,9 +38,9 @@ export interface FirstReady {
   readonly permissions: readonly Permission[];
 }
 
-export interface FirstInput extends Means {
+export interface FirstInput extends Dependencies {
   readonly spec: Pick<Spec, 'readyTimeoutMs'>;
-  readonly store: Store;
+  readonly store: StateStore;
   readonly rolloutId: string;
 }
 
@@ -155,7 +155,7 @@ const create = async ({ cluster, clock }: FirstInput, { creation, request }: Fir
   const wanted = request.version.kind === 'manifest' ? request.version.template : null;
   let why = '';
   for (let tries = 0; tries < TRIES; tries += 1) {
-    if (tries > 0) await pause(clock, LOOK_EVERY_MS);
+    if (tries > 0) await pause(clock, POLL_EVERY_MS);
     const answer = await cluster.send(marked, { dryRun: false, signal: AbortSignal.timeout(SEND_MS) });
     if (answer.kind === 'ok') return { kind: 'created', object: answer.value };
     why = answer.message;
@@ -175,7 +175,7 @@ const templateIn = (object: KubeObject): unknown => fieldsOf(object['spec'])['te
 
 interface Unready {
   readonly kind: 'late' | 'cancelled' | 'hopeless';
-  readonly seen: Seen;
+  readonly seen: ObjectCache;
 }
 
 type Watched =
@@ -193,7 +193,7 @@ const watch = async (
   const { cluster, clock, workload, store, cancelled } = input;
   const until = clock.now() + input.spec.readyTimeoutMs;
   let renewAt = clock.now() + RENEW_EVERY_MS;
-  let seen = NOTHING_SEEN;
+  let seen = EMPTY_CACHE;
   let said = '';
   for (;;) {
     if (cancelled.aborted) return { kind: 'cancelled', seen };
@@ -218,24 +218,24 @@ const watch = async (
       if (renewed.kind === 'lost') return { kind: 'lost', how: renewed.how };
       renewAt = now + RENEW_EVERY_MS;
     }
-    await clock.sleepUntil(Math.min(until, now + LOOK_EVERY_MS), cancelled).catch(() => undefined);
+    await clock.sleepUntil(Math.min(until, now + POLL_EVERY_MS), cancelled).catch(() => undefined);
   }
 };
 
 /** With the worst pod's reason, as a stable that is not healthy is reported. */
-const problemOf = ({ workload }: FirstInput, { request }: Pick<FirstReady, 'request'>, seen: Seen): string =>
+const problemOf = ({ workload }: FirstInput, { request }: Pick<FirstReady, 'request'>, seen: ObjectCache): string =>
   workload.resolve(seen, request).findings.find(({ code }) => code === 'stable-not-healthy')?.message ??
   'its pods could not be read';
 
 const ownedBy = (objects: readonly KubeObject[], uids: ReadonlySet<string>): readonly KubeObject[] =>
   objects.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uids.has(uid)) === true);
 
-const podsOf = (seen: Seen, created: KubeObject): readonly KubeObject[] => {
+const podsOf = (seen: ObjectCache, created: KubeObject): readonly KubeObject[] => {
   const namespace = created.metadata.namespace ?? '';
   const sets = ownedBy(listIn(seen, listRef(REPLICA_SET, namespace)), new Set([created.metadata.uid ?? '']));
   const uids = new Set(sets.map(({ metadata }) => metadata.uid ?? ''));
   return ownedBy(listIn(seen, listRef(POD, namespace)), uids);
 };
 
-const podNotes = ({ cluster }: FirstInput, seen: Seen, created: KubeObject): Promise<readonly PodNote[]> =>
+const podNotes = ({ cluster }: FirstInput, seen: ObjectCache, created: KubeObject): Promise<readonly PodNote[]> =>
   notesOf(cluster, podsOf(seen, created), AbortSignal.timeout(NOTES_MS)).catch(() => []);

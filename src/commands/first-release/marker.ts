@@ -1,4 +1,4 @@
-import { MARK_PREFIX, type Mark, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
+import { type FencingToken, MARK_PREFIX, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
 import { jsonPatch, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import { manifestHash } from '../../kube/objects/manifest.ts';
 import type { KubeObject, ObjectRef, Request } from '../../kube/objects/objects.ts';
@@ -10,7 +10,7 @@ import { SEND_MS } from './remove.ts';
 
 const KEY = `${MARK_PREFIX}first-release`;
 
-const markOf = ({ version }: Pick<WorkloadRequest, 'version'>): Mark | null =>
+const markOf = ({ version }: Pick<WorkloadRequest, 'version'>): FencingToken | null =>
   version.kind === 'manifest' ? { key: KEY, value: manifestHash(version.manifest) } : null;
 
 /** The creation with the mark of a first release that has not ended: a runner that is lost leaves it to the next run. */

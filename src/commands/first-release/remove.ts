@@ -2,7 +2,7 @@ import { type KubeObject, type ObjectRef, refText } from '../../kube/objects/obj
 import type { PodNote } from '../../ports/reporter.ts';
 import type { FirstRelease } from '../../rollout/model/outcome.ts';
 import type { Reason, ReasonCode } from '../../rollout/model/reason.ts';
-import type { Means } from '../../rollout/reconciler/context.ts';
+import type { Dependencies } from '../../rollout/reconciler/context.ts';
 import { canonical, type Fields, fieldsOf } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 
@@ -14,7 +14,7 @@ export interface End {
 }
 
 export const SEND_MS: Ms = 15_000;
-export const LOOK_EVERY_MS: Ms = 1_000;
+export const POLL_EVERY_MS: Ms = 1_000;
 const GONE_MS: Ms = 30_000;
 export const TRIES = 5;
 
@@ -24,7 +24,7 @@ export const endOf = (status: End['status'], code: ReasonCode, text: string, pod
   pods,
 });
 
-export const pause = (clock: Means['clock'], ms: Ms): Promise<void> =>
+export const pause = (clock: Dependencies['clock'], ms: Ms): Promise<void> =>
   clock.sleepUntil(clock.now() + ms, new AbortController().signal);
 
 interface Because {
@@ -40,7 +40,7 @@ const specOf = (object: KubeObject): string => {
 };
 
 export const removed = async (
-  { cluster, clock }: Pick<Means, 'cluster' | 'clock'>,
+  { cluster, clock }: Pick<Dependencies, 'cluster' | 'clock'>,
   created: KubeObject,
   ref: ObjectRef,
   { isCancel, why, pods }: Because,
@@ -54,7 +54,7 @@ export const removed = async (
 
 /** null: it is gone, or going. Otherwise why it was left. */
 export const removeUnlessChanged = async (
-  { cluster, clock }: Pick<Means, 'cluster' | 'clock'>,
+  { cluster, clock }: Pick<Dependencies, 'cluster' | 'clock'>,
   created: KubeObject,
   ref: ObjectRef,
 ): Promise<string | null> => {
@@ -62,7 +62,7 @@ export const removeUnlessChanged = async (
   let isSent = false;
   const giveUpAt = clock.now() + GONE_MS;
   for (let tries = 0; isSent ? clock.now() < giveUpAt : tries < TRIES; tries += 1) {
-    if (tries > 0) await pause(clock, LOOK_EVERY_MS);
+    if (tries > 0) await pause(clock, POLL_EVERY_MS);
     const found = await cluster.read(ref, AbortSignal.timeout(SEND_MS));
     if (found.kind === 'missing') return null;
     if (found.kind !== 'ok') why = found.message;

@@ -16,15 +16,15 @@ const DIGEST_ALONE = /^(?:sha256:)?[0-9a-f]{64}$/;
 /** What `${{ … }}` gives for them: actions/runner, Expressions2/EvaluationResult.cs, ConvertToString. */
 export const LIST_AS_TEXT = /^(?:Array|Object)$/;
 
-interface Slip {
+interface Typo {
   readonly found: RegExp;
   readonly why: (image: string) => string;
 }
 
-const saying = (found: RegExp, why: string): Slip => ({ found, why: () => why });
+const saying = (found: RegExp, why: string): Typo => ({ found, why: () => why });
 
 /** Slips of which the image itself tells what happened. The first that is found counts. */
-const SLIPS: readonly Slip[] = [
+const TYPOS: readonly Typo[] = [
   saying(
     // https://github.com/kodermax/kubectl-aws-eks/issues/33
     /\*\*\*/,
@@ -59,7 +59,7 @@ const SLIPS: readonly Slip[] = [
   },
 ];
 
-const ALONE: readonly Slip[] = [
+const ALONE: readonly Typo[] = [
   {
     // Builders print the ID so, and a digest with its `sha256:`: https://github.com/buildpacks/pack/issues/410
     found: /^[0-9a-f]{64}$/,
@@ -83,7 +83,7 @@ export const imageProblem = (image: string): string | null => {
   const variable = unfilled(image);
   const small = image.includes(',,}') ? '; a repository is put in lower case here' : '';
   if (variable !== null) return `${quote(image)}: ${variable}${small}`;
-  const slip = SLIPS.find(({ found }) => found.test(image));
+  const slip = TYPOS.find(({ found }) => found.test(image));
   if (slip !== undefined) return `${quote(image)}: ${slip.why(image)}`;
   if (image.length > LONGEST) return `${quote(image)} is longer than ${LONGEST} characters`;
   const alone = ALONE.find(({ found }) => found.test(image));

@@ -1,6 +1,6 @@
 import { rounded } from '../../promql/arithmetic.ts';
 import { parseQuery } from '../../promql/expression.ts';
-import { meantQuery } from '../metrics/normalise-query.ts';
+import { normalisedQuery } from '../metrics/normalise-query.ts';
 import { type Dimension, scaleOf } from '../metrics/query-scale.ts';
 import { shareOf, wholeOf } from '../metrics/shares.ts';
 import { entryOf, type MapTree } from '../text/tree.ts';
@@ -20,7 +20,7 @@ const BYTES = new RegExp(`^${NUMBER}\\s*([kKMGT])(i?)B?$`);
 const MILLICORES = new RegExp(`^${NUMBER}m$`);
 
 /** A number as people write limits, in the unit that the query returns. null: none, or its scale is ambiguous. */
-export const numberMeant = (key: string, text: string, metric: MapTree): number | null => {
+export const intendedNumber = (key: string, text: string, metric: MapTree): number | null => {
   if (PLAIN.test(text)) return Number(text);
   if (WITH_COMMA.test(text)) return Number(text.replace(',', '.'));
   const compared = CONDITIONS[key]?.exec(text)?.[1];
@@ -98,8 +98,8 @@ export const unitOf = (metric: MapTree, dimension: Dimension): QueryUnit | null 
   const histogram = textIn(metric, 'histogram');
   const query =
     histogram === ''
-      ? meantQuery(textIn(metric, 'query'), 'expression')
-      : `histogram_quantile(1, ${meantQuery(histogram, 'histogram')}\n)`;
+      ? normalisedQuery(textIn(metric, 'query'), 'expression')
+      : `histogram_quantile(1, ${normalisedQuery(histogram, 'histogram')}\n)`;
   const scale = scaleOf(query, dimension);
   const inferred = UNITS.find((one) => one.dimension === dimension && one.factor === scale?.factor);
   const written = textIn(metric, 'unit');

@@ -2,7 +2,7 @@ import { MODES, ODDS } from '../metrics/analysis.ts';
 import { type InputDefinition, input } from './input-definition.ts';
 
 /** How evidence becomes a verdict. */
-export const JUDGEMENT_INPUTS: readonly InputDefinition[] = [
+export const ANALYSIS_INPUTS: readonly InputDefinition[] = [
   input({
     name: 'odds',
     default: 'balanced',

@@ -1,4 +1,4 @@
-import { JUDGEMENT_INPUTS } from './analysis-inputs.ts';
+import { ANALYSIS_INPUTS } from './analysis-inputs.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { ENGINE_INPUT } from './engine-input.ts';
 import { FLEET_INPUTS } from './fleet-inputs.ts';
@@ -248,7 +248,7 @@ export const INPUTS: readonly InputDefinition[] = [
     default: '1h',
     meaning: 'how long a step waits for its approval; then the rollout is rolled back',
   }),
-  ...JUDGEMENT_INPUTS,
+  ...ANALYSIS_INPUTS,
   ...MIGRATE_INPUTS,
   ...RECEIVER_INPUTS,
 ];

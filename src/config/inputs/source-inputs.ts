@@ -1,6 +1,6 @@
 import { type InputDefinition, input } from './input-definition.ts';
 import { loginInput } from './login-input.ts';
-import { STORE_INPUTS } from './store-inputs.ts';
+import { VENDOR_INPUTS } from './store-inputs.ts';
 import { WEB_INPUTS } from './web-inputs.ts';
 
 /** Where the metrics are. */
@@ -29,6 +29,6 @@ export const SOURCE_INPUTS: readonly InputDefinition[] = [
     meaning:
       'the metrics of the pods of the router as source: `service://NAMESPACE/NAME:PORT/PATH`, or `off`; the router sees failures that the pods never see',
   }),
-  ...STORE_INPUTS,
+  ...VENDOR_INPUTS,
   ...WEB_INPUTS,
 ];

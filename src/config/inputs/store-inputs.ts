@@ -2,7 +2,7 @@ import { type InputDefinition, input } from './input-definition.ts';
 import { loginInput } from './login-input.ts';
 
 /** None in the config file: each of them has a say in where the credentials go. */
-export const STORE_INPUTS: readonly InputDefinition[] = [
+export const VENDOR_INPUTS: readonly InputDefinition[] = [
   input({
     name: 'store',
     inConfigFile: false,

@@ -1,17 +1,17 @@
 import { MULTIPLES } from '../../analysis/evidence.ts';
-import type { JudgementSpec } from '../../rollout/model/spec.ts';
+import type { AnalysisSpec } from '../../rollout/model/spec.ts';
 import { choiceOf, durationOf, type Reading, scalarOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
-export const ODDS = ['strict', 'balanced', 'fast'] as const satisfies readonly JudgementSpec['odds'][];
-export const MODES = ['decide', 'dry-run'] as const satisfies readonly JudgementSpec['mode'][];
+export const ODDS = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
+export const MODES = ['decide', 'dry-run'] as const satisfies readonly AnalysisSpec['mode'][];
 
 const MIN_REQUESTS_DEFAULT = 20;
 const [SMALLEST_MULTIPLE] = MULTIPLES;
 const LARGEST_MULTIPLE = 100;
 
 /** How evidence becomes a verdict. What is wrong is reported and has its default here. */
-export const readJudgement = (reading: Reading): JudgementSpec => ({
+export const readAnalysis = (reading: Reading): AnalysisSpec => ({
   odds: choiceOf(reading, 'odds', ODDS, 'balanced'),
   requireEvidence: multipleOf(reading, 'require-evidence'),
   ignoreFirstMs: durationOf(reading, 'ignore-first', 0, 0),

@@ -1,4 +1,4 @@
-import type { StoreKind } from '../../rollout/model/provider-kind.ts';
+import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
 import { entryOf, type MapTree, type Place, type Report, type ScalarTree } from '../text/tree.ts';
 import { nearest } from '../text/words.ts';
 
@@ -12,7 +12,7 @@ export interface MetricFields {
   readonly placeOf: (key: string) => Place;
   readonly report: Report;
   /** In whose language its queries are; absent: PromQL. */
-  readonly store?: StoreKind | undefined;
+  readonly store?: ProviderKind | undefined;
 }
 
 export const fieldsOf = (

@@ -11,14 +11,14 @@ import { REPLICA_LABELS_DEFAULT, readReplicaLabels } from '../providers/replica-
 import { formatDuration } from '../text/durations.ts';
 import { entryOf, type MapTree, type Place, type Report, type Reports, type Tree } from '../text/tree.ts';
 import { below, quote, suggestion } from '../text/words.ts';
-import { asStored, isForStore, readStoreQuery } from '../vendors/queries.ts';
-import type { StoreRead } from '../vendors/vendor.ts';
+import { asStored, isForVendor, readVendorQuery } from '../vendors/queries.ts';
+import type { ProviderRead } from '../vendors/vendor.ts';
 import { readEvidenceLimits } from './evidence-limits.ts';
 import { conversionsOf, reportAmbiguousUnit, unitWarnings } from './limit-units.ts';
 import { readMeasuredLimits } from './measured-limits.ts';
 import { fieldsOf, type MetricFields } from './metric-fields.ts';
 import { kindOf } from './metric-kinds.ts';
-import { corrections, meantQuery } from './normalise-query.ts';
+import { corrections, normalisedQuery } from './normalise-query.ts';
 import { isOfPods, reportPodsKeys } from './pods-preset.ts';
 import { withQueryChecks } from './query-checks.ts';
 import { type PromqlUse, promqlProblems } from './syntax.ts';
@@ -41,7 +41,7 @@ export const readMetrics = (
   tree: Tree,
   presets: readonly string[],
   reports: Reports,
-  store: StoreRead | null = null,
+  store: ProviderRead | null = null,
 ): readonly AskedMetric[] | null => {
   if (tree.kind !== 'list') return null;
   const metrics: AskedMetric[] = [];
@@ -50,7 +50,7 @@ export const readMetrics = (
     if (item.kind !== 'map' || reportRule(item, reports.report)) continue;
     const metric = readMetric(
       item,
-      { names, presets, store: isForStore(item) && !isOfEndpoint(item) ? store : null },
+      { names, presets, store: isForVendor(item) && !isOfEndpoint(item) ? store : null },
       reports,
     );
     if (metric !== null) metrics.push(metric);
@@ -84,7 +84,7 @@ interface Known {
   /** The names so far, and where. */
   readonly names: Map<string, Place>;
   readonly presets: readonly string[];
-  readonly store: StoreRead | null;
+  readonly store: ProviderRead | null;
 }
 
 const readMetric = (tree: MapTree, known: Known, reports: Reports): AskedMetric | null => {
@@ -133,7 +133,7 @@ const commonOf = ({ tree, scalar, report }: MetricFields, { broken }: Reports): 
 const metricOf = (kind: AskedMetric['kind'], common: Common, fields: MetricFields): AskedMetric => {
   const query = (key: string, use: PromqlUse): string => {
     if (isOfEndpoint(fields.tree)) return readEndpointQuery(fields, key);
-    return fields.store === undefined ? readQuery(fields, key, use) : readStoreQuery(fields, key, fields.store);
+    return fields.store === undefined ? readQuery(fields, key, use) : readVendorQuery(fields, key, fields.store);
   };
   switch (kind) {
     case 'counted': {
@@ -229,7 +229,7 @@ const readUnit = ({ scalar, report }: MetricFields): string | null => {
 const readQuery = ({ scalar, report }: MetricFields, key: string, use: PromqlUse): string => {
   const given = scalar(key);
   if (given === null) return '';
-  const query = meantQuery(given.text, use);
+  const query = normalisedQuery(given.text, use);
   for (const { offset, message } of promqlProblems(query, use)) {
     const place = given.at(offset);
     // Where escapes or folding hide the place in the file, the place in the query is what helps.

@@ -72,7 +72,7 @@ const uncopied = (text: string): string =>
  * A valid query is returned as it is. An invalid one is returned with the fewest corrections that make it valid, or else as it
  * was written, so that errors point to the right place.
  */
-export const meantQuery = (text: string, use: PromqlUse): string => {
+export const normalisedQuery = (text: string, use: PromqlUse): string => {
   if (text.length > LONGEST_QUERY) return text;
   const query = escaped(text);
   if (promqlProblems(query, use).length === 0) return query;
@@ -95,7 +95,7 @@ const USES: Readonly<Record<string, PromqlUse>> = {
 export const corrections = ({ scalar }: MetricFields): readonly string[] =>
   Object.entries(USES).flatMap(([key, use]) => {
     const written = scalar(key)?.text.trim() ?? '';
-    const meant = meantQuery(written, use).trim();
+    const meant = normalisedQuery(written, use).trim();
     if (meant === written) return [];
     const line = meant.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
     const shown = line.length > LONGEST_SHOWN || line.includes('`') ? '`command: plan` shows' : `\`${line}\``;

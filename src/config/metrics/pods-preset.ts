@@ -1,5 +1,5 @@
 import { PODS } from '../../rollout/model/pod-health.ts';
-import type { AskedMetric, JudgementSpec } from '../../rollout/model/spec.ts';
+import type { AnalysisSpec, AskedMetric } from '../../rollout/model/spec.ts';
 import { quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 
@@ -13,13 +13,13 @@ export const reportPodsKeys = ({ tree, report }: MetricFields): void => {
     );
 };
 
-interface Judged {
+interface Analysed {
   readonly metrics: readonly AskedMetric[] | null;
-  readonly judgement: JudgementSpec;
+  readonly judgement: AnalysisSpec;
 }
 
 /** Pods are judged whether they are listed or not, and no source is asked for them: their entry is a setting. */
-export const withPodsApart = <Read extends Judged>(read: Read): Read => {
+export const withPodsApart = <Read extends Analysed>(read: Read): Read => {
   const { metrics, judgement } = read;
   const entry = metrics?.find(isOfPods);
   if (metrics === null || entry === undefined) return read;

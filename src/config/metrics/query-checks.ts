@@ -6,7 +6,7 @@ import { quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 import { beforeThePods, meaningProblems, ofBothAsOne, ofStableAlone } from './query-meaning.ts';
 import { metricNameOf, tellsArmsApart } from './syntax.ts';
-import { vainLimits } from './unreachable-threshold.ts';
+import { unreachableThresholds } from './unreachable-threshold.ts';
 
 /** By their keys. */
 const queriesOf = (metric: AskedMetric): Readonly<Record<string, string>> => {
@@ -37,7 +37,7 @@ const problemsOf = (metric: AskedMetric): readonly Problem[] => [
       ...(probe !== undefined && { confirmedBy: { isEmpty: probe } }),
     })),
   ),
-  ...(metric.kind === 'measured' ? vainLimits(metric) : []),
+  ...(metric.kind === 'measured' ? unreachableThresholds(metric) : []),
 ];
 
 /** Reports valid PromQL that could not detect a bad version, and returns the metric with what preflight has to check. */

@@ -8,7 +8,7 @@ import { risesWith, type Share, shareOf, wholeOf } from './shares.ts';
 
 type Limited = Pick<MeasuredSpec, 'query' | 'min' | 'max' | 'maxIncrease' | 'unit' | 'onNoData' | 'written'>;
 
-export interface VainLimit {
+export interface UnreachableThreshold {
   readonly key: 'min' | 'max';
   readonly message: string;
   /** The expression alone proves it. Otherwise it rests on names or status codes, and is only a warning. */
@@ -18,7 +18,7 @@ export interface VainLimit {
 }
 
 /** Limits that say nothing about the number that the query gives: no version could pass them, or none could fail. */
-export const vainLimits = (metric: Limited): readonly VainLimit[] => {
+export const unreachableThresholds = (metric: Limited): readonly UnreachableThreshold[] => {
   const whole = parseQuery(metric.query);
   if (whole === null) return [];
   const share = shareOf(whole);
@@ -26,7 +26,7 @@ export const vainLimits = (metric: Limited): readonly VainLimit[] => {
   return found === null ? [] : [found];
 };
 
-const ofShare = (metric: Limited, share: Share): VainLimit | null => {
+const ofShare = (metric: Limited, share: Share): UnreachableThreshold | null => {
   const whole = wholeOf(share);
   if (whole === null) return ofItself(metric, share) ?? ofEnds(metric, share);
   return (
@@ -37,7 +37,7 @@ const ofShare = (metric: Limited, share: Share): VainLimit | null => {
   );
 };
 
-const ofItself = ({ min }: Limited, { isConstant, keptLabel }: Share): VainLimit | null => {
+const ofItself = ({ min }: Limited, { isConstant, keptLabel }: Share): UnreachableThreshold | null => {
   if (!isConstant && keptLabel === null) return null;
   const instead =
     keptLabel === null
@@ -47,7 +47,7 @@ const ofItself = ({ min }: Limited, { isConstant, keptLabel }: Share): VainLimit
   return { key: min === null ? 'max' : 'min', message, isSure: true };
 };
 
-const onWrongSide = ({ min, max }: Limited, share: Share, whole: number): VainLimit | null => {
+const onWrongSide = ({ min, max }: Limited, share: Share, whole: number): UnreachableThreshold | null => {
   const of = risesWith(share);
   if (of === 'successes' && min === null && max !== null && max < whole) {
     const message = `the query appears to return the success rate: with \`max: ${max}\` a good version fails; write \`min: ${max}\``;
@@ -58,7 +58,7 @@ const onWrongSide = ({ min, max }: Limited, share: Share, whole: number): VainLi
   return { key: 'min', message, isSure: false, confirmedBy: { above: -1, upTo: Math.min(min, whole) / 2 } };
 };
 
-const notInPercent = ({ min, unit, written }: Limited, share: Share): VainLimit | null => {
+const notInPercent = ({ min, unit, written }: Limited, share: Share): UnreachableThreshold | null => {
   const isExplicit = written?.min !== undefined || unitNamed(unit)?.name === 'percent';
   if (risesWith(share) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit) return null;
   const message = `the query gives a percentage: with \`min: ${min}\` a version passes that fails 99 % of its requests; write \`min: ${rounded(min * 100)}\`, or set \`unit: percent\` to keep the limit`;
@@ -66,7 +66,7 @@ const notInPercent = ({ min, unit, written }: Limited, share: Share): VainLimit 
 };
 
 /** `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` is never above 1; Flagger's own queries give percentages. */
-const inPercent = ({ min, max, maxIncrease }: Limited): VainLimit | null => {
+const inPercent = ({ min, max, maxIncrease }: Limited): UnreachableThreshold | null => {
   const isAlone = min === null && maxIncrease === null;
   const limit = min !== null && min > 1 ? min : isAlone && max !== null && max >= 1 ? max : null;
   if (limit === null) return null;
@@ -78,7 +78,7 @@ const inPercent = ({ min, max, maxIncrease }: Limited): VainLimit | null => {
 };
 
 /** `1 - successes / all * 100` is between -99 and 1. */
-const ofEnds = ({ min, max, maxIncrease }: Limited, share: Share): VainLimit | null => {
+const ofEnds = ({ min, max, maxIncrease }: Limited, share: Share): UnreachableThreshold | null => {
   const { ends } = share;
   if (!ends.every(Number.isFinite) || (min ?? max) === null) return null;
   const [least, most] = [Math.min(...ends), Math.max(...ends)];
@@ -100,7 +100,7 @@ const valuesOf = (expression: Expression): Expression => {
 const MIRRORED: Readonly<Record<string, string>> = { '>': '<', '>=': '<=', '<': '>', '<=': '>=' };
 
 /** The expression of an alert: a comparison lets only values through that are bad, and a good version has none. */
-const ofFilter = ({ min, max, onNoData }: Limited, whole: Expression): VainLimit | null => {
+const ofFilter = ({ min, max, onNoData }: Limited, whole: Expression): UnreachableThreshold | null => {
   if (onNoData === 'ignore' || whole.kind !== 'binary' || whole.isBool) return null;
   const [before = null, after = null] = whole.args.map(constantOf);
   const [operator, than] = after === null ? [MIRRORED[whole.operator], before] : [whole.operator, after];
@@ -119,7 +119,7 @@ const ofFilter = ({ min, max, onNoData }: Limited, whole: Expression): VainLimit
 /** Hardly any histogram of requests has a bucket for so many seconds, and Flagger's limits are in milliseconds. */
 const FAR_TOO_SLOW = 100;
 
-const ofSeconds = ({ query, min, max, unit, written }: Limited, whole: Expression): VainLimit | null => {
+const ofSeconds = ({ query, min, max, unit, written }: Limited, whole: Expression): UnreachableThreshold | null => {
   const [key, limit] = max === null ? (['min', min] as const) : (['max', max] as const);
   if (limit === null || limit < 1 || scaleOf(query, 'time')?.factor !== 1) return null;
   const seconds = rounded(limit / 1000);

@@ -1,11 +1,11 @@
-import type { Cloud, LoginSpec } from '../../rollout/model/auth-spec.ts';
+import type { AuthSpec, Cloud } from '../../rollout/model/auth-spec.ts';
 import { isPrivateWay, type LoginWords, readLoginWords } from '../hints/auth-names.ts';
 import { missing, type Reading, scalarOf } from '../text/fields.ts';
 import { type CloudHost, cloudHost } from './cloud-hosts.ts';
 import type { Header } from './prometheus-headers.ts';
 
 /** The store that a login is for. `service`, `region` and `resource` apply where neither its host nor the login tells. */
-export interface LoginTarget extends Omit<CloudHost, 'cloud'> {
+export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
   /** The input that has its address. */
   readonly input: string;
   readonly url: string;
@@ -14,11 +14,11 @@ export interface LoginTarget extends Omit<CloudHost, 'cloud'> {
   readonly cloud?: Cloud;
 }
 
-const hasAuthorization = ({ headers = [] }: LoginTarget): boolean =>
+const hasAuthorization = ({ headers = [] }: AuthTarget): boolean =>
   headers.some(([name]) => name.toLowerCase() === 'authorization');
 
 /** The login in the input `name`; null: there is none, or its mistakes are reported. */
-export const readLogin = (reading: Reading, name: string, target: LoginTarget): LoginSpec | null => {
+export const readLogin = (reading: Reading, name: string, target: AuthTarget): AuthSpec | null => {
   const tree = scalarOf(reading, name);
   const host = cloudHost(new URL(target.url));
   const words =
@@ -32,7 +32,7 @@ export const readLogin = (reading: Reading, name: string, target: LoginTarget): 
   return problems.length > 0 ? null : specOf(name, words, { ...target, ...host });
 };
 
-const unwritten = (reading: Reading, name: string, target: LoginTarget, host: CloudHost | null): LoginWords | null => {
+const unwritten = (reading: Reading, name: string, target: AuthTarget, host: CloudHost | null): LoginWords | null => {
   if (hasAuthorization(target)) return null;
   if (target.cloud !== undefined) return { cloud: target.cloud, values: new Map() };
   // A domain of OpenSearch may be open to its network.
@@ -44,7 +44,7 @@ const unwritten = (reading: Reading, name: string, target: LoginTarget, host: Cl
 const addressProblems = (
   reading: Reading,
   { cloud }: LoginWords,
-  target: LoginTarget,
+  target: AuthTarget,
   host: CloudHost | null,
 ): readonly string[] => {
   const input = `\`${target.input}\``;
@@ -74,7 +74,7 @@ const settingProblems = ({ values }: LoginWords): readonly string[] =>
       '`service-account` needs `provider`; or leave both to google-github-actions/auth in a step before',
   ].filter((message) => message !== false);
 
-const specOf = (input: string, { cloud, values }: LoginWords, target: LoginTarget): LoginSpec => {
+const specOf = (input: string, { cloud, values }: LoginWords, target: AuthTarget): AuthSpec => {
   const given = (name: string): string | null => values.get(name) ?? null;
   const endpoint = given('endpoint')?.replace(/\/$/, '') ?? null;
   const common = { input, origin: new URL(target.url).origin, audience: given('audience'), endpoint };

@@ -91,7 +91,7 @@ export const addressWarnings = (text: string): readonly string[] => {
 };
 
 /** Without a scheme: what it probably is. null: it may be anything. */
-export const meantAddress = (text: string): string | null => {
+export const normalisedAddress = (text: string): string | null => {
   if (/^[a-z0-9-]+:\d+$/.test(text)) return `service://NAMESPACE/${text}`;
   return /^[a-z0-9-]+(?:\.[a-z0-9-]+)+(?:\/[\w/-]*)?$/i.test(text) ? `https://${text}` : null;
 };

@@ -4,7 +4,7 @@ import { isCredentialName } from '../text/credentials.ts';
 import { isDnsLabel, isPort } from '../text/names.ts';
 import type { Report, ScalarTree } from '../text/tree.ts';
 import { nearest, quote } from '../text/words.ts';
-import { baseUrl, isOfPage, meantAddress, withScheme } from './normalise-address.ts';
+import { baseUrl, isOfPage, normalisedAddress, withScheme } from './normalise-address.ts';
 import type { Header } from './prometheus-headers.ts';
 
 type Address = PrometheusSpec['address'];
@@ -68,7 +68,7 @@ export const holdsCredentials = (text: string): boolean => {
 const notAnAddress = (text: string): string => {
   const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
   const best = scheme === undefined ? null : nearest(scheme, ['http', 'https', 'service']);
-  const whole = scheme === undefined ? meantAddress(text) : best === null || best === scheme ? null : `${best}://`;
+  const whole = scheme === undefined ? normalisedAddress(text) : best === null || best === scheme ? null : `${best}://`;
   const meant = whole === null ? '' : `; did you mean ${quote(whole)}?`;
   return `${shown(text, 'this')} is not an address of Prometheus; ${FORMS}${meant}`;
 };

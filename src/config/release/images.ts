@@ -112,12 +112,12 @@ const oneOfEach = (images: readonly string[], warn: Reports['warn']): readonly I
       );
     return image;
   });
-  warnOfNamesakes(chosen, warn);
+  warnOfSameName(chosen, warn);
   return chosen.map((image) => ({ container: null, image }));
 };
 
 /** Images with the same last name are taken for copies in several registries. With different tags they may not be. */
-const warnOfNamesakes = (images: readonly string[], warn: Reports['warn']): void => {
+const warnOfSameName = (images: readonly string[], warn: Reports['warn']): void => {
   const versionOf = (image: string): string => wholeName(image).slice(repositoryOf(image).length);
   for (const same of Map.groupBy(images, (image) => repositoryOf(image).split('/').at(-1)).values())
     if (new Set(same.map(versionOf)).size > 1)

@@ -90,13 +90,13 @@ const repaired = (file: string, text: string, warn?: (message: string) => void):
   return spaced;
 };
 
-interface Slip {
+interface Typo {
   readonly offset: number;
   readonly message: string;
 }
 
 /** The parser finds it only while it unfolds the document, and then knows no line. */
-const looseAlias = (document: Document): Slip | null => {
+const looseAlias = (document: Document): Typo | null => {
   const anchors = new Set<string | undefined>();
   const offsets: number[] = [];
   visit(document, {
@@ -115,9 +115,9 @@ const looseAlias = (document: Document): Slip | null => {
  * Where a key of what may be released has a second value. Charts that include two lists of labels repeat keys, and Helm installs
  * them; but two lists `env` are a mistake that would lose the first.
  */
-const contradiction = (document: Document): Slip | null => {
+const contradiction = (document: Document): Typo | null => {
   if (!/^(?:Deployment|Rollout|Job|\w*List)$/.test(String(document.get('kind'))) && !isTwoInOne(document)) return null;
-  const slips: Slip[] = [];
+  const slips: Typo[] = [];
   visit(document, {
     Map: (_, { items }, path) => {
       const way = isSeq(path.at(-1))

@@ -1,4 +1,4 @@
-import type { Conduct, Spec, Step } from '../../rollout/model/spec.ts';
+import type { RolloutPolicy, Spec, Step } from '../../rollout/model/spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { formatDuration } from '../text/durations.ts';
 import { choiceOf, durationOf, flagOf, type Reading, soundOf } from '../text/fields.ts';
@@ -10,7 +10,7 @@ const HOUR = 3_600 * SECOND;
 const LONGEST_HOLD: Ms = 24 * HOUR;
 
 /** What a rollout does where a person, or nobody, is in charge. */
-export const readConduct = (reading: Reading): Conduct => {
+export const readRolloutPolicy = (reading: Reading): RolloutPolicy => {
   const until = soundOf(reading, 'until');
   const approvers = soundOf(reading, 'approvers');
   return {

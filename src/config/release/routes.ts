@@ -1,4 +1,4 @@
-import type { StoreKind } from '../../rollout/model/provider-kind.ts';
+import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
 import type { RouteChoice } from '../../rollout/model/spec.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { nameProblem } from '../text/names.ts';
@@ -13,7 +13,7 @@ export interface Catalogue {
   /** Names that `preset` takes, beside `auto`. */
   readonly presets: readonly string[];
   /** What `store` takes; absent: nothing. */
-  readonly stores?: readonly StoreKind[];
+  readonly stores?: readonly ProviderKind[];
 }
 
 export interface RouteKind {

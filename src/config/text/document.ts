@@ -67,14 +67,14 @@ export const parseYaml = (file: string, written: string, root: string): Parsed =
   // One slip makes the parser stumble over all that follows: its first error is the one to mend.
   const [first] = document.errors;
   if (first !== undefined) {
-    const message = slipIn(text, first, lines.linePos(first.pos[0]).line);
+    const message = typoIn(text, first, lines.linePos(first.pos[0]).line);
     return { tree: null, issues: [{ ...placeOf(reading, first.pos[0], root), message }] };
   }
   const tree = document.contents === null ? null : build(reading, document.contents, root, 0);
   return { tree, issues: reading.issues };
 };
 
-const slipIn = (text: string, error: YAMLError, line: number): string => {
+const typoIn = (text: string, error: YAMLError, line: number): string => {
   const written = text.split('\n')[line - 1] ?? '';
   if (FOLDED.test(text))
     return 'invalid YAML: the list stands on one line; `>` joins lines, so write `|` behind the name';

@@ -1,17 +1,17 @@
-import type { StoreSpec } from '../../rollout/model/providers-spec.ts';
+import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import type { AskedMetric } from '../../rollout/model/spec.ts';
 import { readMetrics } from '../metrics/metrics.ts';
 import type { Catalogue } from '../release/routes.ts';
 import { type Reading, soundOf } from '../text/fields.ts';
 import { queryWarnings, withCost, withNeeds } from './queries.ts';
-import { readStore } from './vendor.ts';
+import { readVendor } from './vendor.ts';
 
 /** The store comes first: it says in which language the metrics are. Of one that nobody knows they cannot be read. */
-export const readMetricsAndStore = (
+export const readMetricsAndVendor = (
   reading: Reading,
   { presets, stores = [] }: Catalogue,
-): { readonly metrics: readonly AskedMetric[] | null; readonly store: StoreSpec | null } => {
-  const store = readStore(reading, stores);
+): { readonly metrics: readonly AskedMetric[] | null; readonly store: ProviderSpec | null } => {
+  const store = readVendor(reading, stores);
   if (store === null && reading.given('store') !== null) return { metrics: null, store };
   const tree = soundOf(reading, 'metrics');
   const metrics = tree === null ? [] : readMetrics(tree, presets, reading, store);

@@ -1,6 +1,6 @@
 import { placeholdersIn } from '../../rollout/model/placeholders.ts';
-import { inRequests, type StoreKind, type StoreQuery } from '../../rollout/model/provider-kind.ts';
-import type { StoreSpec } from '../../rollout/model/providers-spec.ts';
+import { inRequests, type ProviderKind, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
+import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import {
   misplaced,
   placeholdersOf,
@@ -13,12 +13,12 @@ import type { MetricFields } from '../metrics/metric-fields.ts';
 import { tellsArmsApart } from '../metrics/syntax.ts';
 import { entryOf, type MapTree } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';
-import type { StoreRead } from './vendor.ts';
+import type { ProviderRead } from './vendor.ts';
 
 const LONGEST_QUERY = 10_000;
 
 /** Whether a metric is written in the language of the store, where there is one. */
-export const isForStore = (tree: MapTree): boolean => {
+export const isForVendor = (tree: MapTree): boolean => {
   const has = (key: string): boolean => entryOf(tree, key) !== null;
   return ['requests', 'failures', 'query'].some(has) && !['language', 'url', 'external'].some(has);
 };
@@ -30,7 +30,7 @@ type Problem = readonly [offset: number, message: string | null];
 const LOOKS_LIKE_PROMQL = /^\s*\w+\{\s*\w+\s*(?:=~?|!=)\s*"/;
 const AS_PROMQL = 'for `prometheus` or `scrape` to answer it, add `language: promql` to the metric';
 
-const problemsOf = (kind: StoreKind, query: StoreQuery): readonly Problem[] => {
+const problemsOf = (kind: ProviderKind, query: ProviderQuery): readonly Problem[] => {
   const { text, use } = query;
   if (text.trim() === '') return [[0, 'the query is empty']];
   if (text.length > LONGEST_QUERY) return [[0, `the query is longer than ${LONGEST_QUERY} characters`]];
@@ -63,14 +63,14 @@ const problemsOf = (kind: StoreKind, query: StoreQuery): readonly Problem[] => {
     : problems;
 };
 
-const queryOf = (key: string, text: string): StoreQuery => ({
+const queryOf = (key: string, text: string): ProviderQuery => ({
   text,
   use: key === 'query' ? 'value' : 'count',
   isFailures: key === 'failures',
 });
 
 /** A query in the store's language, as it was written; what is wrong in it is reported. */
-export const readStoreQuery = ({ scalar, report, tree }: MetricFields, key: string, kind: StoreKind): string => {
+export const readVendorQuery = ({ scalar, report, tree }: MetricFields, key: string, kind: ProviderKind): string => {
   const given = scalar(key);
   if (given === null) return '';
   for (const [offset, message] of problemsOf(kind, queryOf(key, given.text)))
@@ -84,16 +84,16 @@ export const readStoreQuery = ({ scalar, report, tree }: MetricFields, key: stri
   return given.text.trim();
 };
 
-const queriesOf = (metric: AskedMetric): readonly StoreQuery[] => {
+const queriesOf = (metric: AskedMetric): readonly ProviderQuery[] => {
   if (metric.store === undefined) return [];
   if (metric.kind === 'measured') return [queryOf('query', metric.query)];
   return metric.kind === 'counted' ? [queryOf('requests', metric.requests), queryOf('failures', metric.failures)] : [];
 };
 
 /** Guesses about valid queries. Each metric gets each warning once. */
-export const queryWarnings = (metrics: readonly AskedMetric[], kind: StoreKind): readonly string[] => {
+export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKind): readonly string[] => {
   const all = metrics.flatMap(queriesOf);
-  const warningsOf = (query: StoreQuery): readonly (string | null)[] => [
+  const warningsOf = (query: ProviderQuery): readonly (string | null)[] => [
     LOOKS_LIKE_PROMQL.test(query.text) ? `this looks like PromQL; ${AS_PROMQL}` : null,
     ...placeholdersOf(kind.language, query.text).map((use) => placeholderWarning(kind.language, query.text, use)),
     kind.warningOf?.(query, all) ?? null,
@@ -108,7 +108,7 @@ export const queryWarnings = (metrics: readonly AskedMetric[], kind: StoreKind):
 /** A metric as one of the store. Its cost is known only with all others: `withCost`. */
 export const asStored = (
   metric: AskedMetric,
-  { kind, spec }: StoreRead,
+  { kind, spec }: ProviderRead,
   warn: (message: string) => void,
 ): AskedMetric => {
   if (metric.kind === 'measured' && !tellsArmsApart(metric.query) && !hasTargetGroup(metric.query))
@@ -120,7 +120,7 @@ export const asStored = (
 };
 
 /** Each query is asked for both versions. */
-export const withCost = (metrics: readonly AskedMetric[], { kind }: StoreRead): readonly AskedMetric[] => {
+export const withCost = (metrics: readonly AskedMetric[], { kind }: ProviderRead): readonly AskedMetric[] => {
   const requests = inRequests(kind, [...metrics, ...metrics].flatMap(queriesOf)).length;
   return metrics.map((metric) =>
     metric.store === undefined ? metric : { ...metric, store: { ...metric.store, requests } },
@@ -128,5 +128,5 @@ export const withCost = (metrics: readonly AskedMetric[], { kind }: StoreRead): 
 };
 
 /** With what its queries need in the cluster. */
-export const withNeeds = (spec: StoreSpec, metrics: readonly AskedMetric[]): StoreSpec =>
+export const withNeeds = (spec: ProviderSpec, metrics: readonly AskedMetric[]): ProviderSpec =>
   metrics.flatMap(queriesOf).some(({ text }) => hasTargetGroup(text)) ? { ...spec, readsTargetGroups: true } : spec;

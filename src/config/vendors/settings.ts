@@ -1,5 +1,5 @@
-import type { StoreKind } from '../../rollout/model/provider-kind.ts';
-import type { StoreSpec } from '../../rollout/model/providers-spec.ts';
+import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
+import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { formatDuration, parseDuration } from '../text/durations.ts';
 import { missing, type Reading, scalarOf } from '../text/fields.ts';
@@ -32,10 +32,10 @@ const pairsIn = (text: string, known: readonly string[], say: Say): ReadonlyMap<
 };
 
 /** With the vendor's defaults, also for what is wrong and reported. */
-export const readStoreSettings = (
+export const readVendorSettings = (
   reading: Reading,
-  kind: StoreKind,
-): Pick<StoreSpec, 'settings' | 'bucketMs' | 'delayMs'> => {
+  kind: ProviderKind,
+): Pick<ProviderSpec, 'settings' | 'bucketMs' | 'delayMs'> => {
   const tree = scalarOf(reading, INPUT);
   const say: Say = (message) => reading.report(tree?.place ?? missing(INPUT), message);
   const given = pairsIn(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], say);

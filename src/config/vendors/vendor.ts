@@ -1,18 +1,18 @@
-import type { StoreKind, StoreSettings } from '../../rollout/model/provider-kind.ts';
-import type { PrometheusSpec, StoreSpec } from '../../rollout/model/providers-spec.ts';
-import { STORE_INPUTS } from '../inputs/store-inputs.ts';
+import type { ProviderKind, ProviderSettings } from '../../rollout/model/provider-kind.ts';
+import type { PrometheusSpec, ProviderSpec } from '../../rollout/model/providers-spec.ts';
+import { VENDOR_INPUTS } from '../inputs/store-inputs.ts';
 import { readLogin } from '../providers/auth.ts';
 import { KEPT, readCertificates } from '../providers/prometheus.ts';
 import { type AddressRead, goesInClear, readAddress } from '../providers/prometheus-address.ts';
 import { type Header, readHeaders } from '../providers/prometheus-headers.ts';
 import { missing, type Reading, scalarOf, soundOf } from '../text/fields.ts';
 import { listed, nearest } from '../text/words.ts';
-import { readStoreSettings } from './settings.ts';
+import { readVendorSettings } from './settings.ts';
 
-export interface StoreRead {
-  readonly kind: StoreKind;
+export interface ProviderRead {
+  readonly kind: ProviderKind;
   /** null: something is wrong, and reported. */
-  readonly spec: StoreSpec | null;
+  readonly spec: ProviderSpec | null;
 }
 
 const OF_PROMQL = /^(?:prometheus|thanos|mimir|cortex|victoriametrics|grafanacloud)$/;
@@ -21,7 +21,7 @@ const letters = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, 
 const reportAt = (reading: Reading, name: string, message: string): void =>
   reading.report(reading.given(name)?.tree.place ?? missing(name), message);
 
-const kindOf = (reading: Reading, kinds: readonly StoreKind[]): StoreKind | null => {
+const kindOf = (reading: Reading, kinds: readonly ProviderKind[]): ProviderKind | null => {
   const word = letters(scalarOf(reading, 'store')?.text ?? '');
   const kind = kinds.find(({ name, title }) => [name, title].map(letters).includes(word));
   if (kind !== undefined) return kind;
@@ -42,7 +42,7 @@ const kindOf = (reading: Reading, kinds: readonly StoreKind[]): StoreKind | null
   return null;
 };
 
-const addressOf = (reading: Reading, kind: StoreKind, settings: StoreSettings): AddressRead | null => {
+const addressOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings): AddressRead | null => {
   const tree = scalarOf(reading, 'store-url');
   if (tree !== null)
     return readAddress(tree, (place, message) =>
@@ -61,7 +61,7 @@ const addressOf = (reading: Reading, kind: StoreKind, settings: StoreSettings): 
   return null;
 };
 
-const reportProxied = (reading: Reading, kind: StoreKind, headers: readonly Header[]): void => {
+const reportProxied = (reading: Reading, kind: ProviderKind, headers: readonly Header[]): void => {
   const instead = 'give the address of the store itself, as `https://…`';
   if (!kind.inCluster)
     reportAt(reading, 'store-url', `${kind.title} cannot be asked through the API server; ${instead}`);
@@ -76,7 +76,7 @@ const reportProxied = (reading: Reading, kind: StoreKind, headers: readonly Head
     );
 };
 
-const wayOf = (reading: Reading, kind: StoreKind, settings: StoreSettings): PrometheusSpec | null => {
+const wayOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings): PrometheusSpec | null => {
   const [headersTree, caTree] = [soundOf(reading, 'store-headers'), scalarOf(reading, 'store-ca')];
   const read = addressOf(reading, kind, settings);
   const given = headersTree === null ? [] : readHeaders(headersTree, reading.report);
@@ -114,9 +114,9 @@ const wayOf = (reading: Reading, kind: StoreKind, settings: StoreSettings): Prom
 };
 
 /** null: none is given, or one that nobody knows. Every mistake is reported. */
-export const readStore = (reading: Reading, kinds: readonly StoreKind[]): StoreRead | null => {
+export const readVendor = (reading: Reading, kinds: readonly ProviderKind[]): ProviderRead | null => {
   if (reading.given('store') === null) {
-    for (const { name } of STORE_INPUTS)
+    for (const { name } of VENDOR_INPUTS)
       if (reading.given(name) !== null)
         reportAt(reading, name, 'there is no `store` that this would be for; name one, such as `store: datadog`');
     return null;
@@ -131,7 +131,7 @@ export const readStore = (reading: Reading, kinds: readonly StoreKind[]): StoreR
       reading.report(place, message);
     },
   };
-  const settings = readStoreSettings(watched, kind);
+  const settings = readVendorSettings(watched, kind);
   const way = wayOf(watched, kind, settings.settings);
   return { kind, spec: isSound && way !== null ? { name: kind.name, ...way, ...settings } : null };
 };

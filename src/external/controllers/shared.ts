@@ -1,8 +1,8 @@
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { addAt, jsonPatch, valueAt } from '../../kube/objects/json-patch.ts';
 import { type KubeObject, type Request, refText } from '../../kube/objects/objects.ts';
-import type { EngineLook } from '../../ports/external-controller.ts';
-import { type Standing, UNNOTICED } from '../../rollout/model/external.ts';
+import type { ControllerSnapshot } from '../../ports/external-controller.ts';
+import { type ControllerStatus, UNNOTICED } from '../../rollout/model/external.ts';
 import { REVISION, type Revision } from '../../rollout/model/external-note.ts';
 import type { ContainerImage } from '../../rollout/model/plan.ts';
 import type { Finding, Reason, ReasonCode } from '../../rollout/model/reason.ts';
@@ -34,7 +34,11 @@ export const reasonOf = (code: ReasonCode, text: string, metric: string | null =
   metric,
 });
 
-export const superseded = (holder: KubeObject | null, stable: KubeObject | null, revision: Revision): Standing => {
+export const superseded = (
+  holder: KubeObject | null,
+  stable: KubeObject | null,
+  revision: Revision,
+): ControllerStatus => {
   const images = imagesIn(holder).filter(({ container }) => revision.images.some((one) => one.container === container));
   const named = plain(images.map(({ image }) => image).join(', ')) || 'another template';
   const isBack = images.length > 0 && carries(stable, { images, mark: null });
@@ -68,10 +72,10 @@ export const goDuration = (text: string): Ms | null => {
 };
 
 /** [] where the field of the spec is so already. */
-export const switched = ({ ref, object }: EngineLook, field: string, value: boolean): readonly Request[] =>
+export const switched = ({ ref, object }: ControllerSnapshot, field: string, value: boolean): readonly Request[] =>
   isSet(object, `/spec/${field}`) === value ? [] : [jsonPatch(ref, [addAt(`/spec/${field}`, value)])];
 
-export const obstacle = ({ ref }: EngineLook, message: string, advice: string): Finding => ({
+export const obstacle = ({ ref }: ControllerSnapshot, message: string, advice: string): Finding => ({
   severity: 'error',
   code: 'stable-not-healthy',
   where: refText(ref),

@@ -1,14 +1,14 @@
 import { firstAsked } from '../../analysis/query-windows.ts';
 import { badPods } from '../../rollout/machine/pods.ts';
 import { badVerdict } from '../../rollout/machine/step-gate.ts';
-import type { EngineStep } from '../../rollout/model/external.ts';
+import type { ControllerStep } from '../../rollout/model/external.ts';
 import type { Reason } from '../../rollout/model/reason.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
 import type { Question } from '../../rollout/model/sample.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 
 /** Both versions have users, whom chance has sent there. */
-export const isCompared = ({ weight }: Pick<EngineStep, 'weight'>): boolean => weight > 0 && weight < ALL_TRAFFIC;
+export const isCompared = ({ weight }: Pick<ControllerStep, 'weight'>): boolean => weight > 0 && weight < ALL_TRAFFIC;
 
 const isJudged = ({ followed, plan, step }: Rollout): boolean =>
   followed?.standing.phase === 'stepping' && isCompared(plan.steps[step] ?? { weight: 0 });

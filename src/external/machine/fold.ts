@@ -1,13 +1,19 @@
 import { boundsOf, newMetric, newStep } from '../../analysis/metric-state.ts';
 import { newStage } from '../../rollout/machine/stage.ts';
 import { refreshRecord } from '../../rollout/machine/steps.ts';
-import { type EngineCheck, type Followed, isOver, type Standing, type Wishes } from '../../rollout/model/external.ts';
+import {
+  type ControllerCheck,
+  type ControllerStatus,
+  type Followed,
+  isOver,
+  type Wishes,
+} from '../../rollout/model/external.ts';
 import type { Reason } from '../../rollout/model/reason.ts';
 import type { Phase, Rollout, StepMetric, StepRecord, Wait } from '../../rollout/model/rollout.ts';
 import { weightOnly } from '../../rollout/model/traffic.ts';
 import type { Ms } from '../../util/units.ts';
 
-const PHASES: Readonly<Record<Standing['phase'], Phase>> = {
+const PHASES: Readonly<Record<ControllerStatus['phase'], Phase>> = {
   unnoticed: 'preparing',
   starting: 'preparing',
   stepping: 'progressing',
@@ -24,7 +30,7 @@ const PHASES: Readonly<Record<Standing['phase'], Phase>> = {
 const WATCHED_MS: Ms = 30_000;
 
 /** What an engine says, as the rollout that reports and outputs are made from. */
-export const foldStanding = (
+export const foldStatus = (
   before: Rollout,
   { standing, commands }: Omit<Followed, 'wasWatched'>,
   { asked, stop }: Wishes,
@@ -50,14 +56,14 @@ export const foldStanding = (
 };
 
 /** An engine that was told to abort does not know why; and it may forget its own reason while the traffic returns. */
-const reasonOf = (before: Rollout, { phase, reason }: Standing, stop: Reason | null): Reason | null => {
+const reasonOf = (before: Rollout, { phase, reason }: ControllerStatus, stop: Reason | null): Reason | null => {
   if (phase === 'promoted') return null;
   if (phase === 'superseded' || phase === 'stuck') return reason;
   const isKept = before.followed?.standing.phase === 'returning' && reason?.code === 'aborted-by-user';
   return stop ?? (isKept ? before.reason : reason);
 };
 
-const waitsOf = ({ waits, asked }: Rollout, { wait }: Standing, now: Ms): readonly Wait[] => {
+const waitsOf = ({ waits, asked }: Rollout, { wait }: ControllerStatus, now: Ms): readonly Wait[] => {
   if (wait === null) return [];
   if (waits[0]?.kind === wait) return waits;
   const last = asked.findLast(({ refused }) => refused === null);
@@ -65,7 +71,7 @@ const waitsOf = ({ waits, asked }: Rollout, { wait }: Standing, now: Ms): readon
   return [wait === 'paused' ? { kind: wait, by, since: now } : { kind: wait, since: now }];
 };
 
-const trafficOf = ({ traffic, steps }: Rollout, standing: Standing, now: Ms): Rollout['traffic'] => {
+const trafficOf = ({ traffic, steps }: Rollout, standing: ControllerStatus, now: Ms): Rollout['traffic'] => {
   const verified = standing.weight === null ? null : weightOnly(standing.weight);
   // What has ended may have had users between two looks.
   const mayHaveHad = steps.length > 0 || standing.weight !== 0 || isOver(standing);
@@ -78,7 +84,7 @@ const trafficOf = ({ traffic, steps }: Rollout, standing: Standing, now: Ms): Ro
   };
 };
 
-const withSteps = (rollout: Rollout, { phase, step }: Standing, now: Ms): Rollout => {
+const withSteps = (rollout: Rollout, { phase, step }: ControllerStatus, now: Ms): Rollout => {
   switch (phase) {
     case 'unnoticed':
       return rollout;
@@ -151,7 +157,7 @@ const atStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
   };
 };
 
-const asMetric = ({ name, verdict, value, explanation }: EngineCheck): StepMetric => ({
+const asMetric = ({ name, verdict, value, explanation }: ControllerCheck): StepMetric => ({
   name,
   verdict,
   canary: value,

@@ -1,15 +1,15 @@
 import {
   type ClustersReport,
+  type ControllerStatus,
   clustersLine,
   renderClusters,
   STANDINGS,
-  type Standing,
   worstOf,
 } from '../../report/clusters.ts';
 import { toPlain } from '../../report/inline.ts';
 import { ok, type Result } from '../../util/units.ts';
 import type { GitHubClient, GitHubProblem } from '../client.ts';
-import { readStatuses, type StatusSeen, statusSeen, withStanding } from '../read-statuses.ts';
+import { type CommitStatusRead, readStatuses, statusSeen, withStatus } from '../read-statuses.ts';
 import { type Commit, contextOf } from '../status-context.ts';
 import { statusText, withoutSubject } from '../status-text.ts';
 import { ALL_CLUSTERS, rowsOf, type Shared, statusIn } from './rows.ts';
@@ -17,7 +17,7 @@ import { ALL_CLUSTERS, rowsOf, type Shared, statusIn } from './rows.ts';
 /** What a job has to say of its cluster. */
 export interface Word {
   readonly cluster: string;
-  readonly standing: Standing;
+  readonly standing: ControllerStatus;
   readonly line: string;
   readonly runUrl: string | null;
   /** Says only that another run is at work: must not replace what that run writes. */
@@ -34,13 +34,13 @@ export interface Board {
 
 type Answer<Value> = Promise<Result<Value, GitHubProblem>>;
 
-const post = async ({ client, commit, shared }: Board, word: Word): Answer<StatusSeen> => {
+const post = async ({ client, commit, shared }: Board, word: Word): Answer<CommitStatusRead> => {
   const answer = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
     ...commit,
     context: contextOf({ ...shared, cluster: word.cluster }),
     state: STANDINGS[word.standing].state,
     description: statusText(word.line),
-    ...(word.runUrl === null ? {} : { target_url: withStanding(word.runUrl, word.standing) }),
+    ...(word.runUrl === null ? {} : { target_url: withStatus(word.runUrl, word.standing) }),
   });
   return answer.ok ? ok(statusSeen(answer.value)) : answer;
 };
@@ -52,7 +52,7 @@ const wordOfAll = (report: ClustersReport, runUrl: string | null): Word => {
   return { cluster: ALL_CLUSTERS, standing, line: toPlain(clustersLine(report)), runUrl: worst?.runUrl ?? runUrl };
 };
 
-const isSaid = (status: StatusSeen | undefined, { standing, line }: Word): boolean =>
+const isSaid = (status: CommitStatusRead | undefined, { standing, line }: Word): boolean =>
   status?.standing === standing && status.text === withoutSubject(line);
 
 /** A further round is needed only when another cluster had news during the one before. */

@@ -1,5 +1,5 @@
 import type { Reporter } from '../../ports/reporter.ts';
-import { type Standing, situationOf, standingOf } from '../../report/clusters.ts';
+import { type ControllerStatus, situationOf, statusOfRelease } from '../../report/clusters.ts';
 import { statusDescription } from '../../report/headline.ts';
 import { rolloutOf, type Situation } from '../../report/subject.ts';
 import type { Outcome } from '../../rollout/model/outcome.ts';
@@ -31,7 +31,7 @@ export interface ClustersReporter extends Reporter {
 interface Part {
   readonly shared: Shared;
   readonly cluster: string;
-  readonly standing: Standing;
+  readonly standing: ControllerStatus;
 }
 
 /** null: it is no part of a release in several clusters. */
@@ -40,7 +40,7 @@ const partOf = (situation: Situation, { target, clusters }: ClustersOptions): Pa
   const waves = run === undefined ? clusters : run.clusters;
   if (waves === undefined) return null;
   const { namespace, deployment, cluster } = targetOf(situation, target);
-  const standing = standingOf(situation);
+  const standing = statusOfRelease(situation);
   if (namespace === null || deployment === '' || cluster === undefined || standing === null) return null;
   return { shared: { namespace, deployment, waves }, cluster, standing };
 };
@@ -56,7 +56,7 @@ const pauseOf = ({ shared, cluster }: Part): Ms =>
 
 interface Row {
   readonly turns: Paced<Turn>;
-  readonly standing: Standing;
+  readonly standing: ControllerStatus;
 }
 
 /** A row for this cluster in the comment of all, and the commit status that is as bad as the worst. */

@@ -1,6 +1,6 @@
 import { type ClusterRow, STANDINGS } from '../../report/clusters.ts';
 import { isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
-import type { StatusSeen } from '../read-statuses.ts';
+import type { CommitStatusRead } from '../read-statuses.ts';
 import { contextOf, targetIn } from '../status-context.ts';
 
 /** One release of a Deployment in several clusters. */
@@ -14,13 +14,17 @@ export interface Shared {
 export const ALL_CLUSTERS = 'all clusters';
 
 /** The newest; GitHub does not tell names apart by their capitals. */
-export const statusIn = (statuses: readonly StatusSeen[], shared: Shared, cluster: string): StatusSeen | undefined => {
+export const statusIn = (
+  statuses: readonly CommitStatusRead[],
+  shared: Shared,
+  cluster: string,
+): CommitStatusRead | undefined => {
   const name = contextOf({ ...shared, cluster }).toLowerCase();
   return statuses.filter(({ context }) => context.toLowerCase() === name).toSorted((a, b) => b.id - a.id)[0];
 };
 
 /** A cluster that reports on the commit has its row whether it is listed or not: a list that lacks it must not hide a rollback. */
-export const rowsOf = (shared: Shared, statuses: readonly StatusSeen[]): readonly ClusterRow[] => {
+export const rowsOf = (shared: Shared, statuses: readonly CommitStatusRead[]): readonly ClusterRow[] => {
   const rowOf = (cluster: string, wave: number | null): ClusterRow => {
     const { standing = 'not-started', text = '', runUrl = null } = statusIn(statuses, shared, cluster) ?? {};
     return { cluster, wave, standing, text: text || STANDINGS[standing].words, runUrl };

@@ -14,7 +14,7 @@ import {
   POD,
   type Request,
 } from './objects.ts';
-import { storeName } from './state-name.ts';
+import { stateName } from './state-name.ts';
 
 export const CHECK_JOB_PERMISSION: Permission = {
   group: 'batch',
@@ -90,7 +90,7 @@ export const checkJobCreation = (
   const owner = {
     apiVersion: CONFIG_MAP.apiVersion,
     kind: CONFIG_MAP.kind,
-    name: storeName(target.deployment),
+    name: stateName(target.deployment),
     uid: stateUid,
   };
   const job = {

@@ -8,12 +8,12 @@ import type { KubeObject } from './objects.ts';
  */
 export interface Guard {
   /** Changes with every takeover: forward patches test it. */
-  readonly holder: Mark;
+  readonly holder: FencingToken;
   /** The rollout's id, constant: the way back tests it. */
-  readonly wayBack: Mark;
+  readonly wayBack: FencingToken;
 }
 
-export interface Mark {
+export interface FencingToken {
   readonly key: string;
   readonly value: string;
 }
@@ -33,11 +33,11 @@ export const guardOf = (namespace: string, deployment: string, token: string, ro
 /** Where marks live on this kind of object. */
 export const markField = (kind: string): 'labels' | 'annotations' => (kind === 'Deployment' ? 'labels' : 'annotations');
 
-export const markOn = (object: KubeObject, mark: Mark): string | null =>
+export const markOn = (object: KubeObject, mark: FencingToken): string | null =>
   object.metadata[markField(object.kind)]?.[mark.key] ?? null;
 
 /** JSON Pointer of a mark; `/` and `~` escaped by RFC 6901. */
-export const markPath = (kind: string, mark: Mark): string =>
+export const markPath = (kind: string, mark: FencingToken): string =>
   `/metadata/${markField(kind)}/${mark.key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 
 /** A name that fits: cut, and made unique by a hash of the whole. */

@@ -1,7 +1,7 @@
-import type { Companion, Target } from '../../rollout/model/plan.ts';
+import type { CopiedResource, Target } from '../../rollout/model/plan.ts';
 import type { Json } from '../../util/units.ts';
 import { type Guard, markField, markOn } from './fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, objectIn, type Request, type Seen } from './objects.ts';
+import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, type Request } from './objects.ts';
 
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export const MANAGER = 'canary-rollout';
@@ -59,12 +59,12 @@ export const deleteRequest = (
 });
 
 /** Deletes an object that a router made; null when it is gone, going, or not held by this run. */
-export const unmakeRequest = (seen: Seen, ref: ObjectRef, guard: Guard): Request | null => {
+export const unmakeRequest = (seen: ObjectCache, ref: ObjectRef, guard: Guard): Request | null => {
   const object = objectIn(seen, ref);
   const isLeft = object === null || object.metadata.deletionTimestamp !== undefined || !isHeld(object, guard);
   return isLeft ? null : deleteRequest(ref, object, 'Background');
 };
 
 /** The copies of Services, or the others. */
-export const companionsOf = ({ companions }: Target, services: boolean): readonly Companion[] =>
+export const copiedResourcesOf = ({ companions }: Target, services: boolean): readonly CopiedResource[] =>
   companions.filter(({ ref }) => (ref.kind === 'Service') === services);

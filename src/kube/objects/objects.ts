@@ -63,7 +63,7 @@ export interface KubeObject {
 }
 
 /** What was read, by `refKey`. `null`: it does not exist. Absent: it was not read. */
-export interface Seen {
+export interface ObjectCache {
   readonly objects: ReadonlyMap<string, KubeObject | null>;
   readonly lists: ReadonlyMap<string, readonly KubeObject[]>;
 }
@@ -134,8 +134,8 @@ export const refKey = (ref: ReadRef): string =>
 /** `Deployment shop/checkout`: how messages name an object. */
 export const refText = (ref: ObjectRef): string => `${ref.kind} ${ref.namespace}/${ref.name}`;
 
-export const objectIn = (seen: Seen, ref: ObjectRef): KubeObject | null => seen.objects.get(refKey(ref)) ?? null;
-export const listIn = (seen: Seen, ref: ListRef): readonly KubeObject[] => seen.lists.get(refKey(ref)) ?? [];
+export const objectIn = (seen: ObjectCache, ref: ObjectRef): KubeObject | null => seen.objects.get(refKey(ref)) ?? null;
+export const listIn = (seen: ObjectCache, ref: ListRef): readonly KubeObject[] => seen.lists.get(refKey(ref)) ?? [];
 export const objectRef = (type: ResourceKind, namespace: string, name: string): ObjectRef => ({
   ...type,
   namespace,

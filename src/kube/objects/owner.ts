@@ -1,6 +1,6 @@
 import type { Ms } from '../../util/units.ts';
 import { entriesOf, type FieldPath, pathOf } from './field-managers.ts';
-import { type KubeObject, type ObjectRef, objectIn, refKey, type Seen } from './objects.ts';
+import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refKey } from './objects.ts';
 
 /** Who puts an object back to what stands elsewhere: in git, in a chart. */
 export interface Owner {
@@ -57,7 +57,7 @@ export const ownerOf = (object: KubeObject, paths: readonly FieldPath[]): Owner 
 
 /** The routes that somebody owns; `fields` as the router writes them, by `refKey`. */
 export const routeOwners = (
-  seen: Seen,
+  seen: ObjectCache,
   routes: readonly ObjectRef[],
   fields: Readonly<Record<string, readonly string[]>>,
 ): readonly { readonly route: ObjectRef; readonly owner: Owner }[] =>

@@ -1,10 +1,18 @@
 import type { CallProblem, CallResult, Cluster } from '../../ports/cluster.ts';
-import { isListRef, type KubeObject, type ObjectRef, type ReadRef, refKey, refText, type Seen } from './objects.ts';
+import {
+  isListRef,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  type ReadRef,
+  refKey,
+  refText,
+} from './objects.ts';
 
-export const NOTHING_SEEN: Seen = { objects: new Map(), lists: new Map() };
+export const EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
 
 export type ReadResult =
-  | { readonly kind: 'read'; readonly seen: Seen }
+  | { readonly kind: 'read'; readonly seen: ObjectCache }
   | { readonly kind: 'failed'; readonly problem: CallProblem; readonly what: string };
 
 /**
@@ -39,7 +47,7 @@ export const readAll = async (
 };
 
 /** The first of the routes that was not read: its version is served no more. */
-export const lostRoute = (seen: Seen, routes: readonly ObjectRef[]): ObjectRef | null =>
+export const lostRoute = (seen: ObjectCache, routes: readonly ObjectRef[]): ObjectRef | null =>
   routes.find((ref) => !seen.objects.has(refKey(ref))) ?? null;
 
 export const describeRef = (ref: ReadRef): string =>
@@ -57,7 +65,7 @@ const readOne = async (
 });
 
 /** What was read last, with the newer over the older. */
-export const mergeSeen = (older: Seen, newer: Seen): Seen => ({
+export const mergeCaches = (older: ObjectCache, newer: ObjectCache): ObjectCache => ({
   objects: new Map([...older.objects, ...newer.objects]),
   lists: new Map([...older.lists, ...newer.lists]),
 });

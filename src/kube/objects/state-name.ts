@@ -1,4 +1,4 @@
 import { fitName } from './fencing-tokens.ts';
 
 /** The name of a Deployment's ConfigMap and Lease. */
-export const storeName = (deployment: string): string => fitName(`canary-rollout-${deployment}`, 253);
+export const stateName = (deployment: string): string => fitName(`canary-rollout-${deployment}`, 253);

@@ -1,8 +1,8 @@
 import { ok, problem, type Result } from '../../util/units.ts';
 import {
+  type AnalysisInput,
   addressRow,
   headersRow,
-  type Judging,
   type Limited,
   leftOut,
   prometheusMetric,
@@ -118,7 +118,7 @@ const queryOf = (provider: Field): Field => {
   };
 };
 
-const metricOf = (limited: Limited, provider: Field, measuring: Measuring, judging: Judging): Translated => {
+const metricOf = (limited: Limited, provider: Field, measuring: Measuring, judging: AnalysisInput): Translated => {
   const type = keyOf(provider);
   if (type === 'prometheus') return prometheusMetric(limited, judging);
   const address = settingOf(measuring, 'provider', type, 'address');
@@ -126,7 +126,7 @@ const metricOf = (limited: Limited, provider: Field, measuring: Measuring, judgi
   return made.ok ? ok([...made.value, ...fatesIn(provider, OF_STORE)]) : made;
 };
 
-const translated = (measuring: Measuring, provider: Field, judging: Judging): Translated => {
+const translated = (measuring: Measuring, provider: Field, judging: AnalysisInput): Translated => {
   const { metric, fill, isDry } = measuring;
   if (keyOf(provider) === 'web') return webMetric(measuring, conditionOf(measuring), paceOf(measuring), judging);
   const why = keyOf(provider) === 'prometheus' ? null : whyNotOf(keyOf(provider));
@@ -148,7 +148,7 @@ const translated = (measuring: Measuring, provider: Field, judging: Judging): Tr
   return made.ok ? ok([...made.value, ...conditionRows(metric, condition.value)]) : made;
 };
 
-const rowsOf = (measuring: Measuring, judging: Judging): readonly Row[] => {
+const rowsOf = (measuring: Measuring, judging: AnalysisInput): readonly Row[] => {
   const { metric } = measuring;
   const provider = partsOf(at(metric, 'provider')).find(isGiven);
   const made = provider === undefined ? problem('it has no `provider`') : translated(measuring, provider, judging);
@@ -164,7 +164,7 @@ const rowsOf = (measuring: Measuring, judging: Judging): readonly Row[] => {
 export const metricRows = (
   analyses: readonly Field[],
   experiments: readonly Field[],
-  judging: Judging,
+  judging: AnalysisInput,
 ): readonly Row[] => {
   const rows = analyses.flatMap((analysis) => {
     const read = readAnalysis(analysis, judging.world);

@@ -1,6 +1,6 @@
 import { ok, problem, type Result } from '../../util/units.ts';
 import type { Names } from '../metrics/arms.ts';
-import { accepted, dryKeys, type Judging, reachable, type Translated } from '../metrics/prometheus.ts';
+import { type AnalysisInput, accepted, dryKeys, reachable, type Translated } from '../metrics/prometheus.ts';
 import { at, type Field, partsOf, textAt } from '../read/field.ts';
 import { carried, changed, type Fates, fatesIn, type Keys, lost } from '../row.ts';
 import type { Condition } from './condition.ts';
@@ -48,7 +48,7 @@ export const webMetric = (
   measuring: Measuring,
   condition: Result<Condition, string>,
   pace: Keys,
-  judging: Judging,
+  judging: AnalysisInput,
 ): Translated => {
   const { metric } = measuring;
   const web = at(metric, 'provider', 'web');

@@ -1,11 +1,11 @@
 import { problem } from '../../util/units.ts';
-import { accepted, type Judging, type Limited, type Translated } from '../metrics/prometheus.ts';
+import { type AnalysisInput, accepted, type Limited, type Translated } from '../metrics/prometheus.ts';
 import { changed } from '../row.ts';
 
 /** `NAMESPACE/NAME?labelSelector=…`: flagger 1.44.0, pkg/metrics/providers/externalmetrics.go */
 const QUERY = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 
-export const externalMetric = ({ name, field, query, limits, pace }: Limited, judging: Judging): Translated => {
+export const externalMetric = ({ name, field, query, limits, pace }: Limited, judging: AnalysisInput): Translated => {
   const [, external, search] = QUERY.exec(query) ?? [];
   if (external === undefined) return problem('its query is not `NAMESPACE/NAME?labelSelector=…`');
   const { deployment, services } = judging.names;

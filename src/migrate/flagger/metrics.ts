@@ -2,9 +2,9 @@ import { formatDuration } from '../../config/text/durations.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { MINUTE } from '../course.ts';
 import {
+  type AnalysisInput,
   addressRow,
   headersRow,
-  type Judging,
   type Limited,
   leftOut,
   ON_EVIDENCE,
@@ -38,7 +38,7 @@ import { intervalOf } from './steps.ts';
 
 // How metrics are judged: flagger 1.44.0, pkg/controller/scheduler_metrics.go.
 
-export interface Analysed extends Judging {
+export interface Analysed extends AnalysisInput {
   readonly spec: Field;
   readonly analysis: Field;
   readonly provider: string;

@@ -31,7 +31,7 @@ export interface Limited {
   readonly isLate?: boolean;
 }
 
-export interface Judging {
+export interface AnalysisInput {
   readonly world: World;
   readonly names: Names;
 }
@@ -42,7 +42,7 @@ export const ON_EVIDENCE =
 export const dryKeys = ({ isDry }: Pick<Limited, 'isDry'>): Keys => (isDry ? { 'dry-run': true } : {});
 
 /** Each metric is checked by itself, so that one that is refused takes no other with it. */
-export const accepted = (rows: readonly Row[], { world, names }: Judging): Translated => {
+export const accepted = (rows: readonly Row[], { world, names }: AnalysisInput): Translated => {
   const { config, inputs } = keysOf(rows);
   const around = { deployment: names.deployment, prometheus: 'https://example.com' };
   const [issue] = check({ ...around, ...config }, inputs, world.catalogue).issues;
@@ -86,7 +86,7 @@ const queryRows = (written: string, limited: Limited): readonly Row[] => {
   ];
 };
 
-export const prometheusMetric = (limited: Limited, judging: Judging): Translated => {
+export const prometheusMetric = (limited: Limited, judging: AnalysisInput): Translated => {
   const { name, field, limits, series, isLate } = limited;
   const found = forArms(limited.query, judging.names);
   if (!found.ok) return found;

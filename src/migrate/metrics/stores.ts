@@ -5,7 +5,15 @@ import { problem } from '../../util/units.ts';
 import { entryIn, type Field } from '../read/field.ts';
 import { byHand, changed, expression, type Inputs, remark } from '../row.ts';
 import { CANARY_HASH, CANNOT_TELL, type Names, READS_STABLE, STABLE_HASH } from './arms.ts';
-import { accepted, dryKeys, type Judging, type Limited, reachable, type Translated, WIDER } from './prometheus.ts';
+import {
+  type AnalysisInput,
+  accepted,
+  dryKeys,
+  type Limited,
+  reachable,
+  type Translated,
+  WIDER,
+} from './prometheus.ts';
 
 /** Where an engine asks a store. */
 export interface Asking {
@@ -99,7 +107,7 @@ const forArms = (query: string, store: string, { deployment, services, byPods }:
   );
 };
 
-export const storeMetric = (limited: Limited, asking: Asking, judging: Judging): Translated => {
+export const storeMetric = (limited: Limited, asking: Asking, judging: AnalysisInput): Translated => {
   const store = asking.type.toLowerCase();
   const vendor = entryIn(VENDORS, store);
   if (vendor === undefined) return problem(whyNotOf(store) ?? '');

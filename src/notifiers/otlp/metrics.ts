@@ -1,5 +1,5 @@
 import type { Receiver } from '../../ports/receiver.ts';
-import { type Bulletin, isEnd, startOf } from '../../rollout/model/notification.ts';
+import { isEnd, type Notification, startOf } from '../../rollout/model/notification.ts';
 import type { StepMetric } from '../../rollout/model/rollout.ts';
 import type { Arm } from '../../util/units.ts';
 import { ADVICE, type Attributes, attributesOf, exporterOf, nanos, whereOf } from './exporter.ts';
@@ -11,7 +11,7 @@ type Gauge = readonly [name: string, unit: string, description: string, points: 
 const hasNumbers = ({ canary, stable }: StepMetric): boolean => canary !== null || stable !== null;
 
 /** Gauges all: a job is too short for a counter to have a rate. No id of a rollout, which would make new series each time. */
-const gaugesOf = (bulletin: Bulletin): readonly Gauge[] => {
+const gaugesOf = (bulletin: Notification): readonly Gauge[] => {
   const { weight, steps, harm, status, reasonCode } = bulletin.facts;
   const judged = steps.findLast(({ metrics }) => metrics.some(hasNumbers))?.metrics ?? [];
   const ofArms = (value: (metric: StepMetric, arm: Arm) => Point[0]): readonly Point[] =>
@@ -34,7 +34,7 @@ const gaugesOf = (bulletin: Bulletin): readonly Gauge[] => {
   ];
 };
 
-const metricsOf = (bulletin: Bulletin): readonly object[] =>
+const metricsOf = (bulletin: Notification): readonly object[] =>
   gaugesOf(bulletin).flatMap(([name, unit, description, points]) => {
     const dataPoints = points
       .filter(([value]) => Number.isFinite(value))

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import type { Given, Receiver, Tell } from '../../ports/receiver.ts';
 import {
-  type Bulletin,
   type Facts,
   isEnd,
-  type Moment,
+  type Notification,
   pathOf,
-  type Stretch,
+  type ReleaseEvent,
   startOf,
+  type TimelineSpan,
 } from '../../rollout/model/notification.ts';
 import type { StepMetric } from '../../rollout/model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
@@ -44,7 +44,7 @@ interface Span {
 const ROOT = 'rollout';
 const [INTERNAL, ERROR] = [1, 2];
 
-const stretchSpan = ({ steps }: Facts, { name, from, to, within, withinFrom, step: index }: Stretch): Span => {
+const stretchSpan = ({ steps }: Facts, { name, from, to, within, withinFrom, step: index }: TimelineSpan): Span => {
   const step = steps[index ?? -1];
   const failed = step?.metrics.find(({ verdict }) => verdict === 'failed');
   return {
@@ -60,7 +60,7 @@ const stretchSpan = ({ steps }: Facts, { name, from, to, within, withinFrom, ste
 };
 
 /** A span is sent once, so that of a rollout ends at its first halt: what comes of it later has the verdict's. */
-const endSpans = (bulletin: Bulletin, { key, kind, at, text }: Moment): readonly Span[] => {
+const endSpans = (bulletin: Notification, { key, kind, at, text }: ReleaseEvent): readonly Span[] => {
   const { facts } = bulletin;
   const attributes = {
     'canary.status': facts.status,

@@ -2,19 +2,19 @@ import type { Clock } from '../../ports/clock.ts';
 import type { Http } from '../../ports/http.ts';
 import type { Receiver, Tell } from '../../ports/receiver.ts';
 import { advanced, type Timeline } from '../../report/notification/timeline.ts';
-import type { Activity, Bulletin } from '../../rollout/model/notification.ts';
+import type { Activity, Notification } from '../../rollout/model/notification.ts';
 import type { Ms } from '../../util/units.ts';
-import { createCourier } from './delivery-queue.ts';
+import { createDeliveryQueue } from './delivery-queue.ts';
 import { createOutbox } from './outbox.ts';
 
 /** `RECEIVER/KEY` to value. */
-export type Memos = Readonly<Record<string, string>>;
+export type NotifierState = Readonly<Record<string, string>>;
 
 /** All receivers of one release. */
 export interface Audience {
   doing(activities: readonly Activity[]): void;
-  tell(bulletin: Bulletin): void;
-  memos(): Memos;
+  tell(bulletin: Notification): void;
+  memos(): NotifierState;
   /** Until all is delivered, its time after the last bulletin is over, or the signal fires. */
   settled(impatient: AbortSignal): Promise<void>;
   /** Nothing is sent any more; what was not delivered is warned of. */
@@ -31,17 +31,17 @@ export interface Reach {
 /** What all receivers together may add to a job. */
 const LAST_WORD_MS: Ms = 5_000;
 
-const seatsOf = ({ receivers, http, clock, ...reach }: Reach, saved: Memos, signal: AbortSignal) =>
+const seatsOf = ({ receivers, http, clock, ...reach }: Reach, saved: NotifierState, signal: AbortSignal) =>
   receivers.map(({ receiver, tell }) => {
     const prefix = `${receiver.name}/`;
     const own = Object.entries(saved).filter(([key]) => key.startsWith(prefix));
     const memos = new Map(own.map(([key, value]) => [key.slice(prefix.length), value]));
     const complain = (why: string): void => reach.complain(receiver, why);
     const outbox = createOutbox(receiver, memos, { http, signal, complain });
-    return { prefix, tell, outbox, complain, courier: createCourier(clock, signal, complain) };
+    return { prefix, tell, outbox, complain, courier: createDeliveryQueue(clock, signal, complain) };
   });
 
-export const createAudience = (reach: Reach, saved: Memos, start: Timeline): Audience => {
+export const createAudience = (reach: Reach, saved: NotifierState, start: Timeline): Audience => {
   const { clock } = reach;
   const stop = new AbortController();
   const seats = seatsOf(reach, saved, stop.signal);

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import type { Outbox, Tell } from '../../ports/receiver.ts';
 import { words } from '../../report/notification/blocks.ts';
-import { type Block, type Bulletin, isFinal, type Line, type Words } from '../../rollout/model/notification.ts';
+import { type Block, isFinal, type Line, type Notification, type Words } from '../../rollout/model/notification.ts';
 
 export interface Message {
   readonly headline: Line;
@@ -25,18 +25,18 @@ const PLACE = 'message';
 const SEAL_LENGTH = 32;
 
 /** Who can write the state must not be able to have another message overwritten, or another channel written to. */
-const sealed = ({ secret }: Chat, { facts }: Bulletin, place: string): string => {
+const sealed = ({ secret }: Chat, { facts }: Notification, place: string): string => {
   const signed = JSON.stringify([facts.namespace, facts.deployment, facts.id, place]);
   return createHmac('sha256', secret).update(signed).digest('hex').slice(0, SEAL_LENGTH) + place;
 };
 
-const replyOf = ({ headline, facts }: Bulletin): Message => ({
+const replyOf = ({ headline, facts }: Notification): Message => ({
   headline: facts.runUrl === null ? headline : [...headline, words(' · '), words('the run', { url: facts.runUrl })],
   blocks: [],
   calls: true,
 });
 
-const edit = async (chat: Chat, place: string, { headline, blocks }: Bulletin, outbox: Outbox): Promise<void> => {
+const edit = async (chat: Chat, place: string, { headline, blocks }: Notification, outbox: Outbox): Promise<void> => {
   const text = JSON.stringify([headline, blocks]);
   if (outbox.notes.get(PLACE) === text) return;
   if (await chat.edit?.(place, { headline, blocks, calls: false }, outbox)) outbox.notes.set(PLACE, text);

@@ -3,7 +3,7 @@ import type { Ms } from '../../util/units.ts';
 import { DeliveryError } from './outbox.ts';
 
 /** Delivers to one receiver, one thing at a time; what is newer takes the place of what still waits. */
-export interface Courier {
+export interface DeliveryQueue {
   /** `until`: the job ends then, and nothing is tried later. */
   hand(deliver: () => Promise<void>, until: Ms | null): void;
   /** Never rejects. */
@@ -54,7 +54,11 @@ const attempt = async (
   }
 };
 
-export const createCourier = (clock: Clock, stopped: AbortSignal, complain: (why: string) => void): Courier => {
+export const createDeliveryQueue = (
+  clock: Clock,
+  stopped: AbortSignal,
+  complain: (why: string) => void,
+): DeliveryQueue => {
   const wake = new AbortController();
   const state: State = {
     next: null,

@@ -1,4 +1,4 @@
-import { homeOf, type LoginMeans, variable } from './credentials.ts';
+import { type AuthDependencies, homeOf, variable } from './credentials.ts';
 import type { AwsKeys } from './sigv4.ts';
 
 const keysBy = (read: (name: string) => string | null): AwsKeys | null => {
@@ -7,7 +7,7 @@ const keysBy = (read: (name: string) => string | null): AwsKeys | null => {
 };
 
 /** Only one that the job names: a runner's own default profile is not the job's. */
-const ofProfile = (means: LoginMeans): AwsKeys | null => {
+const ofProfile = (means: AuthDependencies): AwsKeys | null => {
   const profile = variable(means, 'AWS_PROFILE');
   if (profile === null) return null;
   const text = means.readFile(variable(means, 'AWS_SHARED_CREDENTIALS_FILE') ?? `${homeOf(means)}/.aws/credentials`);
@@ -16,5 +16,5 @@ const ofProfile = (means: LoginMeans): AwsKeys | null => {
 };
 
 /** What aws-actions/configure-aws-credentials leaves (at bcd4089: src/helpers.ts, and src/index.ts for a profile). */
-export const keysOfJob = (means: LoginMeans): AwsKeys | null =>
+export const keysOfJob = (means: AuthDependencies): AwsKeys | null =>
   keysBy((name) => variable(means, name)) ?? ofProfile(means);

@@ -1,12 +1,12 @@
-import type { AwsLogin } from '../../rollout/model/auth-spec.ts';
+import type { AwsAuth } from '../../rollout/model/auth-spec.ts';
 import { awsDomains } from '../../util/aws-partitions.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { keysOfJob } from './aws-keys.ts';
-import { type Credentials, HOUR_MS, type LoginMeans, type Obtained, variable } from './credentials.ts';
+import { type AuthDependencies, type Credentials, HOUR_MS, type Obtained, variable } from './credentials.ts';
 import { ask, elementIn, fileToken, formTo, jobToken, jobTokenUrl, trustAdvice } from './exchange.ts';
 import { type AwsKeys, signed } from './sigv4.ts';
 
-type Login = AwsLogin & { readonly region: string };
+type Login = AwsAuth & { readonly region: string };
 
 /** Requests and answers: botocore/data/sts/2011-06-15. */
 const VERSION = '2011-06-15';
@@ -15,13 +15,13 @@ const VERSION = '2011-06-15';
 const audienceOf = ({ audience, region }: Login): string =>
   audience ?? (region.startsWith('cn-') ? 'sts.amazonaws.com.cn' : 'sts.amazonaws.com');
 
-const stsOf = (login: Login, means: LoginMeans): string =>
+const stsOf = (login: Login, means: AuthDependencies): string =>
   login.endpoint ??
   variable(means, 'AWS_ENDPOINT_URL_STS') ??
   variable(means, 'AWS_ENDPOINT_URL') ??
   `https://sts.${login.region}.${awsDomains(login.region)[0]}`;
 
-const signing = (login: Login, means: LoginMeans, keys: AwsKeys, lastsMs: Ms): Credentials => {
+const signing = (login: Login, means: AuthDependencies, keys: AwsKeys, lastsMs: Ms): Credentials => {
   means.mask([keys.id, keys.secret, keys.session ?? '']);
   return { authorize: (request, now) => signed(request, keys, login, now), lastsMs };
 };
@@ -29,7 +29,7 @@ const signing = (login: Login, means: LoginMeans, keys: AwsKeys, lastsMs: Ms): C
 /** With the job's OIDC token, unless another is given. */
 const assume = async (
   login: Login,
-  means: LoginMeans,
+  means: AuthDependencies,
   role: string,
   given?: Result<string, string>,
 ): Promise<Obtained> => {
@@ -55,7 +55,7 @@ const assume = async (
 };
 
 /** The login action does not leave the role's name. A session's ARN has it, but for its path. */
-const roleOf = async (login: Login, means: LoginMeans, keys: AwsKeys): Promise<string | null> => {
+const roleOf = async (login: Login, means: AuthDependencies, keys: AwsKeys): Promise<string | null> => {
   const request = formTo(stsOf(login, means), { Action: 'GetCallerIdentity', Version: VERSION });
   const answer = await ask(means, signed(request, keys, { ...login, service: 'sts' }, means.clock.now()), '');
   const arn = answer.ok ? elementIn(answer.value, 'Arn') : null;
@@ -66,7 +66,7 @@ const roleOf = async (login: Login, means: LoginMeans, keys: AwsKeys): Promise<s
 const naming = ({ input }: Login): string =>
   `write \`${input}: aws role=ARN\` and give the job \`permissions: id-token: write\``;
 
-const endOf = (login: Login, means: LoginMeans, startedAt: Ms): NonNullable<Credentials['end']> => {
+const endOf = (login: Login, means: AuthDependencies, startedAt: Ms): NonNullable<Credentials['end']> => {
   const told = login.expiresAt ?? Date.parse(variable(means, 'AWS_CREDENTIAL_EXPIRATION') ?? '');
   const advice = `${naming(login)}: then they are renewed`;
   return Number.isNaN(told)
@@ -74,7 +74,7 @@ const endOf = (login: Login, means: LoginMeans, startedAt: Ms): NonNullable<Cred
     : { at: told, isKnown: true, advice };
 };
 
-const withoutKeys = async (login: Login, means: LoginMeans): Promise<Obtained> => {
+const withoutKeys = async (login: Login, means: AuthDependencies): Promise<Obtained> => {
   const [role, file] = [variable(means, 'AWS_ROLE_ARN'), variable(means, 'AWS_WEB_IDENTITY_TOKEN_FILE')];
   if (role === null)
     return problem(
@@ -84,7 +84,7 @@ const withoutKeys = async (login: Login, means: LoginMeans): Promise<Obtained> =
 };
 
 /** The role that is named; else that of the job's keys, where the job may take it again; else those keys. */
-export const awsLogin = (spec: AwsLogin, means: LoginMeans): (() => Promise<Obtained>) => {
+export const awsAuth = (spec: AwsAuth, means: AuthDependencies): (() => Promise<Obtained>) => {
   const region = spec.region ?? variable(means, 'AWS_REGION') ?? variable(means, 'AWS_DEFAULT_REGION') ?? '';
   const login = { ...spec, region };
   const startedAt = means.clock.now();

@@ -1,8 +1,8 @@
-import type { AzureLogin } from '../../rollout/model/auth-spec.ts';
+import type { AzureAuth } from '../../rollout/model/auth-spec.ts';
 import { claimsOf } from '../../util/jwt.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { bearer, homeOf, type LoginMeans, type Obtained, variable } from './credentials.ts';
+import { type AuthDependencies, bearer, homeOf, type Obtained, variable } from './credentials.ts';
 import { askToken, fileToken, formTo, jobToken, jsonIn, trustAdvice } from './exchange.ts';
 
 // The request and the variables are those of azure-identity 1.27.1 for Python: _internal/aad_client_base.py, _constants.py.
@@ -23,10 +23,10 @@ interface Proof {
  * azure/login leaves no variable, only the files of the CLI (azure-cli-core 2.91.0: _profile.py, auth/identity.py). The CLI
  * is not asked: it keeps the one OIDC token that it was given, which ends after minutes.
  */
-const ofCli = (means: LoginMeans, name: string): unknown =>
+const ofCli = (means: AuthDependencies, name: string): unknown =>
   jsonIn(means.readFile(`${variable(means, 'AZURE_CONFIG_DIR') ?? `${homeOf(means)}/.azure`}/${name}.json`));
 
-const accountOf = (means: LoginMeans): Fields =>
+const accountOf = (means: AuthDependencies): Fields =>
   listOf(fieldsOf(ofCli(means, 'azureProfile'))['subscriptions'])
     .map(fieldsOf)
     .find(({ isDefault, user }) => {
@@ -35,7 +35,7 @@ const accountOf = (means: LoginMeans): Fields =>
     }) ?? {};
 
 /** A login of the job comes before the variables, which a runner's pod has for an identity of its own. */
-const identityOf = (login: AzureLogin, means: LoginMeans): Identity | null => {
+const identityOf = (login: AzureAuth, means: AuthDependencies): Identity | null => {
   const account = accountOf(means);
   const clientId = login.clientId ?? textOf(fieldsOf(account['user'])['name']) ?? variable(means, 'AZURE_CLIENT_ID');
   const tenantId = login.tenantId ?? textOf(account['tenantId']) ?? variable(means, 'AZURE_TENANT_ID');
@@ -43,8 +43,8 @@ const identityOf = (login: AzureLogin, means: LoginMeans): Identity | null => {
 };
 
 const proofOf = async (
-  login: AzureLogin,
-  means: LoginMeans,
+  login: AzureAuth,
+  means: AuthDependencies,
   { clientId }: Identity,
   usualAudience: string,
 ): Promise<Result<Proof, string>> => {
@@ -74,7 +74,7 @@ const proofOf = async (
   });
 };
 
-const authorityOf = ({ endpoint, resource }: AzureLogin, means: LoginMeans): string => {
+const authorityOf = ({ endpoint, resource }: AzureAuth, means: AuthDependencies): string => {
   const named = endpoint ?? variable(means, 'AZURE_AUTHORITY_HOST');
   if (named !== null) return `${named.includes('://') ? '' : 'https://'}${named.replace(/\/+$/, '')}`;
   if (resource.endsWith('.cn')) return 'https://login.chinacloudapi.cn';
@@ -84,13 +84,13 @@ const authorityOf = ({ endpoint, resource }: AzureLogin, means: LoginMeans): str
 const PUBLIC_AUDIENCE = 'api://AzureADTokenExchange';
 
 /** Each cloud has its own default: README of Azure/login at 833e823. */
-const audienceOf = (login: AzureLogin, means: LoginMeans): string => {
+const audienceOf = (login: AzureAuth, means: AuthDependencies): string => {
   const hosts = [URL.parse(authorityOf(login, means))?.hostname ?? '', URL.parse(login.resource)?.hostname ?? ''];
   if (hosts.some((host) => host.endsWith('.cn'))) return `${PUBLIC_AUDIENCE}China`;
   return hosts.some((host) => host.endsWith('.us')) ? `${PUBLIC_AUDIENCE}USGov` : PUBLIC_AUDIENCE;
 };
 
-export const azureLogin = async (login: AzureLogin, means: LoginMeans): Promise<Obtained> => {
+export const azureAuth = async (login: AzureAuth, means: AuthDependencies): Promise<Obtained> => {
   const identity = identityOf(login, means);
   if (identity === null)
     return problem(
@@ -107,7 +107,12 @@ export const azureLogin = async (login: AzureLogin, means: LoginMeans): Promise<
   return again.ok ? again : got;
 };
 
-const exchange = async (login: AzureLogin, means: LoginMeans, identity: Identity, proof: Proof): Promise<Obtained> => {
+const exchange = async (
+  login: AzureAuth,
+  means: AuthDependencies,
+  identity: Identity,
+  proof: Proof,
+): Promise<Obtained> => {
   const request = formTo(`${authorityOf(login, means)}/${encodeURIComponent(identity.tenantId)}/oauth2/v2.0/token`, {
     grant_type: 'client_credentials',
     client_id: identity.clientId,

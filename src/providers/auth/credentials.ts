@@ -4,7 +4,7 @@ import type { Http, HttpOptions } from '../../ports/http.ts';
 import type { Ms, Result } from '../../util/units.ts';
 
 /** All that a login may use of the job. */
-export interface LoginMeans {
+export interface AuthDependencies {
   readonly http: Http;
   readonly clock: Pick<Clock, 'now'>;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -36,9 +36,11 @@ export type Obtained = Result<Credentials, string>;
 export const HOUR_MS: Ms = 3_600_000;
 
 /** Login actions clear a variable by making it empty. */
-export const variable = ({ environment }: LoginMeans, name: string): string | null => environment[name]?.trim() || null;
+export const variable = ({ environment }: AuthDependencies, name: string): string | null =>
+  environment[name]?.trim() || null;
 
-export const homeOf = (means: LoginMeans): string => variable(means, 'HOME') ?? variable(means, 'USERPROFILE') ?? '';
+export const homeOf = (means: AuthDependencies): string =>
+  variable(means, 'HOME') ?? variable(means, 'USERPROFILE') ?? '';
 
 export interface Token {
   readonly token: string;

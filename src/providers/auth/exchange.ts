@@ -2,7 +2,7 @@ import { claimsOf } from '../../util/jwt.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { wordsOf } from '../prometheus/error-text.ts';
-import { HOUR_MS, type LoginMeans, type Request, type Token, variable } from './credentials.ts';
+import { type AuthDependencies, HOUR_MS, type Request, type Token, variable } from './credentials.ts';
 
 const TIMEOUT_MS = 10_000;
 const LARGEST_BYTES = 1024 * 1024;
@@ -29,7 +29,7 @@ export const formTo = (url: string, fields: Readonly<Record<string, string>>): R
 
 /** The body of a good answer. `advice` goes with a refusal. Asking twice for a token does no harm, so it is tried again. */
 export const ask = async (
-  { http }: LoginMeans,
+  { http }: AuthDependencies,
   { method, url, headers, body }: Request,
   advice: string,
 ): Promise<Result<string, string>> => {
@@ -48,7 +48,7 @@ export const ask = async (
 
 /** The token in `field` of a JSON answer, masked. */
 export const askToken = async (
-  means: LoginMeans,
+  means: AuthDependencies,
   request: Request,
   advice: string,
   field = 'access_token',
@@ -64,13 +64,13 @@ export const askToken = async (
 };
 
 /** Where the job gets its OIDC token; null: it may have none. */
-export const jobTokenUrl = (means: LoginMeans): URL | null =>
+export const jobTokenUrl = (means: AuthDependencies): URL | null =>
   URL.parse(variable(means, 'ACTIONS_ID_TOKEN_REQUEST_URL') ?? '');
 
 const PERMISSION = 'give the job `permissions: id-token: write`';
 
 /** A new one each time: it lasts for minutes. */
-export const jobToken = async (means: LoginMeans, audience: string): Promise<Result<string, string>> => {
+export const jobToken = async (means: AuthDependencies, audience: string): Promise<Result<string, string>> => {
   const url = jobTokenUrl(means);
   const key = variable(means, 'ACTIONS_ID_TOKEN_REQUEST_TOKEN');
   if (url === null || key === null) return problem(`the job has no OIDC token; ${PERMISSION}`);
@@ -82,7 +82,7 @@ export const jobToken = async (means: LoginMeans, audience: string): Promise<Res
 };
 
 /** Of a runner that is a pod. It is read each time, because the kubelet replaces it. */
-export const fileToken = (means: LoginMeans, path: string, namedBy: string): Result<string, string> => {
+export const fileToken = (means: AuthDependencies, path: string, namedBy: string): Result<string, string> => {
   const token = means.readFile(path)?.trim() ?? '';
   if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token))
     return problem(`the file in ${namedBy} cannot be read, or holds no OIDC token`);

@@ -1,8 +1,16 @@
 import { createSign } from 'node:crypto';
-import type { GoogleLogin } from '../../rollout/model/auth-spec.ts';
+import type { GoogleAuth } from '../../rollout/model/auth-spec.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { bearer, HOUR_MS, type LoginMeans, type Obtained, type Request, type Token, variable } from './credentials.ts';
+import {
+  type AuthDependencies,
+  bearer,
+  HOUR_MS,
+  type Obtained,
+  type Request,
+  type Token,
+  variable,
+} from './credentials.ts';
 import { askToken, fileToken, formTo, jobToken, jobTokenUrl, jsonIn, trustAdvice } from './exchange.ts';
 
 // The requests are those of google-auth 2.63.7 for Python: google/oauth2/sts.py, google/oauth2/service_account.py and
@@ -14,12 +22,11 @@ const FILE = 'GOOGLE_APPLICATION_CREDENTIALS';
 const READ = 'https://www.googleapis.com/auth/monitoring.read';
 
 /** No address is taken from the credentials file: it lies in the workspace, and may have come with a pull request. */
-const originOf = ({ endpoint }: GoogleLogin, service: string): string =>
-  endpoint ?? `https://${service}.googleapis.com`;
+const originOf = ({ endpoint }: GoogleAuth, service: string): string => endpoint ?? `https://${service}.googleapis.com`;
 
 const federated = async (
-  login: GoogleLogin,
-  means: LoginMeans,
+  login: GoogleAuth,
+  means: AuthDependencies,
   audience: string,
   token: Result<string, string>,
 ): Promise<Got> => {
@@ -36,7 +43,7 @@ const federated = async (
   return got.ok && login.serviceAccount !== null ? impersonated(login, means, got.value) : got;
 };
 
-const impersonated = (login: GoogleLogin, means: LoginMeans, { token }: Token): Promise<Got> => {
+const impersonated = (login: GoogleAuth, means: AuthDependencies, { token }: Token): Promise<Got> => {
   const request: Request = {
     method: 'POST',
     url: `${originOf(login, 'iamcredentials')}/v1/projects/-/serviceAccounts/${login.serviceAccount}:generateAccessToken`,
@@ -51,7 +58,7 @@ const impersonated = (login: GoogleLogin, means: LoginMeans, { token }: Token): 
 };
 
 /** As google-github-actions/auth writes it (at 120815f, src/client/workload_identity_federation.ts). */
-const ofExternalAccount = async (login: GoogleLogin, means: LoginMeans, file: Fields): Promise<Got> => {
+const ofExternalAccount = async (login: GoogleAuth, means: AuthDependencies, file: Fields): Promise<Got> => {
   const source = fieldsOf(file['credential_source']);
   const audience = textOf(file['audience']) ?? '';
   const account = /\/serviceAccounts\/([\w.@%-]+):generateAccessToken$/.exec(
@@ -77,7 +84,7 @@ const signatureOf = (text: string, key: string): string | null => {
   }
 };
 
-const ofKey = async (login: GoogleLogin, means: LoginMeans, file: Fields): Promise<Got> => {
+const ofKey = async (login: GoogleAuth, means: AuthDependencies, file: Fields): Promise<Got> => {
   const iat = Math.floor(means.clock.now() / 1000);
   const text = [
     { alg: 'RS256', typ: 'JWT', kid: file['private_key_id'] },
@@ -99,7 +106,7 @@ const ofKey = async (login: GoogleLogin, means: LoginMeans, file: Fields): Promi
   return askToken(means, formTo(`${originOf(login, 'oauth2')}/token`, fields), 'see that the key is still active');
 };
 
-const tokenOf = async (login: GoogleLogin, means: LoginMeans): Promise<Got> => {
+const tokenOf = async (login: GoogleAuth, means: AuthDependencies): Promise<Got> => {
   if (login.provider !== null) {
     const audience = `//iam.googleapis.com/${login.provider}`;
     return federated(login, means, audience, await jobToken(means, login.audience ?? `https:${audience}`));
@@ -119,7 +126,7 @@ const tokenOf = async (login: GoogleLogin, means: LoginMeans): Promise<Got> => {
 };
 
 /** The provider that is named; else what the job's credentials file says. */
-export const googleLogin = async (login: GoogleLogin, means: LoginMeans): Promise<Obtained> => {
+export const googleAuth = async (login: GoogleAuth, means: AuthDependencies): Promise<Obtained> => {
   const got = await tokenOf(login, means);
   return got.ok ? ok(bearer(got.value)) : got;
 };

@@ -1,13 +1,13 @@
 import type { CredentialEnd } from '../../ports/auth.ts';
 import type { Http, HttpOptions } from '../../ports/http.ts';
 import { tokenExpiresAt } from '../../util/jwt.ts';
-import { HOUR_MS, type LoginMeans } from './credentials.ts';
+import { type AuthDependencies, HOUR_MS } from './credentials.ts';
 
 const ADVICE =
   'give a token that lasts longer; at Amazon, Google and Azure give a login in place of the header, which is renewed';
 
 /** Tells of each token in a header that ends: a JWT says when, and Google's access tokens are known by their first letters. */
-export const noticingEnds = ({ http, clock }: LoginMeans, tell: (end: CredentialEnd) => void): Http => {
+export const noticingEnds = ({ http, clock }: AuthDependencies, tell: (end: CredentialEnd) => void): Http => {
   const startedAt = clock.now();
   const notice = (url: string, options: HttpOptions): HttpOptions => {
     const token = options.headers.find(([name]) => name.toLowerCase() === 'authorization')?.[1] ?? '';

@@ -1,17 +1,17 @@
-import type { CredentialEnd, LogIn } from '../../ports/auth.ts';
+import type { Authenticate, CredentialEnd } from '../../ports/auth.ts';
 import type { Http } from '../../ports/http.ts';
-import type { LoginSpec } from '../../rollout/model/auth-spec.ts';
+import type { AuthSpec } from '../../rollout/model/auth-spec.ts';
 import { redactor } from '../../util/redact.ts';
-import { awsLogin } from './aws.ts';
-import { azureLogin } from './azure.ts';
-import type { LoginMeans, Obtained } from './credentials.ts';
-import { googleLogin } from './google.ts';
+import { awsAuth } from './aws.ts';
+import { azureAuth } from './azure.ts';
+import type { AuthDependencies, Obtained } from './credentials.ts';
+import { googleAuth } from './google.ts';
 import { noticingEnds } from './header-ends.ts';
 import { loggedIn, type Redact } from './logged-in.ts';
 import { renewing } from './renewing.ts';
 
-export interface Logins {
-  readonly logIn: LogIn;
+export interface Authenticators {
+  readonly logIn: Authenticate;
   /** For requests without a login. */
   readonly http: Http;
   /** Of all credentials that were used so far. */
@@ -23,12 +23,12 @@ const NEWEST = 16;
 /** A shorter key, as emulators take it, may be a word of the data. */
 const SHORTEST = 16;
 
-const obtainerOf = (spec: LoginSpec, means: LoginMeans): (() => Promise<Obtained>) => {
-  if (spec.cloud === 'aws') return awsLogin(spec, means);
-  return spec.cloud === 'google' ? () => googleLogin(spec, means) : () => azureLogin(spec, means);
+const obtainerOf = (spec: AuthSpec, means: AuthDependencies): (() => Promise<Obtained>) => {
+  if (spec.cloud === 'aws') return awsAuth(spec, means);
+  return spec.cloud === 'google' ? () => googleAuth(spec, means) : () => azureAuth(spec, means);
 };
 
-export const createLogins = (given: LoginMeans): Logins => {
+export const createAuthenticators = (given: AuthDependencies): Authenticators => {
   const secrets = new Set<string>();
   const ends = new Map<string, CredentialEnd>();
   const mask = (all: readonly string[]): void => {
@@ -41,7 +41,7 @@ export const createLogins = (given: LoginMeans): Logins => {
     [...secrets].reduce((rest, one) => (one.length < SHORTEST ? rest : rest.replaceAll(one, '***')), text);
   const redact: Redact = { whole, pieces: (text) => redactor([...secrets].slice(-NEWEST))(whole(text)) };
   const means = { ...given, mask };
-  const logIn: LogIn = (spec) => {
+  const logIn: Authenticate = (spec) => {
     const obtain = obtainerOf(spec, means);
     const noted = async (): Promise<Obtained> => {
       const got = await obtain();

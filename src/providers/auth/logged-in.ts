@@ -1,7 +1,7 @@
 import type { Http, HttpAnswer, HttpOptions } from '../../ports/http.ts';
-import type { LoginSpec } from '../../rollout/model/auth-spec.ts';
+import type { AuthSpec } from '../../rollout/model/auth-spec.ts';
 import { problem } from '../../util/units.ts';
-import type { Credentials, LoginMeans, Obtained } from './credentials.ts';
+import type { AuthDependencies, Credentials, Obtained } from './credentials.ts';
 import type { Renewing } from './renewing.ts';
 
 export type Redact = Readonly<Record<'whole' | 'pieces', (text: string) => string>>;
@@ -33,7 +33,12 @@ const isRefusal = (answer: HttpAnswer): boolean =>
   answer.kind === 'answer' &&
   (answer.status === 401 || answer.status === 403 || (answer.status === 400 && answer.body.includes('ExpiredToken')));
 
-export const loggedIn = (spec: LoginSpec, { http, clock }: LoginMeans, credentials: Renewing, redact: Redact): Http => {
+export const loggedIn = (
+  spec: AuthSpec,
+  { http, clock }: AuthDependencies,
+  credentials: Renewing,
+  redact: Redact,
+): Http => {
   const send = ({ options, ...call }: Call, { authorize }: Credentials): Promise<HttpAnswer> => {
     const { url, headers } = authorize({ ...call, headers: options.headers }, clock.now());
     const sent = { ...options, headers };

@@ -1,4 +1,4 @@
-import type { MetricSource } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import { bounded } from '../bounded.ts';
 import { type AskOptions, createAsk } from './query.ts';
 import { historyOf, sampleQuery } from './sample.ts';
@@ -7,7 +7,7 @@ import { checkQueries } from './validate.ts';
 const PARALLEL_QUERIES = 6;
 
 /** Prometheus and what speaks its query API (Thanos, Mimir, VictoriaMetrics), at a URL or behind a Service. Only GET /api/v1/query. */
-export const createPrometheus = (options: AskOptions): MetricSource => {
+export const createPrometheus = (options: AskOptions): MetricsProvider => {
   const ask = bounded(createAsk(options), PARALLEL_QUERIES);
   return {
     check: (queries, signal) => checkQueries(ask, queries, signal),

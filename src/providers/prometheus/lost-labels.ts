@@ -1,4 +1,4 @@
-import type { MetricSource } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import { type BoundQuery, labelsOf, type Sample, type Series } from '../../rollout/model/sample.ts';
 import { createSelectors, type Selectors } from '../scrape/counters.ts';
 
@@ -8,7 +8,7 @@ type Counted = BoundQuery & { readonly kind: 'counted' };
  * A new version may count under other labels than stable: then `failures` finds none of it, however many there are. Where
  * all of stable's series have the label that tells failures and none of the canary's has it, the canary's answer is none.
  */
-export const heedingLabels = (source: MetricSource): MetricSource => {
+export const checkingLabels = (source: MetricsProvider): MetricsProvider => {
   const selectors = createSelectors();
   return {
     ...source,

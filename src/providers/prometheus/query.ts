@@ -1,4 +1,4 @@
-import type { LogIn } from '../../ports/auth.ts';
+import type { Authenticate } from '../../ports/auth.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
 import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
@@ -12,7 +12,7 @@ const TIMEOUT_MS = 10_000;
 export interface AskOptions {
   readonly spec: PrometheusSpec;
   readonly http: Pick<Http, 'get'>;
-  readonly logIn?: LogIn;
+  readonly logIn?: Authenticate;
   readonly cluster: Pick<Cluster, 'proxy'>;
   /** Of one query; 10 s when left out. */
   readonly timeoutMs?: number;

@@ -2,7 +2,7 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
-import type { MetricSource, SourceCheck } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
@@ -37,12 +37,12 @@ export interface PodSet {
 }
 
 /** A source that reads pods, and can tell which metrics they have. */
-export interface PodSource extends MetricSource {
+export interface PodSource extends MetricsProvider {
   /** As `check`, told apart: what stable's pods have, and what is to be said of them. */
-  survey(queries: readonly BoundQuery[], signal: AbortSignal): Promise<Survey>;
+  survey(queries: readonly BoundQuery[], signal: AbortSignal): Promise<Discovery>;
 }
 
-export interface Survey extends Pick<SourceCheck, 'scrapeIntervalMs'> {
+export interface Discovery extends Pick<SourceCheck, 'scrapeIntervalMs'> {
   /** About the pods, whatever is asked. */
   readonly about: readonly Finding[];
   /** About each metric that was asked for. */

@@ -66,7 +66,7 @@ const NEW: Turn = { number: 0, readAt: 0, bytes: USUAL_BYTES };
 
 export const createRounds = (options: RoundsOptions): Rounds => {
   const turns = new Map<string, Turn>();
-  const pods = listedSeldom(options);
+  const pods = listedThrottled(options);
   let startedAt: Ms | null = null;
   let current: Promise<Round> | null = null;
   let isRunning = false;
@@ -97,7 +97,7 @@ export const createRounds = (options: RoundsOptions): Rounds => {
 };
 
 /** An old list is better than none: pods that are gone do not answer. */
-const listedSeldom = ({ list, clock }: RoundsOptions): RoundsOptions['list'] => {
+const listedThrottled = ({ list, clock }: RoundsOptions): RoundsOptions['list'] => {
   let askedAt: Ms | null = null;
   let known: CallResult<readonly KubeObject[]> | null = null;
   return async (signal) => {

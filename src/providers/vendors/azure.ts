@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { CountStore } from '../../ports/count-provider.ts';
-import type { StoreQuery } from '../../rollout/model/provider-kind.ts';
+import type { CountProvider } from '../../ports/count-provider.ts';
+import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { IDENTIFIER, iso, json, partial, podSetting } from './parts.ts';
@@ -27,7 +27,7 @@ const outermost = (text: string): string => {
 };
 
 /** A row of Application Insights stands for `ItemCount` requests where it samples. */
-const asked = ({ text, use }: StoreQuery, seconds: number, pod: string | undefined): string => {
+const asked = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string => {
   const by = `by Bucket_ = bin(TimeGenerated, ${seconds}s)`;
   if (use === 'count')
     return `${text}\n| extend Items_ = column_ifexists("ItemCount", 1), Pod_ = tostring(${pod || '""'}) | summarize Value_ = sum(Items_) ${by}, Pod_`;
@@ -35,7 +35,7 @@ const asked = ({ text, use }: StoreQuery, seconds: number, pod: string | undefin
   return `${text.slice(0, found?.index)}\n| summarize Value_ = ${text.slice(-(found?.[1]?.length ?? 0))}\n${by} | extend Pod_ = ""`;
 };
 
-export const azure: CountStore = {
+export const azure: CountProvider = {
   name: 'azure',
   title: 'Azure Monitor',
   bucketMs: 30_000,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import type { CountStore, Row, StoreQuestion } from '../../ports/count-provider.ts';
+import type { CountProvider, ProviderQueryRange, Row } from '../../ports/count-provider.ts';
 import { bucketStart } from '../../rollout/model/buckets.ts';
-import type { StoreQuery } from '../../rollout/model/provider-kind.ts';
+import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { awsDomains } from '../../util/aws-partitions.ts';
 import { type Ms, ok, problem } from '../../util/units.ts';
 import { asItIs, json, labelOf, partial } from './parts.ts';
@@ -25,7 +25,7 @@ const answer = () => {
   });
 };
 
-const isInsights = ({ text }: StoreQuery): boolean => /^select\s/i.test(text);
+const isInsights = ({ text }: ProviderQuery): boolean => /^select\s/i.test(text);
 
 /** `Sum AWS/ApplicationELB A+B Name=value Other="a value"`. A minus needs spaces, because names may have hyphens. */
 const METRIC = /^(\S+)\s+([^\s=]+)\s+([^\s=+]+(?:(?:\s*\+\s*|\s+-\s+)[^\s=+]+)*)((?:\s+[^\s=]+=(?:"[^"]*"|[^\s"]+))*)$/;
@@ -38,7 +38,7 @@ const ASSUMED_LATENCY_MS: Ms = 1_000;
 /** A difference is read from so much earlier, so that stable's usual loss is counted before the canary's is. */
 const LEAD_BUCKETS = 60;
 
-const partsOf = ({ text }: StoreQuery) => {
+const partsOf = ({ text }: ProviderQuery) => {
   const [, Stat = '', Namespace = '', names = '', dimensions = ''] =
     METRIC.exec(text.replace(/\{\{[^{}]*\}\}/g, 'x')) ?? [];
   return { Stat, Namespace, names, dimensions, isDifference: MINUS.test(names) };
@@ -51,7 +51,7 @@ interface Term {
 }
 
 /** Metrics are added and subtracted here: one that was never above 0 does not exist. */
-const termsOf = (query: StoreQuery, index: number, bucketMs: Ms): readonly Term[] => {
+const termsOf = (query: ProviderQuery, index: number, bucketMs: Ms): readonly Term[] => {
   const [label, Period] = [labelOf(index), bucketMs / 1000];
   if (isInsights(query)) return [{ Id: label, role: 'added', request: { Expression: query.text, Period } }];
   const { Stat, Namespace, names, dimensions, isDifference } = partsOf(query);
@@ -72,13 +72,13 @@ const termsOf = (query: StoreQuery, index: number, bucketMs: Ms): readonly Term[
   ];
 };
 
-const startOf = ({ queries, from, bucketMs }: StoreQuestion): Ms =>
+const startOf = ({ queries, from, bucketMs }: ProviderQueryRange): Ms =>
   queries.some((query) => partsOf(query).isDifference) ? from - LEAD_BUCKETS * bucketMs : from;
 
 type Points = readonly (readonly [at: Ms, value: number])[];
 
 const rowsOf = (
-  question: StoreQuestion,
+  question: ProviderQueryRange,
   query: number,
   terms: readonly Term[],
   points: ReadonlyMap<string, Points>,
@@ -108,7 +108,7 @@ const rowsOf = (
   }));
 };
 
-const problemOf = (query: StoreQuery): string | null => {
+const problemOf = (query: ProviderQuery): string | null => {
   const { Stat, Namespace, names, isDifference } = partsOf(query);
   if (!isInsights(query) && names === '')
     return 'write statistic, namespace, metric and dimensions, such as `Sum AWS/ApplicationELB RequestCount LoadBalancer=app/shop/1a2b TargetGroup={{target-group}}`, or a `SELECT` of Metrics Insights';
@@ -123,7 +123,7 @@ const problemOf = (query: StoreQuery): string | null => {
     : 'must count: by `Sum` or `SampleCount`, in a `SELECT` by `SUM` or `COUNT`';
 };
 
-export const cloudwatch: CountStore = {
+export const cloudwatch: CountProvider = {
   name: 'cloudwatch',
   title: 'CloudWatch',
   bucketMs: 60_000,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { CountStore } from '../../ports/count-provider.ts';
-import type { StoreQuery } from '../../rollout/model/provider-kind.ts';
+import type { CountProvider } from '../../ports/count-provider.ts';
+import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
 import { asItIs, invalid, podSetting, tooCoarse } from './parts.ts';
 
@@ -24,12 +24,12 @@ const answer = () =>
 const COUNT = /^(?:sum|count):[\w.]+\{[^{}]*\}(?:\.as_count\(\))?$/;
 const METRIC = /\w+:[\w.]+\{[^{}]*\}(?:\s*by\s*\{[^{}]*\})?(\.as_(?:count|rate)\(\))?/g;
 
-const asked = ({ text, use }: StoreQuery, seconds: number, pod: string | undefined): string =>
+const asked = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string =>
   use === 'count'
     ? `${text.replace('.as_count()', '')}${pod ? ` by {${pod}}` : ''}.as_count().rollup(sum, ${seconds})`
     : text.replace(METRIC, (metric, as) => `${metric}.rollup(${as === '.as_count()' ? 'sum, ' : ''}${seconds})`);
 
-export const datadog: CountStore = {
+export const datadog: CountProvider = {
   name: 'datadog',
   title: 'Datadog',
   // It has finer ones, but its limit of requests is that of the whole organization.

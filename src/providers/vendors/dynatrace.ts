@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { CountStore, Refusal } from '../../ports/count-provider.ts';
+import type { CountProvider, Refusal } from '../../ports/count-provider.ts';
 import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok, type Result } from '../../util/units.ts';
 import { asItIs, invalid, partial, podSetting, tooCoarse } from './parts.ts';
@@ -66,7 +66,7 @@ const notFound = (body: string): Refusal | null => {
 };
 
 /** https://docs.dynatrace.com/docs/dynatrace-api/environment-api/metric-v2/get-data-points */
-export const dynatrace: CountStore = {
+export const dynatrace: CountProvider = {
   name: 'dynatrace',
   title: 'Dynatrace',
   bucketMs: 60_000,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { CountStore, Row, StoreQuestion } from '../../ports/count-provider.ts';
-import type { StoreQuery } from '../../rollout/model/provider-kind.ts';
+import type { CountProvider, ProviderQueryRange, Row } from '../../ports/count-provider.ts';
+import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
 import { invalid, json, labelOf, partial, podSetting } from './parts.ts';
 
@@ -35,7 +35,7 @@ const MOST_PODS = 1_000;
 const operatorsOf = (text: string): string =>
   text.replace(/"(?:\\.|[^"\\])*"|(?<=:)\/(?:\\.|[^/\\])*\/|(?<=:)\(\s*\+?[<>][^()]*\)/g, '""');
 
-const within = ({ text, use }: StoreQuery, pod: string | undefined): object => {
+const within = ({ text, use }: ProviderQuery, pod: string | undefined): object => {
   if (use === 'count') return pod ? { pods: { terms: { field: pod, size: MOST_PODS, missing: '' } } } : {};
   const [, name = '', field] = VALUE.exec(text) ?? [];
   return {
@@ -56,7 +56,7 @@ const keywords = (written: string): object =>
     ),
   );
 
-const search = ({ queries, from, to, bucketMs, settings: { pod, time = '' } }: StoreQuestion): object => {
+const search = ({ queries, from, to, bucketMs, settings: { pod, time = '' } }: ProviderQueryRange): object => {
   const filters = queries.map(({ text, use }) => ({
     query_string: { query: use === 'count' ? text : VALUE.exec(text)?.[3], default_operator: 'AND' },
   }));
@@ -72,7 +72,7 @@ const search = ({ queries, from, to, bucketMs, settings: { pod, time = '' } }: S
   return { size: 0, query: { range }, aggs: Object.fromEntries(aggs) };
 };
 
-export const elasticsearch: CountStore = {
+export const elasticsearch: CountProvider = {
   name: 'elasticsearch',
   title: 'Elasticsearch',
   bucketMs: 10_000,
@@ -150,7 +150,7 @@ export const elasticsearch: CountStore = {
   },
 };
 
-export const opensearch: CountStore = {
+export const opensearch: CountProvider = {
   ...elasticsearch,
   name: 'opensearch',
   title: 'OpenSearch',

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { CountStore } from '../../ports/count-provider.ts';
+import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
 import { iso, partial } from './parts.ts';
 
@@ -27,7 +27,7 @@ const answer = () => {
 
 const VALUE = /^(ALIGN_\w+)\s+(REDUCE_\w+)\s+(.+)$/s;
 
-export const google: CountStore = {
+export const google: CountProvider = {
   name: 'google',
   title: 'Google Cloud Monitoring',
   bucketMs: 60_000,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { CountStore } from '../../ports/count-provider.ts';
-import type { StoreQuery } from '../../rollout/model/provider-kind.ts';
+import type { CountProvider } from '../../ports/count-provider.ts';
+import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
 import { indexOf, labelOf, podSetting, tooCoarse } from './parts.ts';
 
@@ -15,13 +15,13 @@ const glob = (expression: string): string =>
     .replace(/\(([^()]*)\)/g, (_, names: string) => `{${names.replaceAll('|', ',')}}`);
 
 /** Only its name tells which target a series is of. */
-const asked = ({ text, use }: StoreQuery, label: string, seconds: number, pod: string | undefined): string => {
+const asked = ({ text, use }: ProviderQuery, label: string, seconds: number, pod: string | undefined): string => {
   if (use === 'value') return `alias(summarize(${text},'${seconds}s','avg'),'${label}')`;
   if (!pod) return `alias(${text},'${label}')`;
   return `aliasSub(aliasByTags(${text},${/^\d+$/.test(pod) ? pod : `'${pod}'`}),'^','${label} ')`;
 };
 
-export const graphite: CountStore = {
+export const graphite: CountProvider = {
   name: 'graphite',
   title: 'Graphite',
   bucketMs: 60_000,

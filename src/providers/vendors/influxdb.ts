@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { CountStore, StoreQuestion } from '../../ports/count-provider.ts';
-import type { StoreQuery } from '../../rollout/model/provider-kind.ts';
+import type { CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
+import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { invalid, partial, podSetting } from './parts.ts';
@@ -27,7 +27,7 @@ const answer = () =>
 
 const QUOTES = `"'`;
 
-const asked = ({ text, use }: StoreQuery, { from, to, bucketMs, settings: { pod } }: StoreQuestion): string => {
+const asked = ({ text, use }: ProviderQuery, { from, to, bucketMs, settings: { pod } }: ProviderQueryRange): string => {
   const where = outsideQuotes(text, QUOTES).search(/\swhere\s/i);
   const head =
     where < 0 ? `${text}\nWHERE` : `${text.slice(0, where)} WHERE (${text.slice(where + ' where '.length)}\n) AND`;
@@ -36,7 +36,7 @@ const asked = ({ text, use }: StoreQuery, { from, to, bucketMs, settings: { pod 
   return `${head} time >= ${from}ms AND time < ${to}ms GROUP BY time(${bucketMs / 1000}s)${use === 'count' ? tags : ''} fill(none)`;
 };
 
-export const influxdb: CountStore = {
+export const influxdb: CountProvider = {
   name: 'influxdb',
   title: 'InfluxDB',
   bucketMs: 10_000,

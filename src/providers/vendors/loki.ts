@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { CountStore } from '../../ports/count-provider.ts';
+import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
 import { IDENTIFIER, indexOf, iso, labelOf, partial, podSetting } from './parts.ts';
 
@@ -20,7 +20,7 @@ const LABEL = 'canary_rollout_query';
 /** Loki 3.7.8, pkg/engine/handler.go. Any other warning may mean that data is missing. */
 const HARMLESS = /^Query was executed using the new experimental query engine/;
 
-export const loki: CountStore = {
+export const loki: CountProvider = {
   name: 'loki',
   title: 'Loki',
   bucketMs: 10_000,

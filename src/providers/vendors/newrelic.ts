@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { CountStore, Refusal } from '../../ports/count-provider.ts';
+import type { CountProvider, Refusal } from '../../ports/count-provider.ts';
 import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok, problem } from '../../util/units.ts';
 import { invalid, json, labelOf, partial, podSetting, tooCoarse } from './parts.ts';
@@ -41,7 +41,7 @@ const numbersIn = (value: unknown): readonly number[] => {
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(numbersIn) : [];
 };
 
-export const newrelic: CountStore = {
+export const newrelic: CountProvider = {
   name: 'newrelic',
   title: 'New Relic',
   bucketMs: 60_000,

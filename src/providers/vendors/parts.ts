@@ -1,4 +1,4 @@
-import type { Refusal, StoreRequest } from '../../ports/count-provider.ts';
+import type { ProviderRequest, Refusal } from '../../ports/count-provider.ts';
 import type { Setting } from '../../rollout/model/provider-kind.ts';
 import { type Ms, problem, type Result } from '../../util/units.ts';
 
@@ -11,7 +11,7 @@ export const invalid = (words: string): Result<never, Refusal> => problem({ kind
 export const tooCoarse = (seconds: number): Result<never, Refusal> =>
   invalid(`its points are ${seconds} s apart; set \`bucket\` in \`store-settings\` to a multiple of that`);
 
-export const json = (value: unknown, type = 'application/json'): NonNullable<StoreRequest['body']> => ({
+export const json = (value: unknown, type = 'application/json'): NonNullable<ProviderRequest['body']> => ({
   type,
   text: JSON.stringify(value),
 });

@@ -1,12 +1,12 @@
-import { isSameStore } from '../../analysis/providers/planned-buckets.ts';
+import { isSameProvider } from '../../analysis/providers/planned-buckets.ts';
 import type { Row } from '../../ports/count-provider.ts';
 import { placeholdersIn } from '../../rollout/model/placeholders.ts';
-import { inRequests, type StoreQuery } from '../../rollout/model/provider-kind.ts';
+import { inRequests, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { bindIn, TARGET_GROUP } from '../../rollout/model/query-language.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { bounded } from '../bounded.ts';
-import { type SendOptions, type StoreProblem, send } from './send.ts';
+import { type ProviderProblem, type SendOptions, send } from './send.ts';
 import { targetGroupsOf } from './target-groups.ts';
 
 /** Stores limit what one user runs at a time, Log Analytics to five. */
@@ -18,9 +18,9 @@ type Side = 'requests' | 'failures' | 'values';
 export type Point = Pick<Row, 'pod' | 'at' | 'isProvisional'> & { readonly value: number };
 export type Sides = Readonly<Record<Side, readonly Point[]>>;
 
-export interface Looked {
+export interface Polled {
   readonly query: BoundQuery;
-  readonly answer: Result<Sides, StoreProblem>;
+  readonly answer: Result<Sides, ProviderProblem>;
 }
 
 export interface Span {
@@ -28,12 +28,12 @@ export interface Span {
   readonly to: Ms;
 }
 
-interface Part extends StoreQuery {
+interface Part extends ProviderQuery {
   readonly written: string;
   readonly side: Side;
 }
 
-const invalid = (message: string): Result<never, StoreProblem> =>
+const invalid = (message: string): Result<never, ProviderProblem> =>
   problem({ code: 'metric-invalid', message, retryAfterMs: null });
 
 const textsOf = (query: BoundQuery): readonly (readonly [Side, string])[] => {
@@ -50,9 +50,9 @@ const partsOf = async (
   { vendor, spec, cluster }: SendOptions,
   query: BoundQuery,
   signal: AbortSignal,
-): Promise<Result<readonly Part[], StoreProblem>> => {
+): Promise<Result<readonly Part[], ProviderProblem>> => {
   const { store } = query;
-  if (store === undefined || !isSameStore(store, spec))
+  if (store === undefined || !isSameProvider(store, spec))
     return invalid('the rollout began with another `store`, `bucket` or `delay`; give those of its release');
   const hasGroup = (text: string): boolean => placeholdersIn(text).some(({ name }) => name === TARGET_GROUP);
   const texts = textsOf(query);
@@ -76,10 +76,10 @@ const partsOf = async (
   return ok(parts);
 };
 
-type Answers = ReadonlyMap<Part, Result<readonly Point[], StoreProblem>>;
+type Answers = ReadonlyMap<Part, Result<readonly Point[], ProviderProblem>>;
 
 /** Requests without their failures would be a pass: a query has all of its parts, or no answer. */
-const sidesOf = (parts: readonly Part[], answers: Answers): Looked['answer'] => {
+const sidesOf = (parts: readonly Part[], answers: Answers): Polled['answer'] => {
   const sides: Record<Side, readonly Point[]> = { requests: [], failures: [], values: [] };
   for (const part of parts) {
     const answer = answers.get(part) ?? invalid('it was not asked');
@@ -97,7 +97,7 @@ export const look = async (
   queries: readonly BoundQuery[],
   span: Span,
   signal: AbortSignal,
-): Promise<readonly Looked[]> => {
+): Promise<readonly Polled[]> => {
   const { bucketMs, settings, address } = options.spec;
   const from = Math.max(span.from, span.to - MOST_BUCKETS * bucketMs);
   const question = { from, to: span.to, bucketMs, settings, isProxied: address.kind === 'service' };

@@ -1,8 +1,8 @@
 import { bucketStart } from '../../rollout/model/buckets.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Looked, Point, Sides } from './poll.ts';
-import type { StoreProblem } from './send.ts';
+import type { Point, Polled, Sides } from './poll.ts';
+import type { ProviderProblem } from './send.ts';
 import { seriesOf, type Totals, withAnswer } from './totals.ts';
 
 export const emptyOf = ({ metric, arm }: BoundQuery): Sample => ({ metric, arm, kind: 'no-data', why: 'empty' });
@@ -10,7 +10,7 @@ export const emptyOf = ({ metric, arm }: BoundQuery): Sample => ({ metric, arm, 
 /** Without the time to come back: the source keeps it itself, and other sources are not to wait with it. */
 export const errorOf = (
   { metric, arm }: BoundQuery,
-  { code, message }: Pick<StoreProblem, 'code' | 'message'>,
+  { code, message }: Pick<ProviderProblem, 'code' | 'message'>,
 ): Sample => ({
   metric,
   arm,
@@ -51,7 +51,7 @@ export interface Told {
 }
 
 /** An answer as a sample, going on from the totals so far. */
-export const toldBy = ({ query, answer }: Looked, before: Totals, bucketMs: Ms): Told => {
+export const toldBy = ({ query, answer }: Polled, before: Totals, bucketMs: Ms): Told => {
   if (!answer.ok) return { sample: errorOf(query, answer.problem), totals: before };
   if (query.kind === 'measured') return { sample: newestValue(query, answer.value.values, bucketMs), totals: before };
   const totals = withAnswer(before, settled(answer.value, bucketMs), bucketMs);

@@ -1,7 +1,7 @@
 import type { Cluster } from '../../ports/cluster.ts';
-import type { CountStore, Refusal, Row, StoreQuestion, StoreRequest } from '../../ports/count-provider.ts';
+import type { CountProvider, ProviderQueryRange, ProviderRequest, Refusal, Row } from '../../ports/count-provider.ts';
 import type { Http, HttpAnswer } from '../../ports/http.ts';
-import type { StoreSpec } from '../../rollout/model/providers-spec.ts';
+import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { wordsOf } from '../prometheus/error-text.ts';
 import { baseOf, redactorOf } from '../prometheus/query.ts';
@@ -11,22 +11,22 @@ import type { QueryProblem } from '../prometheus/response.ts';
 const TIMEOUT_MS: Ms = 9_500;
 
 export interface SendOptions {
-  readonly vendor: CountStore;
-  readonly spec: StoreSpec;
+  readonly vendor: CountProvider;
+  readonly spec: ProviderSpec;
   readonly http: Http;
   readonly cluster: Pick<Cluster, 'proxy' | 'list'>;
 }
 
-export interface StoreProblem extends Omit<QueryProblem, 'code'> {
+export interface ProviderProblem extends Omit<QueryProblem, 'code'> {
   readonly code: QueryProblem['code'] | 'metric-not-found';
 }
 
-export type Rows = Result<readonly Row[], StoreProblem>;
+export type Rows = Result<readonly Row[], ProviderProblem>;
 
-export const trouble = (code: StoreProblem['code'], message: string, retryAfterMs: Ms | null = null): Rows =>
+export const trouble = (code: ProviderProblem['code'], message: string, retryAfterMs: Ms | null = null): Rows =>
   problem({ code, message, retryAfterMs });
 
-const REFUSALS: Readonly<Record<Refusal['kind'], readonly [code: StoreProblem['code'], state: string]>> = {
+const REFUSALS: Readonly<Record<Refusal['kind'], readonly [code: ProviderProblem['code'], state: string]>> = {
   partial: ['metrics-unreachable', 'answered only in part'],
   invalid: ['metric-invalid', 'cannot answer the query'],
   'not-found': ['metric-not-found', 'does not know the metric'],
@@ -34,11 +34,15 @@ const REFUSALS: Readonly<Record<Refusal['kind'], readonly [code: StoreProblem['c
   limited: ['metrics-unreachable', 'is asked too often'],
 };
 
-const refusal = ({ title }: CountStore, kind: Refusal['kind'], detail: string, retryAfterMs: Ms | null = null): Rows =>
-  trouble(REFUSALS[kind][0], `${title} ${REFUSALS[kind][1]}${detail}`, retryAfterMs);
+const refusal = (
+  { title }: CountProvider,
+  kind: Refusal['kind'],
+  detail: string,
+  retryAfterMs: Ms | null = null,
+): Rows => trouble(REFUSALS[kind][0], `${title} ${REFUSALS[kind][1]}${detail}`, retryAfterMs);
 
 /** One request. Never rejects; what the store says is cut, on one line and without secrets. */
-export const send = async (options: SendOptions, question: StoreQuestion, signal: AbortSignal): Promise<Rows> => {
+export const send = async (options: SendOptions, question: ProviderQueryRange, signal: AbortSignal): Promise<Rows> => {
   const { vendor, spec } = options;
   const redact = redactorOf(spec);
   const answer = await deliver(options, vendor.ask(question), signal);
@@ -64,10 +68,10 @@ export const send = async (options: SendOptions, question: StoreQuestion, signal
 
 /** A row that belongs to no query or no time might be the failures: the whole answer is then none. */
 const readSafely = (
-  vendor: CountStore,
+  vendor: CountProvider,
   body: string,
-  question: StoreQuestion,
-): ReturnType<CountStore['read']> | null => {
+  question: ProviderQueryRange,
+): ReturnType<CountProvider['read']> | null => {
   const isPlaced = ({ query, at }: Row): boolean => question.queries[query] !== undefined && Number.isFinite(at);
   try {
     const read = vendor.read(body, question);
@@ -84,7 +88,7 @@ const reasonIn = (body: string): string => {
   return wordsOf(found ?? innermost ?? body) ?? '';
 };
 
-const refused = (vendor: CountStore, answer: HttpAnswer & { readonly kind: 'answer' }, detail: string): Rows => {
+const refused = (vendor: CountProvider, answer: HttpAnswer & { readonly kind: 'answer' }, detail: string): Rows => {
   const { status, body, retryAfterMs } = answer;
   // AWS says both with a 400.
   const type = /"__type"\s*:\s*"([^"]*)"/.exec(body)?.[1] ?? '';
@@ -105,7 +109,7 @@ const joined = (base: string, path: string): string => {
 
 const deliver = async (
   { spec: { address, headers: given, ca }, http, cluster }: SendOptions,
-  { path, parameters = [], headers: own = [], body }: StoreRequest,
+  { path, parameters = [], headers: own = [], body }: ProviderRequest,
   signal: AbortSignal,
 ): Promise<HttpAnswer> => {
   const url = baseOf(address);

@@ -1,11 +1,11 @@
 import type { Clock } from '../../ports/clock.ts';
-import type { MetricSource, SourceCheck } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
 import { trustedUntil } from '../../rollout/model/buckets.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
-import { type Looked, look } from './poll.ts';
+import { look, type Polled } from './poll.ts';
 import { emptyOf, errorOf, type Told, toldBy } from './samples.ts';
-import type { SendOptions, StoreProblem } from './send.ts';
+import type { ProviderProblem, SendOptions } from './send.ts';
 import { NO_TOTALS } from './totals.ts';
 import { findingsOf } from './validate.ts';
 
@@ -16,7 +16,7 @@ const CHECKED_MS: Ms = 15 * 60_000;
 export type StoreOptions = SendOptions & { readonly clock: Pick<Clock, 'now'> };
 
 /** A store of counts by time bucket as a source of running totals. */
-export const createStoreSource = (options: StoreOptions): MetricSource => ({
+export const createVendorProvider = (options: StoreOptions): MetricsProvider => ({
   check: (queries, signal) => check(options, queries, signal),
   sample: sampler(options),
   history: async (queries, from, to, signal) => {
@@ -28,7 +28,7 @@ export const createStoreSource = (options: StoreOptions): MetricSource => ({
   },
 });
 
-const isInvalid = ({ answer }: Looked): boolean => !answer.ok && answer.problem.code !== 'metrics-unreachable';
+const isInvalid = ({ answer }: Polled): boolean => !answer.ok && answer.problem.code !== 'metrics-unreachable';
 
 const check = async (
   options: StoreOptions,
@@ -38,7 +38,7 @@ const check = async (
   const { spec, clock } = options;
   const span = { from: trustedUntil(spec, clock.now() - CHECKED_MS), to: trustedUntil(spec, clock.now()) };
   const together = await look(options, queries, span, signal);
-  const looked: Looked[] = [];
+  const looked: Polled[] = [];
   // One wrong query spoils a request for all: only alone does each tell whether it is the one.
   for (const one of together)
     looked.push(...(isInvalid(one) && queries.length > 1 ? await look(options, [one.query], span, signal) : [one]));
@@ -55,10 +55,10 @@ const keyOf = ({ metric, arm, store }: BoundQuery): string =>
 const isRaw = (query: BoundQuery): boolean => query.kind === 'measured' && (query.counters ?? query.points) === true;
 
 /** However often it is called, the store is asked once for each bucket, and not while it has asked for peace. */
-const sampler = (options: StoreOptions): MetricSource['sample'] => {
+const sampler = (options: StoreOptions): MetricsProvider['sample'] => {
   const { spec } = options;
   const known = new Map<string, Told & { readonly askedFor: Ms }>();
-  let peace: (StoreProblem & { readonly until: Ms }) | null = null;
+  let peace: (ProviderProblem & { readonly until: Ms }) | null = null;
   return async (queries, since, now, signal): Promise<readonly Sample[]> => {
     const waiting = peace;
     if (waiting !== null && now < waiting.until) return queries.map((query) => errorOf(query, waiting));

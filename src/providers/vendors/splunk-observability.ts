@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { CountStore } from '../../ports/count-provider.ts';
+import type { CountProvider } from '../../ports/count-provider.ts';
 import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { indexOf, invalid, labelOf, partial, podSetting, tooCoarse } from './parts.ts';
@@ -19,7 +19,7 @@ const QUOTES = `"'`;
 const COUNTS = /\brollup\s*=\s*["'](?:sum|delta)["']|^histogram\(.*\.count\(/s;
 const ROLLUPS = "give `data(…)` `rollup='sum'`, or `rollup='delta'` for a cumulative counter";
 
-export const splunkObservability: CountStore = {
+export const splunkObservability: CountProvider = {
   name: 'splunk-observability',
   title: 'Splunk Observability',
   bucketMs: 60_000,

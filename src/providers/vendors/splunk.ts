@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { CountStore, StoreQuestion } from '../../ports/count-provider.ts';
+import type { CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
 import { outsideQuotes } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { asItIs, invalid, partial, podSetting } from './parts.ts';
@@ -22,7 +22,7 @@ const STATS = /\|\s*stats\s+\w+(?:\([\w.]+\))?$/i;
 /** Others send mail, write and delete, and a pull request can change a query. Macros and subsearches could hide them. */
 const NOT_ONLY_READING = /[`[\]"\\]|\|(?!\s*(?:search|where|regex|rex|eval|spath|fields|rename)\s|\s*spath$)/i;
 
-const search = ({ queries, bucketMs, settings: { pod } }: StoreQuestion): string => {
+const search = ({ queries, bucketMs, settings: { pod } }: ProviderQueryRange): string => {
   const bucket = `eval cr_at=floor(_time/${bucketMs / 1000})*${bucketMs / 1000}`;
   const all = queries.map(
     ({ text }, index) => `search ${text.replace(/^search\s+/i, '').replace(STATS, '')} | eval cr_query=${index}`,
@@ -34,7 +34,7 @@ const search = ({ queries, bucketMs, settings: { pod } }: StoreQuestion): string
   return `${events} | ${bucket}${named} | stats count as cr_value by cr_query cr_at${by}`;
 };
 
-export const splunk: CountStore = {
+export const splunk: CountProvider = {
   name: 'splunk',
   title: 'Splunk',
   // Each look is a search job, of which a user may run few.

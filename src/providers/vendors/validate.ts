@@ -1,7 +1,7 @@
 import type { Finding } from '../../rollout/model/reason.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Looked, Sides, Span } from './poll.ts';
+import type { Polled, Sides, Span } from './poll.ts';
 import { toldBy } from './samples.ts';
 import type { SendOptions } from './send.ts';
 import { NO_TOTALS, sumsByBucket } from './totals.ts';
@@ -14,7 +14,7 @@ const RISING_BUCKETS = 10;
 const BUSY = 20;
 
 /** What stable's last minutes say about one query. */
-export const findingsOf = ({ vendor, spec }: SendOptions, looked: Looked, span: Span): readonly Finding[] => {
+export const findingsOf = ({ vendor, spec }: SendOptions, looked: Polled, span: Span): readonly Finding[] => {
   const { query, answer } = looked;
   const where = `metric "${query.metric}"`;
   const error = (code: Finding['code'], [message, advice]: Said): Finding => ({

@@ -1,9 +1,9 @@
-import type { MetricSource } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import { errorOf } from './samples.ts';
 
 /** For a job that goes on with a rollout, and was given less than its release. */
-const absent = (inputs: string): MetricSource => {
+const absent = (inputs: string): MetricsProvider => {
   const lack = { code: 'metrics-unreachable', message: `it needs ${inputs}, which this job was not given` } as const;
   const answer = async (queries: readonly BoundQuery[]): Promise<readonly Sample[]> =>
     queries.map((query) => errorOf(query, lack));
@@ -24,7 +24,7 @@ const absent = (inputs: string): MetricSource => {
 };
 
 /** Queries in a store's language go to it, and to nobody else; all others to the rest. */
-export const withStore = (rest: MetricSource | null, store: MetricSource | null): MetricSource | null => {
+export const withVendor = (rest: MetricsProvider | null, store: MetricsProvider | null): MetricsProvider | null => {
   if (rest === null && store === null) return null;
   const [others, own] = [rest ?? absent('`prometheus` or `scrape`'), store ?? absent('`store`')];
   const split = (queries: readonly BoundQuery[]): readonly [readonly BoundQuery[], readonly BoundQuery[]] => [
@@ -32,7 +32,7 @@ export const withStore = (rest: MetricSource | null, store: MetricSource | null)
     queries.filter((query) => query.store !== undefined),
   ];
   const both =
-    (verb: 'sample' | 'history'): MetricSource['sample'] =>
+    (verb: 'sample' | 'history'): MetricsProvider['sample'] =>
     async (queries, ...when) => {
       const [theirs, its] = split(queries);
       if (its.length === 0) return others[verb](theirs, ...when);

@@ -1,6 +1,6 @@
 import type { Permission } from '../../kube/objects/objects.ts';
 import { serviceProxyPermission } from '../../kube/objects/rbac.ts';
-import type { MetricSource, SourceCheck } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
 import { serviceAddress, wholeUrl } from '../../rollout/model/endpoint.ts';
 import { bindUrl } from '../../rollout/model/endpoint-placeholders.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
@@ -23,10 +23,10 @@ const joined = (rest: SourceCheck, own: SourceCheck): SourceCheck => {
 };
 
 /** Metrics that say themselves where they are read go there, and all others to the rest. */
-export const withEndpoints = (rest: MetricSource | null, options: EndpointOptions): MetricSource => {
+export const withEndpoints = (rest: MetricsProvider | null, options: EndpointOptions): MetricsProvider => {
   const own = createEndpoints(options);
   const both =
-    (verb: 'sample' | 'history'): MetricSource['sample'] =>
+    (verb: 'sample' | 'history'): MetricsProvider['sample'] =>
     async (queries, ...when) => {
       if (!queries.some(isOwn)) return rest?.[verb](queries, ...when) ?? [];
       const theirs = queries.every(isOwn) ? [] : (rest?.[verb](othersOf(queries), ...when) ?? []);

@@ -1,5 +1,5 @@
 import type { Clock } from '../../ports/clock.ts';
-import type { MetricSource, SourceCheck } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import { type Ms, problem } from '../../util/units.ts';
@@ -18,11 +18,16 @@ const EXTERNAL_LATE_MS: Ms = 15_000;
 const FURTHER_LOOKS = 4;
 
 type Read = readonly [BoundQuery, Reading];
-type Look = (queries: readonly BoundQuery[], at: Ms, counts: Counts, signal: AbortSignal) => Promise<readonly Read[]>;
+type PollResult = (
+  queries: readonly BoundQuery[],
+  at: Ms,
+  counts: Counts,
+  signal: AbortSignal,
+) => Promise<readonly Read[]>;
 
 /** One request for each address, however many metrics and arms read it. */
 const looking =
-  (options: EndpointOptions): Look =>
+  (options: EndpointOptions): PollResult =>
   (queries, at, counts, signal) => {
     const pages = new Map<string, Promise<Page>>();
     const read = async (query: BoundQuery): Promise<Reading> => {
@@ -61,7 +66,7 @@ const lateOf = ([query, reading]: Read, now: Ms): Ms => {
 };
 
 const check = async (
-  look: Look,
+  look: PollResult,
   queries: readonly BoundQuery[],
   now: Ms,
   signal: AbortSignal,
@@ -85,7 +90,7 @@ const check = async (
 };
 
 /** Web endpoints and the External Metrics API: they tell what is now, and remember nothing. */
-export const createEndpoints = (options: EndpointOptions): MetricSource => {
+export const createEndpoints = (options: EndpointOptions): MetricsProvider => {
   const look = looking(options);
   const counts: Counts = new Map();
   return {

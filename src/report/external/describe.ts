@@ -4,7 +4,7 @@ import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 
 /** What the engine does, as a clause that names it. */
-export const standingText = ({ plan, followed, paused }: Rollout): string => {
+export const releaseStatusText = ({ plan, followed, paused }: Rollout): string => {
   const { phase, weight, wait, doing } = followed?.standing ?? UNNOTICED;
   const does = {
     unnoticed: 'has not taken it up yet',
@@ -34,7 +34,7 @@ type Line = Pick<Entry, 'level' | 'text'>;
 
 const factsOf = (rollout: Rollout): readonly Line[] => [
   ...(rollout.reason === null ? [] : [{ level: 'info', text: rollout.reason.text } as const]),
-  { level: 'info', text: standingText(rollout) },
+  { level: 'info', text: releaseStatusText(rollout) },
   ...rollout.warnings.map((text): Line => ({ level: 'warning', text })),
 ];
 

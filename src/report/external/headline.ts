@@ -3,7 +3,7 @@ import { formatDuration, formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import { type Inline, prose, say } from '../inline.ts';
 import { currentStep, deploymentIn, elapsed, versions, wasAborted } from '../subject.ts';
-import { standingText } from './describe.ts';
+import { releaseStatusText } from './describe.ts';
 
 /** Of an end that no job saw, neither the weight nor the time is known. */
 const endedAt = (rollout: Rollout, now: Ms): string => {
@@ -21,7 +21,7 @@ export const followedLine = (rollout: Rollout, now: Ms, ofOurs: Inline): Inline 
   const isOurs = plan.metrics.some((one) => reason?.text.startsWith(`${one.name}: `));
   const why = isOurs || reason === null ? ofOurs : say`: ${prose(reason.text.replace(/\.$/, ''))}`;
   const count = followed?.standing.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
-  const does = say`${prose(standingText(rollout))}${count}`;
+  const does = say`${prose(releaseStatusText(rollout))}${count}`;
   switch (rollout.phase) {
     case 'promoted':
       return say`🟢 ${name}: ${to} promoted by ${title}${followed?.wasWatched === true ? ` · ${formatDuration(elapsed(rollout, now))}` : ''}`;

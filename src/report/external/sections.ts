@@ -1,7 +1,7 @@
 import { markdownTable } from 'markdown-table';
 import { nextStepAfter } from '../../findings/advice-by-reason.ts';
 import { groupOf, refText } from '../../kube/objects/objects.ts';
-import type { EngineCheck, PlannedEngine } from '../../rollout/model/external.ts';
+import type { ControllerCheck, PlannedController } from '../../rollout/model/external.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
@@ -17,7 +17,7 @@ import { versions } from '../subject.ts';
 import { stepTable } from '../table.ts';
 
 const MOST_CHECKS = 30;
-const SIGNS: Readonly<Record<EngineCheck['verdict'], string>> = {
+const SIGNS: Readonly<Record<ControllerCheck['verdict'], string>> = {
   pass: '✅',
   pending: '⚪',
   held: '⏸️',
@@ -25,7 +25,7 @@ const SIGNS: Readonly<Record<EngineCheck['verdict'], string>> = {
   ignored: '⏭️',
 };
 
-const checkTable = (checks: readonly EngineCheck[], title: string): string | null => {
+const checkTable = (checks: readonly ControllerCheck[], title: string): string | null => {
   const rows = checks
     .slice(0, MOST_CHECKS)
     .map(({ verdict, name, explanation }) => [say`${SIGNS[verdict]}`, code(name), prose(explanation)]);
@@ -38,7 +38,7 @@ const checkTable = (checks: readonly EngineCheck[], title: string): string | nul
 };
 
 /** Who does what. */
-export const engineLine = ({ metrics }: Plan, { title, object }: PlannedEngine): Inline => {
+export const controllerLine = ({ metrics }: Plan, { title, object }: PlannedController): Inline => {
   const ours =
     metrics.length === 0
       ? say``
@@ -63,7 +63,7 @@ const rolledBack = (rollout: Rollout, title: string): readonly (Inline | null)[]
   ];
 };
 
-const story = (rollout: Rollout, { title }: PlannedEngine): readonly (Inline | null)[] => {
+const story = (rollout: Rollout, { title }: PlannedController): readonly (Inline | null)[] => {
   const { weight = null, phase, doing = null } = rollout.followed?.standing ?? {};
   switch (rollout.phase) {
     case 'rolled-back':
@@ -98,7 +98,7 @@ const unwatchedLine = ({ unwatched: [gap], followed, phase }: Rollout, now: Ms):
 };
 
 /** Only what the engine would do now. */
-const commandLine = (rollout: Rollout, { object }: PlannedEngine): string | null => {
+const commandLine = (rollout: Rollout, { object }: PlannedController): string | null => {
   const [first, ...others] = rollout.phase === 'rolling-back' ? [] : (rollout.followed?.commands ?? []).toReversed();
   if (first === undefined) return null;
   const { rolloutId } = rollout.plan.target;
@@ -124,8 +124,8 @@ const withoutJob = (rollout: Rollout): Rollout => ({
 });
 
 /** What is always seen of a release that an engine carries out. */
-export const followedSections = (rollout: Rollout, engine: PlannedEngine, now: Ms): readonly (Section | null)[] => {
-  const lines = [...story(rollout, engine), unwatchedLine(rollout, now), engineLine(rollout.plan, engine)];
+export const followedSections = (rollout: Rollout, engine: PlannedController, now: Ms): readonly (Section | null)[] => {
+  const lines = [...story(rollout, engine), unwatchedLine(rollout, now), controllerLine(rollout.plan, engine)];
   const shown: Rollout = rollout.phase === 'left' ? withoutJob(rollout) : rollout;
   const hasSteps = rollout.plan.steps.length > 0 && (rollout.steps.length > 0 || rollout.phase !== 'rolled-back');
   return [

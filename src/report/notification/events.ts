@@ -1,5 +1,5 @@
 import { waitsForApproval } from '../../rollout/machine/waiting.ts';
-import type { Moment } from '../../rollout/model/notification.ts';
+import type { ReleaseEvent } from '../../rollout/model/notification.ts';
 import type { FirstRelease } from '../../rollout/model/outcome.ts';
 import type { Run } from '../../rollout/model/plan.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
@@ -8,7 +8,7 @@ import type { Ms } from '../../util/units.ts';
 import { type Inline, say, toPlain } from '../inline.ts';
 import { besideText, deploymentIn, versions, wasAborted } from '../subject.ts';
 
-const started = (at: Ms, line: Inline): Moment => ({
+const started = (at: Ms, line: Inline): ReleaseEvent => ({
   key: 'started',
   kind: 'started',
   at,
@@ -16,7 +16,7 @@ const started = (at: Ms, line: Inline): Moment => ({
   calls: false,
 });
 
-const ended = (kind: Moment['kind'], at: Ms, text: string): Moment => ({
+const ended = (kind: ReleaseEvent['kind'], at: Ms, text: string): ReleaseEvent => ({
   key: kind,
   kind,
   at,
@@ -24,11 +24,11 @@ const ended = (kind: Moment['kind'], at: Ms, text: string): Moment => ({
   calls: kind !== 'promoted',
 });
 
-export const firstMoments = (
+export const firstReleaseEvents = (
   { times, subject, status }: FirstRelease,
   run: Run,
   headline: string,
-): readonly Moment[] =>
+): readonly ReleaseEvent[] =>
   times === null || status === 'planned'
     ? []
     : [
@@ -36,11 +36,11 @@ export const firstMoments = (
         ended(status, times.finishedAt, headline),
       ];
 
-export const rolloutMoments = (rollout: Rollout, headline: string, now: Ms): readonly Moment[] => {
+export const rolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly ReleaseEvent[] => {
   const { plan } = rollout;
   const name = deploymentIn(plan.target.deployment, plan.run.cluster);
   const { from, to } = versions(plan);
-  const steps = rollout.steps.flatMap(({ weight, verifiedAt: at }, index): readonly Moment[] => {
+  const steps = rollout.steps.flatMap(({ weight, verifiedAt: at }, index): readonly ReleaseEvent[] => {
     const step = { number: index + 1, weight: weight / 100 };
     const share = say`${formatWeight(weight)} of traffic on ${to}${besideText(plan.steps[index] ?? {})}`;
     const text = toPlain(say`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);
@@ -54,8 +54,8 @@ export const rolloutMoments = (rollout: Rollout, headline: string, now: Ms): rea
 };
 
 /** An engine does not say since when it waits: each job would find another time. */
-const followedWaits = ({ waits, step, asked }: Rollout, text: string): readonly Moment[] =>
-  waits.flatMap((wait): readonly Moment[] => {
+const followedWaits = ({ waits, step, asked }: Rollout, text: string): readonly ReleaseEvent[] =>
+  waits.flatMap((wait): readonly ReleaseEvent[] => {
     if (wait.kind !== 'approval' && wait.kind !== 'paused') return [];
     const calls = wait.kind === 'approval';
     const pauses = calls ? '' : `-${asked.filter(({ name }) => name === 'pause').length}`;
@@ -63,7 +63,7 @@ const followedWaits = ({ waits, step, asked }: Rollout, text: string): readonly 
   });
 
 /** How it ended, or whom it waits for. */
-const standing = (rollout: Rollout, text: string, now: Ms): readonly Moment[] => {
+const standing = (rollout: Rollout, text: string, now: Ms): readonly ReleaseEvent[] => {
   const { phase, reason, paused, approval } = rollout;
   const at = rollout.finishedAt ?? now;
   if (phase === 'promoted') return [ended(phase, at, text)];
@@ -73,7 +73,7 @@ const standing = (rollout: Rollout, text: string, now: Ms): readonly Moment[] =>
   if (phase === 'halted') return [{ ...ended(phase, at, text), key: `halted-${rollout.asked.length}` }];
   if (rollout.followed !== undefined) return followedWaits(rollout, text);
   const waitsFor = (kind: string): boolean => phase === 'left' || rollout.waits.some((wait) => wait.kind === kind);
-  const moments: Moment[] = [];
+  const moments: ReleaseEvent[] = [];
   if (paused !== null && waitsFor('paused')) {
     // After `until` the workflow goes on, and who said `pause` knows of it. After a cancel nobody comes.
     const calls = reason?.code === 'cancelled';

@@ -1,5 +1,5 @@
 import { isTerminal } from '../../rollout/machine/stage.ts';
-import { type Bulletin, type Facts, type Moment, plainLine } from '../../rollout/model/notification.ts';
+import { type Facts, type Notification, plainLine, type ReleaseEvent } from '../../rollout/model/notification.ts';
 import type { Outcome } from '../../rollout/model/outcome.ts';
 import type { Run } from '../../rollout/model/plan.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
@@ -9,11 +9,11 @@ import { safeUrl } from '../escape.ts';
 import { finalWeight, resultOf } from '../result.ts';
 import type { Situation } from '../subject.ts';
 import { shownOf } from './blocks.ts';
-import { firstMoments, rolloutMoments } from './events.ts';
+import { firstReleaseEvents, rolloutEvents } from './events.ts';
 
 /** null: no release was begun, so nobody outside has anything to know. `run`: this one, for what does not know its own. */
-export const bulletinOf = (situation: Situation, run: Run, now: Ms): Bulletin | null => {
-  const made = (facts: Facts, moments: (headline: string) => readonly Moment[]): Bulletin => {
+export const notificationOf = (situation: Situation, run: Run, now: Ms): Notification | null => {
+  const made = (facts: Facts, moments: (headline: string) => readonly ReleaseEvent[]): Notification => {
     // Logs of pods stay where the repository's own rights guard them.
     const extras = { now, journal: [], pods: [], podLines: false, cluster: facts.cluster };
     const shown = shownOf(renderComment(situation, extras));
@@ -25,10 +25,10 @@ export const bulletinOf = (situation: Situation, run: Run, now: Ms): Bulletin | 
       // It may still end with nothing touched, and its message would stay open for ever.
       if (situation.rollout.followed?.standing.phase === 'unnoticed' && situation.rollout.finishedAt === null)
         return null;
-      return made(rolloutFacts(situation.rollout), (headline) => rolloutMoments(situation.rollout, headline, now));
+      return made(rolloutFacts(situation.rollout), (headline) => rolloutEvents(situation.rollout, headline, now));
     case 'first-release':
       if (situation.times === null) return null;
-      return made(factsOf(situation, run), (headline) => firstMoments(situation, run, headline));
+      return made(factsOf(situation, run), (headline) => firstReleaseEvents(situation, run, headline));
     default:
       return null;
   }

@@ -1,12 +1,12 @@
-import type { Activity, Stretch } from '../../rollout/model/notification.ts';
+import type { Activity, TimelineSpan } from '../../rollout/model/notification.ts';
 import type { Phase, Rollout, Wait } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
 /** Where the time of a release went, as far as one job saw it. */
 export interface Timeline {
-  readonly open: readonly Omit<Stretch, 'to'>[];
-  readonly over: readonly Stretch[];
+  readonly open: readonly Omit<TimelineSpan, 'to'>[];
+  readonly over: readonly TimelineSpan[];
 }
 
 const PHASES: Readonly<Partial<Record<Phase, string>>> = {

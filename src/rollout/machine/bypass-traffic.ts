@@ -65,7 +65,7 @@ export const foldOutside = (rollout: Rollout, samples: readonly Sample[], now: M
 };
 
 /** With a weight that was held: stable had more of the requests than the weight leaves it, beyond chance. */
-const besideWeight = (
+const bypassRate = (
   plan: Plan,
   { weight, observedShare, metrics, startedAt, verifiedAt, endedAt }: StepRecord,
 ): number => {
@@ -93,7 +93,7 @@ export const outsideOf = ({ plan, outside, steps }: Rollout): Outside | null => 
       ? null
       : { perSecond: outside.requests / (outside.ms / 1000), at: ALL_TRAFFIC };
   const last = steps.findLast(({ verdict }) => verdict === 'passed');
-  const perSecond = last === undefined ? 0 : besideWeight(plan, last);
+  const perSecond = last === undefined ? 0 : bypassRate(plan, last);
   return last === undefined || perSecond === 0 ? null : { perSecond, at: last.weight };
 };
 

@@ -8,7 +8,7 @@ import { isCleaning } from './phases/cleaning.ts';
 import { currentStep } from './phases/progressing.ts';
 import { isKeeping } from './phases/promoting.ts';
 import { enterNamed, enterPhase } from './stage.ts';
-import { wasJudged } from './step-gate.ts';
+import { wasAnalysed } from './step-gate.ts';
 import { refreshRecord } from './steps.ts';
 import { fail, onlySent } from './transitions.ts';
 import { approvalOver, holdOver, waitsForApproval } from './waiting.ts';
@@ -120,7 +120,7 @@ const promote = (rollout: Rollout, now: Ms): Rollout => {
     const mended = { ...rollout, reason: null, metrics: rollout.metrics.map(withoutEvidence) };
     return enterNamed(onlySent(mended), 'update-stable', now);
   }
-  if (rollout.phase !== 'progressing' || !wasJudged(rollout)) return rollout;
+  if (rollout.phase !== 'progressing' || !wasAnalysed(rollout)) return rollout;
   return skipRest(rollout, now);
 };
 

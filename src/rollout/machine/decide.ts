@@ -9,12 +9,12 @@ import { failoverNow, isFailover } from './phases/failover.ts';
 import { isDeployedByUser, leavesAtPromotion, needsCapacity } from './phases/in-place.ts';
 import { currentStep, stepReplicas } from './phases/progressing.ts';
 import { isKeeping, isReturning, silentMetric } from './phases/promoting.ts';
-import { freshLook, splitsRequests } from './phases/rule.ts';
+import { freshObservation, splitsRequests } from './phases/rule.ts';
 import { isReadingStable, readStable } from './read-stable.ts';
 import { record } from './record.ts';
 import { heldText, pairText } from './restore-hints.ts';
 import { enterNamed, enterPhase, enterStage, isTerminal, nextRule, ruleOf } from './stage.ts';
-import { bakeWaits, clockStands, isSuspected, isUnmet, lookedSince, suspicions } from './step-gate.ts';
+import { bakeWaits, clockStands, isSuspected, isUnmet, polledSince, suspicions } from './step-gate.ts';
 import { refreshRecord } from './steps.ts';
 import { withUncompared } from './tag-drift.ts';
 import { cancel, end, fail, failOver, leave } from './transitions.ts';
@@ -121,7 +121,7 @@ const advance = (rollout: Rollout, now: Ms): Rollout => {
   if (isChecked(rollout, now)) return stand(rollout, now);
   if (rule.waitingFor(rollout, now) !== null || isHeldUp(rollout)) return rollout;
   if (rollout.paused === null || !raisesNext(rollout)) return nextStage(rollout, now);
-  return rollout.stage.name === 'all-traffic' && !lookedSince(rollout, now) ? rollout : stand(rollout, now);
+  return rollout.stage.name === 'all-traffic' && !polledSince(rollout, now) ? rollout : stand(rollout, now);
 };
 
 /** Back to what was waited for. A halted rollout that a sweep opened only for this halts again. */
@@ -154,14 +154,14 @@ type Reason = NonNullable<Rollout['reason']>;
 const isOutgrown = (rollout: Rollout): boolean =>
   rollout.stage.name === 'bake' &&
   splitsRequests(rollout) &&
-  freshLook(rollout)?.canary != null &&
+  freshObservation(rollout)?.canary != null &&
   (rollout.observation?.canary?.replicas ?? 0) < stepReplicas(rollout);
 
 /** A write whose answer was lost can land after the route was put back: a look before the Service goes shows it. */
 const cameBack = (rollout: Rollout): boolean =>
   ['remove-canary', 'give-back', 'remove-service'].includes(rollout.stage.name) &&
   splitsRequests(rollout) &&
-  freshLook(rollout)?.restored === false &&
+  freshObservation(rollout)?.restored === false &&
   !rollout.warnings.includes(CAME_BACK);
 
 /** Once: whoever writes it again and again must not keep the rollout from ending. */
@@ -187,7 +187,7 @@ const stand = (rollout: Rollout, now: Ms): Rollout =>
 
 /** A weight that stands is judged once more, whatever is left of its time. */
 const isChecked = (rollout: Rollout, now: Ms): boolean =>
-  rollout.checks && rollout.paused !== null && rollout.stage.name === 'bake' && lookedSince(rollout, now);
+  rollout.checks && rollout.paused !== null && rollout.stage.name === 'bake' && polledSince(rollout, now);
 
 const pausedReason = (by: string): Reason => ({ code: 'paused', text: `it is still paused (${by})`, metric: null });
 

@@ -8,7 +8,7 @@ import { waitsForApproval } from './waiting.ts';
 type Say = (rollout: Rollout, text: string, level?: Entry['level']) => Entry;
 
 /** What commands, pauses, approvals and workflows have to say, in sentences. Pure. */
-export const steeringOf = (before: Rollout, event: Event, after: Rollout, say: Say): readonly Entry[] => [
+export const commandEntries = (before: Rollout, event: Event, after: Rollout, say: Say): readonly Entry[] => [
   ...(event.kind === 'commanded' ? answered(before, event.command, after, say) : []),
   ...approvalOf(before, after, say),
   ...workflowsOf(before, after, say),

@@ -3,7 +3,7 @@ import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } 
 import type { Arm, Ms } from '../../util/units.ts';
 import type { Entry } from '../model/journal.ts';
 import type { Event, MetricState, Rollout, StageName } from '../model/rollout.ts';
-import { steeringOf } from './describe-commands.ts';
+import { commandEntries } from './describe-commands.ts';
 import { podTroubleOf } from './describe-pods.ts';
 import { drainWasSeen } from './drain.ts';
 import { isCleaning } from './phases/cleaning.ts';
@@ -17,7 +17,7 @@ export const describe = (before: Rollout, event: Event, after: Rollout): readonl
   // As recorded, before what follows from it: a new weight begins with empty tallies.
   ...samplesOf(before, event, event.kind === 'sampled' ? record(before, event) : after),
   ...troubleOf(before, event, after),
-  ...steeringOf(before, event, after, (rollout, text, level) => entry(rollout, event.now, text, level)),
+  ...commandEntries(before, event, after, (rollout, text, level) => entry(rollout, event.now, text, level)),
   ...turnOf(before, event, after),
   ...stageEntered(before, event, after),
   ...ended(before, event, after),

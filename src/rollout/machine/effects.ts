@@ -9,12 +9,12 @@ import { drainedAt } from './drain.ts';
 import { currentStep } from './phases/progressing.ts';
 import { answered } from './phases/smoke.ts';
 import { askings, withAsked, workflowInstants } from './phases/workflows.ts';
-import { depthOf, lookDue, needsLook } from './polling.ts';
+import { depthOf, needsPoll, pollDue } from './polling.ts';
 import { NEVER, SAVE_RETRY_MS } from './record.ts';
 import { isAlone, pointsDue, pointsFrom, valueDue } from './scrapes.ts';
 import { loadReplicas, resizeDue } from './sizing.ts';
 import { isTerminal, ruleOf } from './stage.ts';
-import { clockStands, judgeableAt, missesEnd } from './step-gate.ts';
+import { analysableAt, clockStands, missesEnd } from './step-gate.ts';
 
 /** Tallies are saved at the latest after this. */
 const SAVE_EVERY_MS: Ms = 10_000;
@@ -61,13 +61,13 @@ const openSave = (rollout: Rollout, now: Ms): Rollout => {
   return openNew(rollout, { kind: 'save', revision: rollout.revision }, now);
 };
 
-const isWayBack = (intent: Intent): boolean => intent.kind === 'way-back' || intent.kind === 'last-resort';
+const isRollbackWrite = (intent: Intent): boolean => intent.kind === 'way-back' || intent.kind === 'last-resort';
 
 const openWrite = (rollout: Rollout, now: Ms): Rollout => {
   const intent = ruleOf(rollout)?.intent(rollout) ?? null;
   const { stage, open } = rollout;
   if (intent === null || stage.write.kind === 'done' || now < stage.retryAt) return rollout;
-  const lane = isWayBack(intent) ? 'way-back' : 'forward';
+  const lane = isRollbackWrite(intent) ? 'way-back' : 'forward';
   if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
   // The old minimum is restored only when no raise of it can land afterwards.
   if (stage.name === 'release-autoscaler' && isOpen(rollout, 'resize')) return rollout;
@@ -87,7 +87,8 @@ const marked = (rollout: Rollout, intent: Intent, now: Ms): Rollout => {
   if (intent.kind === 'commit') return { ...rollout, committedAt: rollout.committedAt ?? now };
   if (intent.kind === 'traffic' && hasUsers(rollout, intent.want))
     return { ...rollout, traffic: { ...traffic, firstAt: traffic.firstAt ?? now } };
-  if (isWayBack(intent)) return { ...rollout, traffic: { ...traffic, wayBackSentAt: traffic.wayBackSentAt ?? now } };
+  if (isRollbackWrite(intent))
+    return { ...rollout, traffic: { ...traffic, wayBackSentAt: traffic.wayBackSentAt ?? now } };
   return rollout;
 };
 
@@ -101,7 +102,7 @@ const openAcknowledgement = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 const openObserve = (rollout: Rollout, now: Ms): Rollout => {
-  if (isOpen(rollout, 'observe') || !needsLook(rollout) || now < lookDue(rollout, now)) return rollout;
+  if (isOpen(rollout, 'observe') || !needsPoll(rollout) || now < pollDue(rollout, now)) return rollout;
   const depth = depthOf(rollout, now);
   return openNew(
     rollout,
@@ -230,13 +231,13 @@ const instants = (rollout: Rollout, now: Ms): readonly Ms[] => {
     resizeDue(rollout),
     ...workflowInstants(rollout),
     isOpen(rollout, 'save') ? Number.POSITIVE_INFINITY : saveDue(rollout),
-    needsLook(rollout) && !isOpen(rollout, 'observe') ? lookDue(rollout, now) : Number.POSITIVE_INFINITY,
+    needsPoll(rollout) && !isOpen(rollout, 'observe') ? pollDue(rollout, now) : Number.POSITIVE_INFINITY,
     ...(isOpen(rollout, 'query') ? [] : [...dues(rollout), ...pointsDues(rollout)].map(([, due]) => due)),
     ...(stage.name === 'bake'
       ? [
           // A clock that stands comes to no end by itself.
           clockStands(rollout) ? Number.POSITIVE_INFINITY : now + currentStep(rollout).intervalMs - stage.heldMs,
-          judgeableAt(rollout) + timings.noDataMs,
+          analysableAt(rollout) + timings.noDataMs,
         ]
       : []),
     ...noData,

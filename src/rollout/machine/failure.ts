@@ -4,10 +4,10 @@ import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import { hasUsers } from '../model/cohort.ts';
 import type { Reason, ReasonCode } from '../model/reason.ts';
-import type { ArmSeen, Observation, Rollout, StageName } from '../model/rollout.ts';
+import type { ArmStatus, Observation, Rollout, StageName } from '../model/rollout.ts';
 import { canaryGone, isInPlace, isOldVersion, stableGone } from './phases/in-place.ts';
 import { isReturning } from './phases/promoting.ts';
-import { freshLook, type StageRule } from './phases/rule.ts';
+import { freshObservation, type StageRule } from './phases/rule.ts';
 import { answered } from './phases/smoke.ts';
 import { badWorkflow } from './phases/workflows.ts';
 import { badPods } from './pods.ts';
@@ -48,7 +48,7 @@ const isToBeHeld = ({ plan, phase, stage }: Rollout): boolean =>
   plan.target.autoscaler !== null && phase === 'preparing' && ['claim', 'hold-autoscaler'].includes(stage.name);
 
 /** The user's own canary Deployment with another image than the released one. */
-const isForeign = ({ plan }: Rollout, canary: ArmSeen): boolean =>
+const isForeign = ({ plan }: Rollout, canary: ArmStatus): boolean =>
   plan.target.pair !== null &&
   plan.target.images.some(
     ({ container, image }) => !isSameImage(canary.images.find((one) => one.container === container)?.image, image),
@@ -79,7 +79,7 @@ const worldChanged = (rollout: Rollout): Reason | null => {
   if (moved !== null)
     return reason('image-moved', `a canary pod runs ${moved}, which is not the image that was analysed`);
   const standing: readonly StageName[] = ['settle', 'bake'];
-  if (standing.includes(rollout.stage.name) && freshLook(rollout)?.asWanted === false) {
+  if (standing.includes(rollout.stage.name) && freshObservation(rollout)?.asWanted === false) {
     return reason('route-changed', routeChanged(look.changedBy, look.trafficProblem));
   }
   return null;
@@ -100,7 +100,7 @@ const isServing = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
 
 /** An arm that gets traffic and has nobody left to answer, or an adapter that says it will not come up. */
 const badArm = (rollout: Rollout): Reason | null => {
-  const look = freshLook(rollout);
+  const look = freshObservation(rollout);
   if (look === null) return null;
   if (look.progress?.kind === 'failed') return reason(look.progress.code, look.progress.reason);
   if (look.verification?.kind === 'refused') return reason(look.verification.code, look.verification.reason);
@@ -143,7 +143,7 @@ const nobodyReached = ({ stage, plan }: Rollout, { canary, stable, verification 
       );
 };
 
-const JUDGED: readonly StageName[] = [
+const ANALYSED: readonly StageName[] = [
   'end-cohort',
   'shift',
   'bake',
@@ -155,7 +155,7 @@ const JUDGED: readonly StageName[] = [
 ];
 
 const judged = (rollout: Rollout, now: Ms): Reason | null => {
-  if (!JUDGED.includes(rollout.stage.name) || rollout.undoes) return null;
+  if (!ANALYSED.includes(rollout.stage.name) || rollout.undoes) return null;
   if (rollout.committedAt !== null && canaryGone(rollout)) return null;
   const verdict = badVerdict(rollout, now) ?? badPods(rollout);
   if (verdict === null || rollout.committedAt === null) return verdict;

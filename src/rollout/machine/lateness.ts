@@ -1,7 +1,7 @@
 import type { Folded } from '../../analysis/counted.ts';
 import { evidenceSince } from '../../analysis/late-counts.ts';
 import { type Answers, noData, subjectOf } from '../../analysis/metric-state.ts';
-import { awaitedStore, lateCounter } from '../../analysis/providers/planned-buckets.ts';
+import { awaitedProvider, lateCounter } from '../../analysis/providers/planned-buckets.ts';
 import { formatDuration, formatTime } from '../../util/format.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import { type Buckets, bucketStart, firstWhole, nextBorder, nextTrustedAt, trustedUntil } from '../model/buckets.ts';
@@ -29,7 +29,7 @@ const toldOf = (rollout: Rollout, { toldUntil }: MetricState): Ms => toldUntil?.
 
 /** When the store should have the end of the step; 0: there is none. */
 export const settledAt = (rollout: Rollout): Ms => {
-  const store = awaitedStore(rollout.plan);
+  const store = awaitedProvider(rollout.plan);
   return store === null ? 0 : neededUntil(rollout, store) + store.delayMs;
 };
 

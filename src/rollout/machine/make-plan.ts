@@ -7,8 +7,8 @@ import { ALL_TRAFFIC, type BasisPoints, type Json, type Ms, ok, problem, type Re
 import type {
   Calibration,
   Plan,
+  PlannedAnalysis,
   PlannedCheck,
-  PlannedJudgement,
   PlannedStep,
   Run,
   Target,
@@ -16,14 +16,14 @@ import type {
 } from '../model/plan.ts';
 import { expressibleSteps, POD_WEIGHTS } from '../model/pod-share.ts';
 import type { Finding } from '../model/reason.ts';
-import type { JudgementSpec, MetricSpec, Spec, Step } from '../model/spec.ts';
-import type { Abilities } from '../model/traffic.ts';
+import type { AnalysisSpec, MetricSpec, Spec, Step } from '../model/spec.ts';
+import type { Capabilities } from '../model/traffic.ts';
 
 /** What was seen of the cluster before the first write, as far as the plan needs it. */
 export interface Facts {
   readonly target: Target;
   readonly run: Run;
-  readonly abilities: Abilities;
+  readonly abilities: Capabilities;
   readonly settleMs: Ms;
   /** How long somebody who owns a route may need to revert it; 0: nobody is known to. */
   readonly revertMs: Ms;
@@ -52,7 +52,7 @@ export interface Facts {
 /** Prometheus' own default, where no sample tells (prometheus.io, `global.scrape_interval` is usually set to this). */
 const USUAL_SCRAPE_MS: Ms = 15_000;
 /** Of the 60 requests a minute that a held weight may cost, what is left beside lease renewals and saves. */
-const LOOKS_BUDGET = 36;
+const POLL_BUDGET = 36;
 const LOOK_MS: Ms = 5_000;
 /** The weights of a spec that named none. */
 export const DEFAULT_WEIGHTS = [500, 1_000, 2_000, 5_000, 8_000] as const;
@@ -235,7 +235,7 @@ const slowScrape = ({ scrapeIntervalMs, ahead, metrics }: Facts): readonly Findi
         },
       ];
 
-const judgementOf = (asked: JudgementSpec, { metrics, calibrations }: Facts): PlannedJudgement => {
+const judgementOf = (asked: AnalysisSpec, { metrics, calibrations }: Facts): PlannedAnalysis => {
   const { odds, requireEvidence, ignoreFirstMs, minRequests, mode } = asked;
   const parts = partsOf(metrics);
   const byName = Object.entries(calibrations).map(([name, found]) => [name, { ...found, part: parts[name] ?? 0 }]);
@@ -265,7 +265,7 @@ const timingsOf = (spec: Spec, facts: Facts): Timings => {
     verifyMs: Math.max(60_000, 4 * facts.settleMs),
     settleMs: facts.settleMs,
     standMs: Math.max(facts.settleMs, facts.revertMs),
-    observeMs: Math.max(LOOK_MS, Math.ceil((facts.readsPerLook * 60_000) / LOOKS_BUDGET)),
+    observeMs: Math.max(LOOK_MS, Math.ceil((facts.readsPerLook * 60_000) / POLL_BUDGET)),
     counterMs,
     sampleMs: Math.max(facts.paceMs, Math.min(counterMs, USUAL_SCRAPE_MS)),
     minWindowMs: 4 * scrape,

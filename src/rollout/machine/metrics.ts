@@ -1,4 +1,4 @@
-import { judgeCohort } from '../../analysis/cohort.ts';
+import { analyseCohort } from '../../analysis/cohort.ts';
 import { evidenceStep, stepsOf } from '../../analysis/comparing.ts';
 import { type Folded, foldCounted } from '../../analysis/counted.ts';
 import { countedPods, withLives } from '../../analysis/counting.ts';
@@ -9,7 +9,7 @@ import { type Answers, noData, other, subjectOf, unusable } from '../../analysis
 import { ofOwnPods } from '../../analysis/pod-filter.ts';
 import { withSignals } from '../../analysis/preset-verdicts.ts';
 import { makesUpMin, withoutEarlier } from '../../analysis/query-range.ts';
-import { judgeMeasured, measure } from '../../analysis/threshold.ts';
+import { analyseMeasured, measure } from '../../analysis/threshold.ts';
 import { withUncounted, withUncountedVerdict } from '../../analysis/uncounted-errors.ts';
 import { type Case, judge } from '../../analysis/verdict.ts';
 import { POD_NAME } from '../../analysis/verdict-text.ts';
@@ -108,7 +108,7 @@ const nextAt = (every: Ms, askedAt: Ms, now: Ms): Ms => Math.max(askedAt + every
 /** A weight that is new harms most while it is not yet seen: for so long it is looked at with each scrape. */
 const EAGER_MS: Ms = 10_000;
 /** Where scrapes are seldom, what one brought must not lie there until the next. */
-const SELDOM_MS: Ms = 5_000;
+const THROTTLE_MS: Ms = 5_000;
 
 /** Few seconds in all, which end with what a scrape brings. */
 const WAITED_FOR: readonly StageName[] = ['end-cohort', 'return-some', 'return-all', 'drain'];
@@ -116,7 +116,7 @@ const WAITED_FOR: readonly StageName[] = ['end-cohort', 'return-some', 'return-a
 const pace = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
   if (spec.kind === 'measured') return spec.everyMs;
   const { counterMs } = rollout.plan.timings;
-  const sampleMs = Math.min(rollout.plan.timings.sampleMs, SELDOM_MS);
+  const sampleMs = Math.min(rollout.plan.timings.sampleMs, THROTTLE_MS);
   const isNew = isNewWeight(rollout, now);
   if (WAITED_FOR.includes(rollout.stage.name)) return Math.min(sampleMs, Math.max(500, counterMs / 2));
   return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
@@ -143,7 +143,7 @@ const askedToWait = (samples: readonly Sample[]): Ms =>
 const withVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, metrics, suspectedMs, step } = rollout;
   const specOf = (state: MetricState): MetricSpec | undefined => plan.metrics.find(({ name }) => name === state.name);
-  if (countsCohort(rollout)) return metrics.map((state) => judgeCohort(specOf(state), state));
+  if (countsCohort(rollout)) return metrics.map((state) => analyseCohort(specOf(state), state));
   const subject = subjectOf(rollout);
   const cases = metrics.flatMap((state): readonly Case[] => {
     const spec = specOf(state);
@@ -215,7 +215,7 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
     metric.failed + more,
     metric.failedInAll + more,
   ];
-  const verdict = judgeMeasured(spec, {
+  const verdict = analyseMeasured(spec, {
     measurements,
     failed,
     failedInAll,

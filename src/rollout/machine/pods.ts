@@ -7,16 +7,16 @@ import type { Observation, Rollout } from '../model/rollout.ts';
 /** Restarts add up, so none is lost between two looks; and most are told at once by a pod that is not ready. */
 const EVERY_MS = { calm: 60_000, troubled: 10_000 } as const;
 
-const areJudged = ({ plan, phase, committedAt }: Rollout): boolean =>
+const areAnalysed = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.judgement.pods !== undefined && phase !== 'rolling-back' && committedAt === null;
 
 export const withPodsDue = (rollout: Rollout): Rollout =>
   rollout.pods === undefined ? rollout : { ...rollout, pods: { ...rollout.pods, isDue: true } };
 
 /** Keeps a look, and of its pods what they add to the counts. */
-export const withLook = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
+export const withObservation = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
   const looked = { ...rollout, observation };
-  if (!areJudged(rollout)) return looked;
+  if (!areAnalysed(rollout)) return looked;
   if (health === undefined)
     return observation.canary?.ready === rollout.observation?.canary?.ready ? looked : withPodsDue(looked);
   const share = rollout.traffic.wanted.canary / ALL_TRAFFIC;
@@ -26,7 +26,7 @@ export const withLook = (rollout: Rollout, { health, ...observation }: Observati
 /** Where no capacity is made after the last step, nothing else reads them before the point of no return. */
 export const missesPods = (rollout: Rollout): boolean => {
   const { pods, plan, step, stage } = rollout;
-  if (pods === undefined || stage.name !== 'bake' || stage.trouble !== null || !areJudged(rollout)) return false;
+  if (pods === undefined || stage.name !== 'bake' || stage.trouble !== null || !areAnalysed(rollout)) return false;
   const isOver = step === plan.steps.length - 1 && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0);
   return isOver && pods.at < stage.countedUntil && (plan.promoteAt === 'last-step' || !plan.abilities.allTraffic);
 };
@@ -34,14 +34,14 @@ export const missesPods = (rollout: Rollout): boolean => {
 /** Whether the next look at a weight that is held reads the pods too. */
 export const arePodsDue = (rollout: Rollout, now: Ms): boolean => {
   const { pods, stage } = rollout;
-  if (pods === undefined || stage.name !== 'bake' || !areJudged(rollout)) return false;
+  if (pods === undefined || stage.name !== 'bake' || !areAnalysed(rollout)) return false;
   const isTroubled = pods.canary.pods.some(({ isReady }) => !isReady);
   return pods.isDue || missesPods(rollout) || now - pods.at >= EVERY_MS[isTroubled ? 'troubled' : 'calm'];
 };
 
 export const badPods = (rollout: Rollout): Reason | null => {
   const { pods, plan } = rollout;
-  const decides = pods !== undefined && areJudged(rollout) && plan.judgement.pods === 'decide';
+  const decides = pods !== undefined && areAnalysed(rollout) && plan.judgement.pods === 'decide';
   const why = decides ? podsVerdict(pods, plan.judgement) : null;
   return why === null ? null : { code: 'metric-failed', metric: PODS, text: `${PODS}: ${why}` };
 };

@@ -3,11 +3,11 @@
 import type { Ms } from '../../util/units.ts';
 import type { Effect, Rollout, StageName } from '../model/rollout.ts';
 import { isReturning } from './phases/promoting.ts';
-import { freshLook, isSettling, splitsRequests } from './phases/rule.ts';
+import { freshObservation, isSettling, splitsRequests } from './phases/rule.ts';
 import { arePodsDue, missesPods } from './pods.ts';
 import { ruleOf } from './stage.ts';
 
-export const needsLook = (rollout: Rollout): boolean => {
+export const needsPoll = (rollout: Rollout): boolean => {
   const writes = ruleOf(rollout)?.intent(rollout) !== null;
   return !writes || rollout.stage.write.kind === 'done' || rollout.stage.name === 'bake';
 };
@@ -27,7 +27,7 @@ const WITH_PODS: readonly StageName[] = [
 const CONFIRMED: readonly StageName[] = ['route-entry', 'shift', 'all-traffic', 'return-some', 'return-all'];
 
 /** Quick at first, when an answer is near, then patient. Held weights are looked at as often as the request budget allows. */
-const lookEvery = (rollout: Rollout, now: Ms): Ms => {
+const pollInterval = (rollout: Rollout, now: Ms): Ms => {
   const { name, since } = rollout.stage;
   if (isInDoubt(rollout)) return 200;
   if (hasDoubts(rollout)) return 1_000;
@@ -59,14 +59,14 @@ const isInDoubt = ({ stage, observation }: Rollout): boolean =>
 /** A counter went down, and whether its pod began anew has to be seen. */
 const hasDoubts = ({ metrics }: Rollout): boolean => metrics.some(({ doubts }) => doubts.length > 0);
 
-export const lookDue = (rollout: Rollout, now: Ms): Ms => {
+export const pollDue = (rollout: Rollout, now: Ms): Ms => {
   const changedAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : rollout.stage.since;
   const changes = rollout.stage.name !== 'bake' || rollout.stage.write.kind === 'done';
-  const isNews = freshLook(rollout) === null && rollout.lookedAt <= changedAt && changes;
+  const isNews = freshObservation(rollout) === null && rollout.lookedAt <= changedAt && changes;
   const stoodAt = rollout.stage.since + rollout.plan.timings.standMs;
   // The look that ends this wait is the first one after it.
   const isLast = rollout.stage.name === 'settle' && now >= stoodAt && rollout.lookedAt <= stoodAt;
-  return isNews || isLast || missesPods(rollout) ? now : rollout.lookedAt + lookEvery(rollout, now);
+  return isNews || isLast || missesPods(rollout) ? now : rollout.lookedAt + pollInterval(rollout, now);
 };
 
 export const depthOf = (rollout: Rollout, now: Ms): Extract<Effect, { kind: 'observe' }>['depth'] => {

@@ -4,7 +4,7 @@ import type { Ms } from '../../util/units.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Observation, Rollout } from '../model/rollout.ts';
 import { isDeployedByUser, isOldVersion } from './phases/in-place.ts';
-import { freshLook } from './phases/rule.ts';
+import { freshObservation } from './phases/rule.ts';
 import { enterNamed } from './stage.ts';
 import { end, leave } from './transitions.ts';
 import { holdOver } from './waiting.ts';
@@ -12,7 +12,7 @@ import { holdOver } from './waiting.ts';
 export const isReadingStable = ({ stage }: Rollout): boolean => stage.name === 'read-stable';
 
 export const readStable = (rollout: Rollout, now: Ms): Rollout => {
-  const look = freshLook(rollout);
+  const look = freshObservation(rollout);
   if (look === null || look.progress === null) return rollout;
   return isDeployedByUser(rollout) ? afterDeployStep(rollout, look, now) : afterHalt(rollout, look, now);
 };

@@ -8,9 +8,9 @@ import { foldLives, foldSamples } from './metrics.ts';
 import { fullReplicas } from './phases/in-place.ts';
 import { stepReplicas } from './phases/progressing.ts';
 import { outlastingPods, usesLastResort } from './phases/rolling-back.ts';
-import { freshLook, splitsRequests, unverified } from './phases/rule.ts';
+import { freshObservation, splitsRequests, unverified } from './phases/rule.ts';
 import { recordWorkflow } from './phases/workflows.ts';
-import { withLook, withPodsDue } from './pods.ts';
+import { withObservation, withPodsDue } from './pods.ts';
 import { foldPoints } from './scrapes.ts';
 import { recordResize, withLoad } from './sizing.ts';
 import { ruleOf, supersede } from './stage.ts';
@@ -103,7 +103,7 @@ const lookAgain = (rollout: Rollout): Rollout =>
     : { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
 
 const looked = (rollout: Rollout, observation: NonNullable<Rollout['observation']>, now: Ms): Rollout => ({
-  ...withLook(withAnalysed(rollout, observation), observation),
+  ...withObservation(withAnalysed(rollout, observation), observation),
   stage: { ...rollout.stage, isSeen: true },
   lookedAt: now,
   metrics: foldLives(rollout.metrics, observation),
@@ -184,7 +184,7 @@ const REPAIRED: readonly StageName[] = ['way-back', 'keep-canary'];
  */
 const repaired = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
-  const look = freshLook(rollout);
+  const look = freshObservation(rollout);
   if (stage.write.kind === 'none' || look === null || usesLastResort(rollout)) return rollout;
   const isHealthy = stage.name === 'way-back' || (look.canary?.ready ?? 0) > 0;
   const isUndone = REPAIRED.includes(stage.name) && !look.asWanted && isHealthy;

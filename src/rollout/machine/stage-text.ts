@@ -1,5 +1,5 @@
 import { startingText } from '../../kube/objects/deployed.ts';
-import { companionsOf } from '../../kube/objects/managed.ts';
+import { copiedResourcesOf } from '../../kube/objects/managed.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
@@ -26,9 +26,9 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
     isPaused(plan)
       ? `pausing ${autoscalerText(plan)}`
       : `holding ${autoscalerText(plan)} at ${plan.stableReplicas} pods or more`,
-  companions: ({ plan }) => `copying for the canary: ${companionsText(companionsOf(plan.target, false))}`,
+  companions: ({ plan }) => `copying for the canary: ${companionsText(copiedResourcesOf(plan.target, false))}`,
   'scraped-services': ({ plan }) =>
-    `copying for the canary, to have it scraped: ${companionsText(companionsOf(plan.target, true))}`,
+    `copying for the canary, to have it scraped: ${companionsText(copiedResourcesOf(plan.target, true))}`,
   'read-stable': ({ plan }) => `looking which version the Deployment ${plan.target.deployment} runs`,
   'await-stable': ({ plan }) => `waiting for the Deployment ${plan.target.deployment} to run the judged version`,
   'route-entry': () => 'the canary is ready; adding it to the route with weight 0',

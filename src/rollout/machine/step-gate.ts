@@ -84,14 +84,14 @@ export const endUnseen = (rollout: Rollout): boolean =>
   );
 
 /** What a store of buckets has not told of this stage yet, in words. */
-export const untoldByStore = (rollout: Rollout): string | null =>
+export const unreportedByProvider = (rollout: Rollout): string | null =>
   deciding(rollout).flatMap(([spec, state]) => untold(rollout, spec, state) ?? [])[0] ?? null;
 
 /** Missing data is asked for again in this time at the latest. */
 const ASKED_AGAIN_MS: Ms = 5_000;
 
 /** Every metric was asked for since this stage began, with an answer or without. */
-export const lookedSince = (rollout: Rollout, now: Ms): boolean =>
+export const polledSince = (rollout: Rollout, now: Ms): boolean =>
   deciding(rollout).every(
     ([, { sampledAt, noDataSince }]) =>
       (sampledAt ?? 0) > rollout.stage.since ||
@@ -102,7 +102,7 @@ export const lookedSince = (rollout: Rollout, now: Ms): boolean =>
  * Whether the canary was ever judged under traffic, by some requests or, where there are few, for an interval. Who promotes
  * early skips steps, and not the judgement: under all traffic there would be no stable left to compare it with.
  */
-export const wasJudged = (rollout: Rollout): boolean => {
+export const wasAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
   if (isUnmet(rollout)) return false;
@@ -156,7 +156,7 @@ const intervalOver = (rollout: Rollout): boolean => {
 };
 
 /** From when on a metric could have been judged: the time is up, and the first query, which the step waits for, was due. */
-export const judgeableAt = (rollout: Rollout): Ms => {
+export const analysableAt = (rollout: Rollout): Ms => {
   const { stage, plan } = rollout;
   return Math.max(stage.countedUntil, (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs, settledAt(rollout));
 };
@@ -172,7 +172,7 @@ const missingData = (rollout: Rollout, now: Ms): Reason | null => {
     }
     // The clock ran out and there is still too little to judge by: the same patience, counted from then. A suspicion is no
     // lack of data: it has an end of its own.
-    const since = judgeableAt(rollout);
+    const since = analysableAt(rollout);
     if (wait.kind === 'evidence' && !isHeld(rollout, wait.metric) && intervalOver(rollout) && now - since >= noDataMs) {
       return couldNotJudge(wait.metric, wait.why, now - since);
     }

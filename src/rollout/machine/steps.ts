@@ -1,7 +1,7 @@
 import { subjectOf } from '../../analysis/metric-state.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import type { MetricState, Rollout, StepMetric, StepRecord } from '../model/rollout.ts';
-import type { Rung } from '../model/traffic.ts';
+import type { VerificationLevel } from '../model/traffic.ts';
 import { observedShare } from './share.ts';
 
 /** Brings the record of the step that runs up to date: what the report shows of it. */
@@ -14,7 +14,7 @@ export const refreshRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['ve
     ...record,
     verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
     heldMs: rollout.stage.name === 'bake' ? rollout.stage.heldMs : record.heldMs,
-    verification: share !== null && record.verifiedAt !== null ? 'V3' : rungOf(rollout, record),
+    verification: share !== null && record.verifiedAt !== null ? 'V3' : verificationLevelOf(rollout, record),
     observedShare: share?.share ?? null,
     verdict,
     endedAt: verdict === 'running' ? null : now,
@@ -23,7 +23,7 @@ export const refreshRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['ve
   return { ...rollout, steps: [...rollout.steps.slice(0, -1), refreshed] };
 };
 
-const rungOf = (rollout: Rollout, record: StepRecord): Rung | null =>
+const verificationLevelOf = (rollout: Rollout, record: StepRecord): VerificationLevel | null =>
   rollout.stage.verifiedAt === null ? record.verification : rollout.traffic.rung;
 
 const stepMetric = (rollout: Rollout, metric: MetricState): StepMetric => {

@@ -1,7 +1,7 @@
 // A tag may be pushed again during a rollout. The digests that the analysis began with are pinned, and every later pod of
 // either side is compared with them.
 import { isSameId, isSameKindOfId } from '../../kube/objects/image-id.ts';
-import type { ArmSeen, Digests, Observation } from '../model/observation.ts';
+import type { ArmStatus, Digests, Observation } from '../model/observation.ts';
 import type { Rollout } from '../model/rollout.ts';
 
 /** Where an image ran; empty when that is not known. */
@@ -42,7 +42,7 @@ const known = (pinned: Digests, { stable, canary }: Observation): Digests => {
 };
 
 /** Images of a side that were not analysed: digests decide, whatever names the nodes have for them. */
-const strangers = (arm: ArmSeen | null, look: Observation, pinned: Digests | undefined): readonly Stranger[] => {
+const strangers = (arm: ArmStatus | null, look: Observation, pinned: Digests | undefined): readonly Stranger[] => {
   const analysed = pinned === undefined ? look.canary : known(pinned, look);
   if (arm === null || analysed === null || analysed.imageIds.length === 0) return [];
   return arm.imageIds

@@ -1,9 +1,9 @@
 import type { Ms } from '../../util/units.ts';
 
-export type Cloud = LoginSpec['cloud'];
+export type Cloud = AuthSpec['cloud'];
 
 /** Who asks a store of a cloud. It names an identity and holds no secret; what is null is taken from the job. */
-export type LoginSpec = AwsLogin | GoogleLogin | AzureLogin;
+export type AuthSpec = AwsAuth | GoogleAuth | AzureAuth;
 
 interface Login {
   /** The input that it is given in. */
@@ -16,7 +16,7 @@ interface Login {
   readonly endpoint: string | null;
 }
 
-export interface AwsLogin extends Login {
+export interface AwsAuth extends Login {
   readonly cloud: 'aws';
   readonly role: string | null;
   readonly region: string | null;
@@ -26,13 +26,13 @@ export interface AwsLogin extends Login {
   readonly expiresAt: Ms | null;
 }
 
-export interface GoogleLogin extends Login {
+export interface GoogleAuth extends Login {
   readonly cloud: 'google';
   readonly provider: string | null;
   readonly serviceAccount: string | null;
 }
 
-export interface AzureLogin extends Login {
+export interface AzureAuth extends Login {
   readonly cloud: 'azure';
   readonly clientId: string | null;
   readonly tenantId: string | null;

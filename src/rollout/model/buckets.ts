@@ -8,7 +8,7 @@ export interface Buckets {
 }
 
 /** What a plan keeps of the store that answers a metric. */
-export interface Stored extends Buckets {
+export interface PlannedProvider extends Buckets {
   /** As the input `store` has it. */
   readonly name: string;
   /** What one look at all metrics of the store costs. */

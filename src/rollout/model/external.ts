@@ -4,14 +4,14 @@ import type { Asked, CommandName } from './command.ts';
 import type { Reason } from './reason.ts';
 
 /** The controller that carries a release out, as reports name it. */
-export interface PlannedEngine {
+export interface PlannedController {
   readonly title: string;
   /** Has its steps and its state. */
   readonly object: ObjectRef;
 }
 
 /** One of the engine's own checks. Hostile text. */
-export interface EngineCheck {
+export interface ControllerCheck {
   readonly name: string;
   readonly verdict: 'pass' | 'pending' | 'held' | 'failed' | 'ignored';
   /** The last measurement, where the engine tells it and it is a number. */
@@ -20,7 +20,7 @@ export interface EngineCheck {
 }
 
 /** What an engine says now of one revision. */
-export interface Standing {
+export interface ControllerStatus {
   /** `unnoticed`: its status still speaks of the revision before. `stuck`: it goes neither on nor back. */
   readonly phase:
     | 'unnoticed'
@@ -40,12 +40,12 @@ export interface Standing {
   /** What it is at or waits for, as a clause; null: nothing beyond the phase. Hostile text. */
   readonly doing: string | null;
   readonly reason: Reason | null;
-  readonly checks: readonly EngineCheck[];
+  readonly checks: readonly ControllerCheck[];
 }
 
 /** What a report needs of a followed release beside what every rollout has. */
 export interface Followed {
-  readonly standing: Standing;
+  readonly standing: ControllerStatus;
   /** Those that the engine would carry out now. */
   readonly commands: readonly CommandName[];
   /** A job saw it under way just before this. Otherwise it is not known how far it came. */
@@ -59,13 +59,13 @@ export interface Wishes {
   readonly stop: Reason | null;
 }
 
-export interface EngineStep {
+export interface ControllerStep {
   readonly weight: BasisPoints;
   readonly intervalMs: Ms;
   readonly approval: boolean;
 }
 
-export const UNNOTICED: Standing = {
+export const UNNOTICED: ControllerStatus = {
   phase: 'unnoticed',
   step: -1,
   weight: 0,
@@ -75,8 +75,8 @@ export const UNNOTICED: Standing = {
   checks: [],
 };
 
-export const isOver = ({ phase }: Standing): boolean =>
+export const isOver = ({ phase }: ControllerStatus): boolean =>
   phase === 'promoted' || phase === 'rolled-back' || phase === 'superseded';
 
-export const isUnderWay = ({ phase }: Standing): boolean =>
+export const isUnderWay = ({ phase }: ControllerStatus): boolean =>
   phase === 'starting' || phase === 'stepping' || phase === 'promoting';

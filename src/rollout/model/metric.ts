@@ -1,5 +1,5 @@
 import type { Evidence } from '../../analysis/evidence.ts';
-import type { Clumps } from '../../analysis/overdispersion.ts';
+import type { Overdispersion } from '../../analysis/overdispersion.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import type { Counts, Reading } from './readings.ts';
 import type { Cause } from './signals.ts';
@@ -25,7 +25,7 @@ export interface Stream {
   readonly total: Readonly<Record<Arm, Tally>>;
   readonly evidence: Evidence;
   /** Absent: phi is the plan's. */
-  readonly clumps?: Clumps;
+  readonly clumps?: Overdispersion;
 }
 
 /** A counter went down, and it is not known yet whether its pod began anew. */

@@ -3,13 +3,13 @@ import type { Status } from './outcome.ts';
 import type { StepMetric } from './rollout.ts';
 
 /** How a release stands, for everybody outside of GitHub, whoever drives it. All texts are plain, and hostile. */
-export interface Bulletin {
+export interface Notification {
   readonly facts: Facts;
   /** What the pull request's comment shows without a click. */
   readonly headline: Line;
   readonly blocks: readonly Block[];
   /** Oldest first. */
-  readonly moments: readonly Moment[];
+  readonly moments: readonly ReleaseEvent[];
   readonly at: Ms;
 }
 
@@ -56,7 +56,7 @@ export type Block =
   | { readonly kind: 'code'; readonly text: string };
 
 /** Something that happened once. */
-export interface Moment {
+export interface ReleaseEvent {
   /** The same in every job that drives the release. */
   readonly key: string;
   readonly kind: 'started' | 'step' | 'approval' | 'paused' | 'halted' | 'promoted' | 'rolled-back' | 'aborted';
@@ -78,7 +78,7 @@ export interface Activity {
 }
 
 /** An activity that is over. Its start and that of the one it was part of tell it from others of its name. */
-export interface Stretch extends Activity {
+export interface TimelineSpan extends Activity {
   readonly from: Ms;
   readonly to: Ms;
   readonly withinFrom: Ms | null;
@@ -93,12 +93,12 @@ export interface ReceiverSettings {
 export const plainLine = (line: Line): string => line.map(({ text }) => text).join('');
 
 /** Nothing follows it. */
-export const isFinal = ({ kind }: Moment): boolean => ['promoted', 'rolled-back', 'aborted'].includes(kind);
+export const isFinal = ({ kind }: ReleaseEvent): boolean => ['promoted', 'rolled-back', 'aborted'].includes(kind);
 
 /** Nothing follows it by itself. */
-export const isEnd = (moment: Moment): boolean => isFinal(moment) || moment.kind === 'halted';
+export const isEnd = (moment: ReleaseEvent): boolean => isFinal(moment) || moment.kind === 'halted';
 
-export const startOf = ({ moments, at }: Bulletin): Ms => moments[0]?.at ?? at;
+export const startOf = ({ moments, at }: Notification): Ms => moments[0]?.at ?? at;
 
 /** `shop/checkout`, or `eu-west/shop/checkout`. */
 export const pathOf = ({ cluster, namespace, deployment }: Facts): string =>

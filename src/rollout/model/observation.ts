@@ -4,7 +4,7 @@ import type { PodHealth } from './pod-health.ts';
 import type { ReasonCode } from './reason.ts';
 import type { Traffic, Verification } from './traffic.ts';
 
-export interface ArmSeen {
+export interface ArmStatus {
   readonly uid: string;
   /** Asked for, and ready by the Deployment's own status for its current generation. */
   readonly replicas: number;
@@ -33,7 +33,7 @@ export interface ArmSeen {
 }
 
 /** Image ids, with the platforms that they ran on. */
-export type Digests = Pick<ArmSeen, 'imageIds' | 'platforms'>;
+export type Digests = Pick<ArmStatus, 'imageIds' | 'platforms'>;
 
 export type Progress =
   | { readonly kind: 'done' }
@@ -59,8 +59,8 @@ export interface Observation {
   readonly progress: Progress | null;
   /** The route's own fields are as they were found. */
   readonly restored: boolean;
-  readonly stable: ArmSeen | null;
-  readonly canary: ArmSeen | null;
+  readonly stable: ArmStatus | null;
+  readonly canary: ArmStatus | null;
   /** Canary pods that may still run, terminating ones included. Absent: this look did not read pods. */
   readonly canaryPods?: number;
   /** Absent: this look did not read pods. */

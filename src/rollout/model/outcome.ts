@@ -1,8 +1,8 @@
-import type { Foresight } from '../../analysis/forecast.ts';
+import type { Forecast } from '../../analysis/forecast.ts';
 import type { Issue } from '../../findings/issue.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Plan } from './plan.ts';
-import type { Signs } from './pod-diagnostics.ts';
+import type { PodDiagnostics } from './pod-diagnostics.ts';
 import type { Finding, Reason } from './reason.ts';
 import type { Rollout } from './rollout.ts';
 
@@ -45,7 +45,7 @@ export type Outcome =
   | { readonly kind: 'planned'; readonly reason: Reason; readonly details: PlanDetails }
   | FirstRelease
   /** The rollout is in a terminal phase. */
-  | { readonly kind: 'finished'; readonly rollout: Rollout; readonly signs?: Signs };
+  | { readonly kind: 'finished'; readonly rollout: Rollout; readonly signs?: PodDiagnostics };
 
 /** A Deployment that did not exist: created from its manifest as it is, with nothing to compare it with. */
 export interface FirstRelease {
@@ -102,7 +102,7 @@ export interface PlanDetails {
   /** null: it cannot be told. */
   readonly peak: Peak | null;
   /** What stable's past tells about it; null: nothing in it is judged on evidence. */
-  readonly foresight: Foresight | null;
+  readonly foresight: Forecast | null;
 }
 
 /** The most that runs at a time. Cores and bytes as the pods request them; null: they request none. */

@@ -1,10 +1,10 @@
 import type { ObjectRef } from '../../kube/objects/objects.ts';
 import type { BasisPoints, Json, Ms } from '../../util/units.ts';
 import type { PlannedWorkflow, SmokeCheck } from './checks.ts';
-import type { PlannedEngine } from './external.ts';
+import type { PlannedController } from './external.ts';
 import type { RunAttempt } from './run-order.ts';
-import type { Conduct, MetricSpec, SurroundingsSpec, WatchdogSpec } from './spec.ts';
-import type { Abilities, Cohort } from './traffic.ts';
+import type { ClusterOptionsSpec, MetricSpec, RolloutPolicy, WatchdogSpec } from './spec.ts';
+import type { Capabilities, Cohort } from './traffic.ts';
 
 /** The names and labels of everything a rollout touches. Made once, before the first write, and kept in the state. */
 export interface Target {
@@ -37,7 +37,7 @@ export interface Target {
   /** `manifestHash` of the manifest that the template is from; absent: it is from none. */
   readonly manifest?: string;
   /** Copies of the user's objects for the canary's pods: created before them, removed after them. */
-  readonly companions: readonly Companion[];
+  readonly companions: readonly CopiedResource[];
   /** What scales stable, and is held for the time of the rollout; null: nothing does. */
   readonly autoscaler: Autoscaler | null;
   /** Stable's autoscaler where its minimum needs no hold at the start. It gets one when the load grows. */
@@ -45,7 +45,7 @@ export interface Target {
   /** The canary Deployment is the user's own, and is given back; null: it is made and removed. */
   readonly pair: Pair | null;
   /** The canary is the next stable: nothing is updated, and no traffic returns. Absent: stable is a Deployment that is updated. */
-  readonly succeeds?: Succession;
+  readonly succeeds?: RevisionStrategy;
   /** Run URL and commit, as annotations of what is created. */
   readonly annotations: Readonly<Record<string, string>>;
 }
@@ -77,7 +77,7 @@ export interface PreviewPod {
 }
 
 /** `body`: the object to create, without the fencing marks. */
-export interface Companion {
+export interface CopiedResource {
   readonly ref: ObjectRef;
   readonly body: Json;
 }
@@ -95,7 +95,7 @@ export interface Autoscaler {
 }
 
 /** What is released keeps its versions side by side, and makes the pods of each itself. */
-export interface Succession {
+export interface RevisionStrategy {
   /** The adapter that the plan is for, by its name. */
   readonly workload: string;
   /** What users call what they deploy, for sentences. */
@@ -157,10 +157,10 @@ export interface Run extends RunAttempt {
 /** Everything a rollout will do, as a value: printable, comparable, sent dry, saved. */
 export interface Plan {
   /** Who carries it out; absent: this action. */
-  readonly engine?: PlannedEngine;
+  readonly engine?: PlannedController;
   readonly target: Target;
   readonly run: Run;
-  readonly abilities: Abilities;
+  readonly abilities: Capabilities;
   readonly steps: readonly PlannedStep[];
   readonly metrics: readonly MetricSpec[];
   readonly fromImages: readonly ContainerImage[];
@@ -173,14 +173,14 @@ export interface Plan {
   /** What the router must put back, in its own form. */
   readonly original: Json;
   readonly timings: Timings;
-  readonly judgement: PlannedJudgement;
-  readonly conduct: Conduct;
+  readonly judgement: PlannedAnalysis;
+  readonly conduct: RolloutPolicy;
   readonly watchdog: WatchdogSpec | null;
-  readonly promoteAt: SurroundingsSpec['promoteAt'];
+  readonly promoteAt: ClusterOptionsSpec['promoteAt'];
   /** Other ways to stable's pods, which the route does not split: `Ingress shop/checkout`. */
   readonly beside: readonly string[];
   /** Absent: `scrape` says whether pods are read, or nothing is counted. */
-  readonly ahead?: Ahead;
+  readonly ahead?: DirectScrape;
   /** What the canary is asked before it gets users, and at each weight; absent: nothing. */
   readonly smoke?: readonly PlannedCheck[];
   /** Workflows that have to pass before it gets users, and most at each weight; absent: none. */
@@ -188,7 +188,7 @@ export interface Plan {
 }
 
 /** The metrics for which pods are read beside the store, unasked. `how`: where, or why for none; a clause. */
-export interface Ahead {
+export interface DirectScrape {
   readonly metrics: readonly string[];
   readonly how: string;
 }
@@ -199,7 +199,7 @@ export interface PlannedCheck extends SmokeCheck {
 }
 
 /** How evidence becomes a verdict; fixed before the first request, as its guarantee demands. */
-export interface PlannedJudgement {
+export interface PlannedAnalysis {
   /** Roll back, and hold the weight, when it is so many times likelier that the canary is worse. */
   readonly rollbackOdds: number;
   readonly holdOdds: number;

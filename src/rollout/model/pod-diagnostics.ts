@@ -5,7 +5,7 @@ import { fieldsOf, listOf } from '../../util/shape.ts';
 import type { Arm, BasisPoints } from '../../util/units.ts';
 
 /** What both versions' pods showed when the steps ended. It is reported, and decides nothing. */
-export interface Signs {
+export interface PodDiagnostics {
   /** The canary's, at that time. */
   readonly weight: BasisPoints;
   readonly usage: Readonly<Record<Arm, Usage | null>>;

@@ -5,7 +5,7 @@ import type { Language } from './query-language.ts';
 /** `requests` and `failures` are counts in each bucket; a `query` is one value in each. */
 export type Use = 'count' | 'value';
 
-export interface StoreQuery {
+export interface ProviderQuery {
   readonly text: string;
   readonly use: Use;
   /** It is the `failures` of its metric. */
@@ -13,7 +13,7 @@ export interface StoreQuery {
 }
 
 /** What `store-settings` gives, with the defaults. */
-export type StoreSettings = Readonly<Record<string, string>>;
+export type ProviderSettings = Readonly<Record<string, string>>;
 
 export interface Setting {
   readonly example: string;
@@ -24,7 +24,7 @@ export interface Setting {
 }
 
 /** What has to be known of a vendor to read a workflow. `bucketMs` and `delayMs` are the defaults. */
-export interface StoreKind extends Buckets {
+export interface ProviderKind extends Buckets {
   /** The word for the input `store`. */
   readonly name: string;
   readonly title: string;
@@ -36,7 +36,7 @@ export interface StoreKind extends Buckets {
   /** Beside `bucket` and `delay`. */
   readonly settings: Readonly<Record<string, Setting>>;
   /** Absent: `store-url` has to be given. */
-  readonly url?: (settings: StoreSettings) => string;
+  readonly url?: (settings: ProviderSettings) => string;
   /** It can be asked by GET alone, and so through the API server. */
   readonly inCluster?: true;
   /** Headers without which it answers nobody. */
@@ -50,16 +50,16 @@ export interface StoreKind extends Buckets {
   /** How many queries one request takes. */
   readonly perRequest: number;
   /** A query that needs a request to itself. */
-  readonly isAlone?: (query: StoreQuery) => boolean;
+  readonly isAlone?: (query: ProviderQuery) => boolean;
   /** What is certainly wrong with a query as the user wrote it, with what to write instead; null: nothing. */
-  readonly problemOf?: (query: StoreQuery) => string | null;
+  readonly problemOf?: (query: ProviderQuery) => string | null;
   /** What is probably wrong with it. `all`: the queries of all metrics. */
-  readonly warningOf?: (query: StoreQuery, all: readonly StoreQuery[]) => string | null;
+  readonly warningOf?: (query: ProviderQuery, all: readonly ProviderQuery[]) => string | null;
 }
 
 /** The queries of one look, in as few requests as the store allows. */
-export const inRequests = <Query extends StoreQuery>(
-  { perRequest, isAlone = () => false }: StoreKind,
+export const inRequests = <Query extends ProviderQuery>(
+  { perRequest, isAlone = () => false }: ProviderKind,
   queries: readonly Query[],
 ): readonly (readonly Query[])[] => {
   const shared = queries.filter((query) => !isAlone(query));

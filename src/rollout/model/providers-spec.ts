@@ -1,4 +1,4 @@
-import type { LoginSpec } from './auth-spec.ts';
+import type { AuthSpec } from './auth-spec.ts';
 import type { Buckets } from './buckets.ts';
 import type { WebSpec } from './endpoint.ts';
 
@@ -12,12 +12,12 @@ export interface SourcesSpec {
   /** The metrics of the router's pods: those behind a Service. */
   readonly scrapeRouter: RouterScrapeSpec | null;
   /** A store of counts by time bucket; absent: none. */
-  readonly store?: StoreSpec;
+  readonly store?: ProviderSpec;
   readonly web?: WebSpec;
 }
 
 /** It is reached as Prometheus is. */
-export interface StoreSpec extends PrometheusSpec, Buckets {
+export interface ProviderSpec extends PrometheusSpec, Buckets {
   readonly name: string;
   readonly settings: Readonly<Record<string, string>>;
   /** A query has `{{target-group}}`. */
@@ -55,5 +55,5 @@ export interface PrometheusSpec {
   readonly headers: readonly (readonly [name: string, value: string])[];
   /** PEM */
   readonly ca: string | null;
-  readonly login?: LoginSpec;
+  readonly login?: AuthSpec;
 }

@@ -3,16 +3,16 @@ import type { AskedWorkflow, SmokeOutcome, WorkflowOutcome } from './checks.ts';
 import type { Asked, Command } from './command.ts';
 import type { Followed } from './external.ts';
 import type { Doubt, MetricState, MetricVerdict, Stream } from './metric.ts';
-import type { ArmSeen, Digests, Observation, Progress } from './observation.ts';
+import type { ArmStatus, Digests, Observation, Progress } from './observation.ts';
 import type { ContainerImage, Plan } from './plan.ts';
 import type { PodsState } from './pods-state.ts';
 import type { Reason, ReasonCode } from './reason.ts';
 import type { Question, Sample } from './sample.ts';
 import type { StageName } from './stage-name.ts';
 import type { OutsideTally, Tally } from './tally.ts';
-import type { Rung, Traffic } from './traffic.ts';
+import type { Traffic, VerificationLevel } from './traffic.ts';
 
-export type { ArmSeen, Doubt, MetricState, MetricVerdict, Observation, Progress, StageName, Stream, Tally };
+export type { ArmStatus, Doubt, MetricState, MetricVerdict, Observation, Progress, StageName, Stream, Tally };
 
 // --- phases and stages ------------------------------------------------------
 
@@ -95,7 +95,7 @@ export interface StepRecord {
   readonly endedAt: Ms | null;
   /** Time the weight was held, waits excluded. */
   readonly heldMs: Ms;
-  readonly verification: Rung | null;
+  readonly verification: VerificationLevel | null;
   readonly observedShare: BasisPoints | null;
   readonly verdict: 'running' | 'passed' | 'failed' | 'aborted' | 'skipped';
   readonly metrics: readonly StepMetric[];
@@ -119,7 +119,7 @@ export interface TrafficState {
   readonly wanted: Traffic;
   /** Confirmed last. */
   readonly verified: Traffic | null;
-  readonly rung: Rung | null;
+  readonly rung: VerificationLevel | null;
   /** When the canary first could get a request; null: never. */
   readonly firstAt: Ms | null;
   /** Rolling back: when the request that returns traffic was sent, accepted, and seen to have worked. */

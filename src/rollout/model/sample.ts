@@ -1,6 +1,6 @@
 import type { ListRef } from '../../kube/objects/objects.ts';
 import type { Arm, Ms } from '../../util/units.ts';
-import type { Stored } from './buckets.ts';
+import type { PlannedProvider } from './buckets.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { ReasonCode } from './reason.ts';
 import type { Placeholder } from './spec.ts';
@@ -61,7 +61,7 @@ export type BoundQuery = {
   readonly pods: ListRef;
   readonly endpoint?: Endpoint;
   /** It is for a store of buckets, which fills in `values` by the rules of its own language. */
-  readonly store?: Stored & { readonly values: Readonly<Record<Placeholder, string>> };
+  readonly store?: PlannedProvider & { readonly values: Readonly<Record<Placeholder, string>> };
 } /** `named`: the ids of `requests` are the pairs of labels in JSON, with `__name__`. */ & (
   | { readonly kind: 'counted'; readonly requests: string; readonly failures: string; readonly named?: true }
   /** `bound`: one that the histogram is asked to have, in its unit. */

@@ -1,6 +1,6 @@
 import { ATTACHED_KINDS } from '../../kube/objects/attached-kinds.ts';
 import type { BasisPoints, Json, Ms } from '../../util/units.ts';
-import type { Stored } from './buckets.ts';
+import type { PlannedProvider } from './buckets.ts';
 import type { JobCheck, SmokeCheck, WorkflowCheck } from './checks.ts';
 import type { CommandName } from './command.ts';
 import type { Endpoint } from './endpoint.ts';
@@ -31,7 +31,7 @@ export interface Spec extends FollowedSpec {
   readonly steps: readonly Step[];
   readonly metrics: readonly AskedMetric[];
   readonly sources: SourcesSpec;
-  readonly judgement: JudgementSpec;
+  readonly judgement: AnalysisSpec;
   readonly timeoutMs: Ms;
   readonly readyTimeoutMs: Ms;
   readonly drainMs: Ms;
@@ -42,10 +42,10 @@ export interface Spec extends FollowedSpec {
   readonly lockWaitMs: Ms;
   /** What becomes of a rollout of the same images whose runner died. */
   readonly onExpired: 'resume' | 'rollback';
-  readonly conduct: Conduct;
+  readonly conduct: RolloutPolicy;
   /** null: none. */
   readonly watchdog: WatchdogSpec | null;
-  readonly surroundings: SurroundingsSpec;
+  readonly surroundings: ClusterOptionsSpec;
   readonly smoke: readonly SmokeCheck[];
   /** Of so many requests the canary gets copies before its first user; absent: of none. */
   readonly mirror?: BasisPoints;
@@ -59,7 +59,7 @@ export interface Spec extends FollowedSpec {
 }
 
 /** What the release is told about the cluster around it. */
-export interface SurroundingsSpec {
+export interface ClusterOptionsSpec {
   /** Checks that are warned of instead of refused, as `Finding.allow` names them. */
   readonly allow: readonly string[];
   /** Kinds of which the canary gets copies. */
@@ -114,7 +114,7 @@ export interface ManifestObject {
 }
 
 /** What a rollout does where a person, or nobody, is in charge. */
-export interface Conduct {
+export interface RolloutPolicy {
   /** Where the job ends on purpose, as `paused`; null: it goes through. */
   readonly until: Until | null;
   /** How long the rollout may be paused, in a run or between two. */
@@ -187,7 +187,7 @@ interface CommonMetric {
   /** Labels by which the same series differ when several stores scrape the same pods. */
   readonly replicaLabels: readonly string[];
   /** The store of buckets that answers it, in its own language; absent: none does. */
-  readonly store?: Stored;
+  readonly store?: PlannedProvider;
   readonly endpoint?: Endpoint;
 }
 
@@ -266,7 +266,7 @@ export interface StableCheck {
 }
 
 /** How evidence becomes a verdict. */
-export interface JudgementSpec {
+export interface AnalysisSpec {
   readonly odds: 'strict' | 'balanced' | 'fast';
   /** How many times worse the canary must be excluded to be, before it is promoted; null: no such gate. */
   readonly requireEvidence: number | null;

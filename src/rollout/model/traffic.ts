@@ -29,7 +29,7 @@ export const weightOnly = (canary: BasisPoints): Traffic => ({ canary, cohort: n
  * How surely a weight is known to be in force. V0 written: a read shows it. V1 accepted: the router's status names it.
  * V2 applied: the data plane is known to have it. V3 seen in traffic. V4 the old path is empty.
  */
-export type Rung = 'V0' | 'V1' | 'V2' | 'V3' | 'V4';
+export type VerificationLevel = 'V0' | 'V1' | 'V2' | 'V3' | 'V4';
 
 export type Verification =
   | { readonly kind: 'reached'; readonly rung: 'V0' | 'V1' | 'V2' }
@@ -39,7 +39,7 @@ export type Verification =
   | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string };
 
 /** What a router can do, as data: plan, preflight, tables and tests read it. */
-export interface Abilities {
+export interface Capabilities {
   /** `requests` are split by the proxy, `pods` by how many there are. */
   readonly unit: 'requests' | 'pods';
   /** The smallest difference between two weights that it can express. */

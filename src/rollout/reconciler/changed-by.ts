@@ -1,5 +1,5 @@
 import { entriesOf, OUR_MANAGER, pathOf, toolNamed, type Writer } from '../../kube/objects/field-managers.ts';
-import type { KubeObject, Seen } from '../../kube/objects/objects.ts';
+import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../model/plan.ts';
 
@@ -23,7 +23,7 @@ export const lastWriter = (object: KubeObject, fields: readonly string[]): Write
 };
 
 /** Who changed the entries of ours that these objects carry; only to be asked when they are not as we wrote them. */
-export const changedBy = (router: Pick<TrafficRouter, 'fields'>, seen: Seen, target: Target): string | null => {
+export const changedBy = (router: Pick<TrafficRouter, 'fields'>, seen: ObjectCache, target: Target): string | null => {
   const writers = Object.entries(router.fields(seen, target)).flatMap(([key, fields]) => {
     const object = seen.objects.get(key) ?? null;
     const writer = object === null ? null : lastWriter(object, fields);

@@ -12,14 +12,14 @@ const PUBLISHED = 'kube-root-ca.crt';
 const READ_MS: Ms = 5_000;
 
 /** Tells a cluster from others in reports, where no workflow has named it. */
-export interface ClusterMark {
+export interface ClusterId {
   /** Until then nothing is known of it. */
   readonly connected: (cluster: Pick<Cluster, 'read'>) => void;
   /** The same in every run; null: it cannot be told. */
   readonly of: (namespace: string) => Promise<string | null>;
 }
 
-export const createClusterMark = (): ClusterMark => {
+export const createClusterId = (): ClusterId => {
   const known = new Map<string, string | null>();
   let cluster: Pick<Cluster, 'read'> | null = null;
   return {

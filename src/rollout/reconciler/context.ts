@@ -1,12 +1,12 @@
 import { type Guard, guardOf } from '../../kube/objects/fencing-tokens.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import type { MetricSource } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { Preset } from '../../ports/preset.ts';
-import type { Witness } from '../../ports/receiver.ts';
+import type { Notifier } from '../../ports/receiver.ts';
 import type { RefusedRoute } from '../../ports/refused-route.ts';
-import type { Check } from '../../ports/rule.ts';
-import type { Holder, Store } from '../../ports/state-store.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
+import type { Holder, StateStore } from '../../ports/state-store.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Watchdog } from '../../ports/watchdog.ts';
 import type { Workflows } from '../../ports/workflows.ts';
@@ -23,15 +23,15 @@ export interface Routing {
 }
 
 /** Everything the loop reaches the world through. */
-export interface DriveContext {
+export interface ReconcileContext {
   readonly cluster: Cluster;
-  readonly store: Store;
+  readonly store: StateStore;
   readonly router: TrafficRouter;
   readonly workload: Workload;
   /** null: no adapter; the plan says whether one is asked for. */
   readonly watchdog: Watchdog | null;
   /** null when the plan has no metrics. */
-  readonly source: MetricSource | null;
+  readonly source: MetricsProvider | null;
   /** Absent: there is no token to start any with. */
   readonly workflows?: Workflows;
   /** Those in this job's own `checks`. */
@@ -45,17 +45,17 @@ export interface DriveContext {
 }
 
 /** What a job has to work with, whichever rollout it drives. It knows neither GitHub nor a client library. */
-export interface Means extends Routing {
+export interface Dependencies extends Routing {
   readonly holder: Holder;
   readonly cluster: Cluster;
   /** For what is released now. */
   readonly workload: Workload;
   /** All there are: what was left open may be of another kind. */
   readonly workloads: readonly Workload[];
-  readonly checks: readonly Check[];
+  readonly checks: readonly ClusterRule[];
   /** The dead man's switch; null: there is none to be had. */
   readonly watchdog: Watchdog | null;
-  readonly source: MetricSource | null;
+  readonly source: MetricsProvider | null;
   /** false: `pod-logs: off`. */
   readonly readsLogs?: boolean;
   readonly presets: readonly Preset[];
@@ -70,23 +70,23 @@ export interface Means extends Routing {
   readonly locked: (target: { readonly namespace: string; readonly deployment: string }) => void;
   /** A snapshot after each step and turn. */
   readonly progress: (rollout: Rollout) => void;
-  readonly witness?: Witness | null;
+  readonly witness?: Notifier | null;
 }
 
 /** The adapter that a plan was made with; null when this version does not have it. */
 export const workloadFor = (
-  { workloads }: Pick<Means, 'workloads'>,
+  { workloads }: Pick<Dependencies, 'workloads'>,
   { target }: Pick<Plan, 'target'>,
 ): Workload | null => workloads.find(({ name }) => name === (target.succeeds?.workload ?? 'deployment')) ?? null;
 
 /** `token`: of the lock, as it was taken. */
 export const contextOf = (
-  means: Means,
-  store: Store,
+  means: Dependencies,
+  store: StateStore,
   plan: Plan,
   router: TrafficRouter,
   token: string,
-): DriveContext => ({
+): ReconcileContext => ({
   cluster: means.cluster,
   store,
   router,

@@ -1,13 +1,13 @@
-import { type Guard, type Mark, markField, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
+import { type FencingToken, type Guard, markField, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import {
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   objectRef,
   type Request,
   SERVICE,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { canonical, isFields } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
@@ -18,7 +18,7 @@ import type { Target } from '../model/plan.ts';
  * claim that was long on its way cannot overwrite those of a run that took over since. Where there is no mark, and perhaps no
  * map for it, the version of the object stands for that.
  */
-export const claimRequest = (seen: Seen, ref: ObjectRef, marks: readonly Mark[]): Request | null => {
+export const claimRequest = (seen: ObjectCache, ref: ObjectRef, marks: readonly FencingToken[]): Request | null => {
   const object = objectIn(seen, ref);
   if (object === null) return null;
   const missing = marks.filter((mark) => markOn(object, mark) !== mark.value);
@@ -44,32 +44,32 @@ export const claimRequest = (seen: Seen, ref: ObjectRef, marks: readonly Mark[])
  * Closes the way back through an object; null when it is closed. A forward write: it tests the holder too, or a run that
  * lost its lock would close the way back of the one that took over.
  */
-export const commitRequest = (seen: Seen, ref: ObjectRef, { holder, wayBack }: Guard): Request | null => {
+export const commitRequest = (seen: ObjectCache, ref: ObjectRef, { holder, wayBack }: Guard): Request | null => {
   const object = objectIn(seen, ref);
   if (object === null || markOn(object, wayBack) !== wayBack.value) return null;
   return jsonPatch(ref, [...testsOf(object, [holder, wayBack]), removeAt(markPath(object.kind, wayBack))]);
 };
 
 /** Removes our marks from an object; null when it is not, or no longer, held by this run. */
-export const unmarkRequest = (seen: Seen, ref: ObjectRef, { holder, wayBack }: Guard): Request | null => {
+export const unmarkRequest = (seen: ObjectCache, ref: ObjectRef, { holder, wayBack }: Guard): Request | null => {
   const object = objectIn(seen, ref);
   if (object === null || markOn(object, holder) !== holder.value) return null;
   const ours = [holder, wayBack].filter((mark) => markOn(object, mark) === mark.value);
   return jsonPatch(ref, [...testsOf(object, ours), ...ours.map((mark) => removeAt(markPath(object.kind, mark)))]);
 };
 
-const testsOf = (object: KubeObject, marks: readonly Mark[]): readonly Operation[] =>
+const testsOf = (object: KubeObject, marks: readonly FencingToken[]): readonly Operation[] =>
   marks.map((mark) => testOf(markPath(object.kind, mark), mark.value));
 
 /** The way-back mark of an object is gone or another's: the way back through it is closed for good. */
-export const wayBackClosed = (object: KubeObject | null, guard: Guard): boolean =>
+export const isRollbackClosed = (object: KubeObject | null, guard: Guard): boolean =>
   object !== null && markOn(object, guard.wayBack) !== guard.wayBack.value;
 
 /**
  * Points the canary Service at stable's pods, where the weights cannot be changed any more. A way back: it tests the
  * Service's own mark. null when it is so already or one of the Services is missing.
  */
-export const lastResortRequest = (seen: Seen, target: Target, guard: Guard): Request | null => {
+export const lastResortRequest = (seen: ObjectCache, target: Target, guard: Guard): Request | null => {
   if (target.canaryService === null || target.service === null) return null;
   const ref = objectRef(SERVICE, target.namespace, target.canaryService);
   const canary = objectIn(seen, ref);

@@ -1,11 +1,11 @@
 import { type Guard, markOn } from '../../kube/objects/fencing-tokens.ts';
-import { type Request, refKey, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, type Request, refKey } from '../../kube/objects/objects.ts';
 import type { Result } from '../../util/units.ts';
 import { routeChanged } from '../machine/failure.ts';
 import type { Intent, Rollout } from '../model/rollout.ts';
 import type { Traffic } from '../model/traffic.ts';
 import { changedBy } from './changed-by.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 
 /**
  * What this run may have left in the route: what it set last, and what it has sent since without an answer. null: it has set
@@ -27,7 +27,7 @@ const keysOf = (planned: Result<readonly Request[], string>): readonly string[] 
   planned.ok ? planned.value.map(({ ref }) => refKey(ref)) : null;
 
 /** A successor's weights are not for a run to judge that has lost its lock: its own write fails at the mark. */
-const isSuccessors = (seen: Seen, key: string, { holder }: Guard): boolean => {
+const isSuccessors = (seen: ObjectCache, key: string, { holder }: Guard): boolean => {
   const object = seen.objects.get(key) ?? null;
   const mark = object === null ? null : markOn(object, holder);
   return mark !== null && mark !== holder.value;
@@ -38,14 +38,14 @@ const isSuccessors = (seen: Seen, key: string, { holder }: Guard): boolean => {
  * seconds only. Told object by object, as a write to several of them can have stopped half-way. null: nobody.
  */
 export const foreignChange = (
-  { router, guard }: Pick<DriveContext, 'router' | 'guard'>,
+  { router, guard }: Pick<ReconcileContext, 'router' | 'guard'>,
   rollout: Rollout,
   intent: Intent,
   {
     seen,
     left,
     planned,
-  }: { readonly seen: Seen; readonly left: Left; readonly planned: Result<readonly Request[], string> },
+  }: { readonly seen: ObjectCache; readonly left: Left; readonly planned: Result<readonly Request[], string> },
 ): string | null => {
   if (left === null || !isGuarded(rollout, intent)) return null;
   const { target, original } = rollout.plan;

@@ -1,7 +1,7 @@
 import { checkJobCreation, checkJobRef, checkJobRemoval, podsOfJob } from '../../kube/objects/check-job.ts';
 import { jobOutcome } from '../../kube/objects/job-outcome.ts';
 import { CONFIG_MAP, type KubeObject, objectRef } from '../../kube/objects/objects.ts';
-import { storeName } from '../../kube/objects/state-name.ts';
+import { stateName } from '../../kube/objects/state-name.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
 import { fieldsOf } from '../../util/shape.ts';
 import {
@@ -13,10 +13,10 @@ import {
 } from '../model/checks.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Effect, Rollout } from '../model/rollout.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 import { inputsFor } from './workflows.ts';
 
-type Context = Pick<DriveContext, 'cluster' | 'jobs'>;
+type Context = Pick<ReconcileContext, 'cluster' | 'jobs'>;
 
 const DEADLINE_MS = 15_000;
 const LONGEST_WHY = 500;
@@ -43,7 +43,7 @@ const start = async (
   const { target } = plan;
   const check = jobs?.find((one) => one.file === file);
   if (check === undefined) return { kind: 'unasked', why: `its file is not known here; ${GIVE}`, final: true };
-  const state = await cluster.read(objectRef(CONFIG_MAP, target.namespace, storeName(target.deployment)), signal);
+  const state = await cluster.read(objectRef(CONFIG_MAP, target.namespace, stateName(target.deployment)), signal);
   if (state.kind !== 'ok') return unasked(state);
   const order = { target, step, values: jobValues(plan, step), stateUid: state.value.metadata.uid ?? '' };
   const sent = await cluster.send(checkJobCreation(check, order), { dryRun: false, signal });

@@ -3,11 +3,11 @@ import { addAt, type Operation } from '../../kube/objects/json-patch.ts';
 import { LAST_RELEASE, type LastRelease, lastReleaseOf } from '../../kube/objects/last-release.ts';
 import {
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type Request,
   refKey,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { readAll } from '../../kube/objects/read.ts';
 import type { Cluster } from '../../ports/cluster.ts';
@@ -15,7 +15,7 @@ import type { Ms } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { attemptIn } from '../model/run-order.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 
 const READ_MS: Ms = 10_000;
 
@@ -28,7 +28,12 @@ export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Prom
 export const isRollback = ({ template, manifest }: Target): boolean => template !== null && manifest === undefined;
 
 /** null: it stays as it is. */
-const recordOf = ({ workload }: DriveContext, rollout: Rollout, seen: Seen, old: LastRelease): LastRelease | null => {
+const recordOf = (
+  { workload }: ReconcileContext,
+  rollout: Rollout,
+  seen: ObjectCache,
+  old: LastRelease,
+): LastRelease | null => {
   const { run, target } = rollout.plan;
   if (!rollout.undoes) return { ...attemptIn(run), ...(isRollback(target) && { isRollback: true }) };
   // The ReplicaSet that a rollback went back to did serve before, and stays a version to go back to.
@@ -45,7 +50,12 @@ const annotating = (stable: KubeObject, record: LastRelease): readonly Operation
 };
 
 /** The request that removes the fencing tokens from stable also records a promotion, so that the tokens guard it. */
-export const withLastRelease = (context: DriveContext, rollout: Rollout, seen: Seen, request: Request): Request => {
+export const withLastRelease = (
+  context: ReconcileContext,
+  rollout: Rollout,
+  seen: ObjectCache,
+  request: Request,
+): Request => {
   const { namespace, deployment } = rollout.plan.target;
   const ref = context.workload.stable(namespace, deployment);
   const stable = objectIn(seen, ref);

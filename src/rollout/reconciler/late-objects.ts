@@ -3,17 +3,17 @@ import { removeAt } from '../../kube/objects/json-patch.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import {
   DEPLOYMENT,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   objectRef,
   type Request,
   SERVICE,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { previewObjects } from '../../kube/objects/preview-objects.ts';
 import type { Target } from '../model/plan.ts';
 import type { Intent, Rollout } from '../model/rollout.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 import { claimRequest } from './fencing.ts';
 import { madeRefs } from './router-objects.ts';
 
@@ -21,7 +21,7 @@ import { madeRefs } from './router-objects.ts';
  * A creation cannot test who holds the rollout: one that a run had sent before it lost its lock may arrive after the next run
  * has claimed everything. What it makes bears the mark of a holder that is gone, and would be nobody's.
  */
-const isLate = (seen: Seen, ref: ObjectRef, { holder, wayBack }: Guard): boolean => {
+const isLate = (seen: ObjectCache, ref: ObjectRef, { holder, wayBack }: Guard): boolean => {
   const object = objectIn(seen, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
   const mark = markOn(object, holder);
@@ -42,7 +42,7 @@ const createdRefs = (target: Target): readonly ObjectRef[] => [
 ];
 
 /** Past the point of no return nothing opens a way back again. */
-const adoption = (seen: Seen, ref: ObjectRef, guard: Guard, isCommitted: boolean): Request | null => {
+const adoption = (seen: ObjectCache, ref: ObjectRef, guard: Guard, isCommitted: boolean): Request | null => {
   const claim = claimRequest(seen, ref, [guard.holder]);
   if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
   return { ...claim, body: [...claim.body, removeAt(markPath(ref.kind, guard.wayBack))] };
@@ -52,10 +52,10 @@ const ADOPTING: readonly Intent['kind'][] = ['traffic', 'restore-route', 'worklo
 
 /** The claims on objects of this rollout that came too late for the claim of everything. Pure. */
 export const adoptions = (
-  { guard }: Pick<DriveContext, 'guard'>,
+  { guard }: Pick<ReconcileContext, 'guard'>,
   { plan: { target }, committedAt }: Rollout,
   intent: Intent,
-  seen: Seen,
+  seen: ObjectCache,
 ): readonly Request[] => {
   if (!ADOPTING.includes(intent.kind)) return [];
   // At the very end only what can still be removed.
@@ -71,7 +71,7 @@ export const adoptions = (
  * claimed, so that all has to be read again.
  */
 export const adoptLate = async (
-  { cluster, store }: Pick<DriveContext, 'cluster' | 'store'>,
+  { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,
   requests: readonly Request[],
   { signal, isWanted }: { readonly signal: AbortSignal; readonly isWanted: () => boolean },
 ): Promise<boolean> => {

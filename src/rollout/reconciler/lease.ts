@@ -1,5 +1,5 @@
 import type { Ms } from '../../util/units.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 
 const RENEW_EVERY_MS: Ms = 10_000;
 const RENEW_AGAIN_MS: Ms = 2_000;
@@ -7,7 +7,7 @@ const CALL_MS: Ms = 10_000;
 /** A loop that runs has something to do more often; one that did not was suspended with its machine. */
 const ASLEEP_MS: Ms = 30_000;
 
-type Holding = Pick<DriveContext, 'store' | 'clock'>;
+type Holding = Pick<ReconcileContext, 'store' | 'clock'>;
 
 /** Renews the lock until the signal fires, or tells how it was lost. */
 export const keepLease = async (

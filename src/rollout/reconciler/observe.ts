@@ -1,24 +1,24 @@
-import type { ReadRef, Seen } from '../../kube/objects/objects.ts';
+import type { ObjectCache, ReadRef } from '../../kube/objects/objects.ts';
 import { isListRef } from '../../kube/objects/objects.ts';
 import { lostRoute } from '../../kube/objects/read.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import type { Plan, Target } from '../model/plan.ts';
 import { healthOf, mayRun, type PodHealth } from '../model/pod-health.ts';
-import type { ArmSeen, Effect, Observation, Rollout } from '../model/rollout.ts';
+import type { ArmStatus, Effect, Observation, Rollout } from '../model/rollout.ts';
 import type { Traffic } from '../model/traffic.ts';
 import { changedBy } from './changed-by.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 import { madeRefs } from './router-objects.ts';
 
-type Look = Extract<Effect, { kind: 'observe' }>;
-type Adapters = Pick<DriveContext, 'router' | 'workload' | 'guard'>;
+type PollResult = Extract<Effect, { kind: 'observe' }>;
+type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
 
 /** What a look has to read. A light one, while a weight is held, reads single objects only: what routes, and what runs the pods. */
 export const refsOf = (
   { router, workload }: Adapters,
   plan: Pick<Plan, 'target'>,
-  depth: Look['depth'],
+  depth: PollResult['depth'],
 ): readonly ReadRef[] => {
   const all = [
     ...router.reads(plan.target),
@@ -36,7 +36,13 @@ const isRoute = (plan: Pick<Plan, 'target'>, ref: ReadRef): boolean =>
   );
 
 /** What the adapters make of the objects seen. Pure. */
-export const observe = (adapters: Adapters, rollout: Rollout, look: Look, seen: Seen, at: Ms): Observation => {
+export const observe = (
+  adapters: Adapters,
+  rollout: Rollout,
+  look: PollResult,
+  seen: ObjectCache,
+  at: Ms,
+): Observation => {
   const { router, workload, guard } = adapters;
   const { target, original } = rollout.plan;
   const traffic = router.current(seen, target, original);
@@ -65,14 +71,14 @@ export const observe = (adapters: Adapters, rollout: Rollout, look: Look, seen: 
 };
 
 /** Pods that an earlier look read are as they were then. */
-const asRead = (arm: ArmSeen, { depth }: Look): ArmSeen => (depth === 'pods' ? arm : { ...arm, lives: null });
+const asRead = (arm: ArmStatus, { depth }: PollResult): ArmStatus => (depth === 'pods' ? arm : { ...arm, lives: null });
 
 /** What cannot be read may lead to the canary still. */
-const isReadable = ({ unread }: TrafficRouter, seen: Seen, target: Target): boolean =>
+const isReadable = ({ unread }: TrafficRouter, seen: ObjectCache, target: Target): boolean =>
   lostRoute(seen, target.routes) === null && (unread?.(seen, target) ?? []).length === 0;
 
 /** Going back, a missing entry is as good as one with weight 0. */
-const isAsWanted = ({ router, guard }: Adapters, rollout: Rollout, seen: Seen, want: Traffic): boolean => {
+const isAsWanted = ({ router, guard }: Adapters, rollout: Rollout, seen: ObjectCache, want: Traffic): boolean => {
   const { target, original } = rollout.plan;
   if (rollout.phase === 'rolling-back')
     return isReadable(router, seen, target) && router.wayBack(seen, target, guard, original).length === 0;

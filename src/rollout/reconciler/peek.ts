@@ -3,7 +3,7 @@
 import { readAll } from '../../kube/objects/read.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Observation, Rollout } from '../model/rollout.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 
 const READ_MS: Ms = 10_000;
 
@@ -11,7 +11,7 @@ export type Arms = Pick<Observation, 'stable' | 'canary'>;
 
 /** null: the cluster did not answer. */
 export const peekArms = async (
-  { cluster, workload }: Pick<DriveContext, 'cluster' | 'workload'>,
+  { cluster, workload }: Pick<ReconcileContext, 'cluster' | 'workload'>,
   { plan: { target } }: Rollout,
 ): Promise<Arms | null> => {
   const read = await readAll(cluster, workload.reads(target, true), AbortSignal.timeout(READ_MS));

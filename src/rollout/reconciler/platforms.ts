@@ -1,23 +1,23 @@
-import { listRef, NODE, refKey, type Seen } from '../../kube/objects/objects.ts';
-import { mergeSeen } from '../../kube/objects/read.ts';
+import { listRef, NODE, type ObjectCache, refKey } from '../../kube/objects/objects.ts';
+import { mergeCaches } from '../../kube/objects/read.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { movedCanary, movedImage } from '../machine/tag-drift.ts';
 import type { Effect, Observation, Rollout } from '../model/rollout.ts';
 
-type Look = Extract<Effect, { kind: 'observe' }>;
+type PollResult = Extract<Effect, { kind: 'observe' }>;
 
 /**
  * With the nodes, where a pod runs another image than the one that was analysed: it may be the same one on another
  * platform. null: there is nothing to explain, or the nodes may not be read.
  */
-export const seenWithNodes = async (
+export const cacheWithNodes = async (
   cluster: Cluster,
   rollout: Pick<Rollout, 'analysed' | 'committedAt'>,
   observation: Observation,
-  look: Look,
-  seen: Seen,
+  look: PollResult,
+  seen: ObjectCache,
   signal: AbortSignal,
-): Promise<Seen | null> => {
+): Promise<ObjectCache | null> => {
   const isUpdated = look.stage?.kind === 'update-stable' && observation.progress?.kind === 'done';
   const ofStable = isUpdated ? movedImage(observation, rollout.analysed) : null;
   const ofCanary = rollout.committedAt === null ? movedCanary(rollout, observation) : null;
@@ -25,6 +25,6 @@ export const seenWithNodes = async (
   const nodes = listRef(NODE, '');
   const answer = await cluster.list(nodes, signal);
   return answer.kind === 'ok'
-    ? mergeSeen(seen, { objects: new Map(), lists: new Map([[refKey(nodes), answer.value]]) })
+    ? mergeCaches(seen, { objects: new Map(), lists: new Map([[refKey(nodes), answer.value]]) })
     : null;
 };

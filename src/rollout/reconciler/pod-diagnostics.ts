@@ -1,11 +1,11 @@
 import { errorKinds } from '../../analysis/pods/error-lines.ts';
-import { type KubeObject, objectRef, POD, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, objectRef, POD } from '../../kube/objects/objects.ts';
 import { readAll } from '../../kube/objects/read.ts';
 import type { Arm } from '../../util/units.ts';
 import type { PodNote } from '../model/outcome.ts';
-import { POD_METRICS, type Signs, type Usage, usageOf } from '../model/pod-diagnostics.ts';
+import { POD_METRICS, type PodDiagnostics, type Usage, usageOf } from '../model/pod-diagnostics.ts';
 import type { Rollout } from '../model/rollout.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 import { failedJobPods } from './jobs.ts';
 import { notesOf, statesOf, worstFirst } from './pod-notes.ts';
 
@@ -15,11 +15,11 @@ const DEADLINE_MS = 5_000;
 
 export interface Noted {
   readonly pods: readonly PodNote[];
-  readonly signs?: Signs;
+  readonly signs?: PodDiagnostics;
 }
 
 /** The pods, and that of a Job that failed, in their own words, taken before they are removed. Never throws: what cannot be read is left out. */
-export const notePods = async (context: DriveContext, rollout: Rollout): Promise<Noted> => {
+export const notePods = async (context: ReconcileContext, rollout: Rollout): Promise<Noted> => {
   const { cluster, workload, cancelled } = context;
   const { target } = rollout.plan;
   const signal = AbortSignal.timeout(DEADLINE_MS);
@@ -33,7 +33,7 @@ export const notePods = async (context: DriveContext, rollout: Rollout): Promise
     const [pods, signs] = await Promise.all([
       rollout.phase === 'rolling-back' ? notesOf(cluster, failed, signal) : [],
       // A job that is cancelled has seconds left.
-      cancelled.aborted ? null : readSigns(context, rollout, read.seen, AbortSignal.any([signal, cancelled])),
+      cancelled.aborted ? null : readDiagnostics(context, rollout, read.seen, AbortSignal.any([signal, cancelled])),
     ]);
     return signs === null ? { pods } : { pods, signs };
   } catch {
@@ -41,9 +41,14 @@ export const notePods = async (context: DriveContext, rollout: Rollout): Promise
   }
 };
 
-type Reader = Pick<DriveContext, 'cluster' | 'workload' | 'clock' | 'readsLogs'>;
+type Reader = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'readsLogs'>;
 
-export const readSigns = async (context: Reader, rollout: Rollout, seen: Seen, signal: AbortSignal): Promise<Signs> => {
+export const readDiagnostics = async (
+  context: Reader,
+  rollout: Rollout,
+  seen: ObjectCache,
+  signal: AbortSignal,
+): Promise<PodDiagnostics> => {
   const { cluster, workload, readsLogs = true } = context;
   const { target } = rollout.plan;
   const usage = async (arm: Arm): Promise<Usage | null> => {

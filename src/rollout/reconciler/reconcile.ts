@@ -1,5 +1,5 @@
-import type { Seen } from '../../kube/objects/objects.ts';
-import { mergeSeen, NOTHING_SEEN, readAll } from '../../kube/objects/read.ts';
+import type { ObjectCache } from '../../kube/objects/objects.ts';
+import { EMPTY_CACHE, mergeCaches, readAll } from '../../kube/objects/read.ts';
 import { mailbox } from '../../util/mailbox.ts';
 import type { Ms } from '../../util/units.ts';
 import { readsArrivals } from '../machine/arrivals.ts';
@@ -9,22 +9,22 @@ import { isTerminal } from '../machine/stage.ts';
 import { isJob } from '../model/checks.ts';
 import type { Command } from '../model/command.ts';
 import type { Effect, Event, Rollout, WriteOutcome } from '../model/rollout.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
 import { askJob } from './jobs.ts';
 import { keepLease, lostAsleep } from './lease.ts';
 import { observe, refsOf } from './observe.ts';
-import { seenWithNodes } from './platforms.ts';
+import { cacheWithNodes } from './platforms.ts';
 import { bindQueries, counted } from './sampling.ts';
 import { askPods } from './smoke.ts';
-import { heedCanary } from './watch-canary.ts';
+import { watchCanary } from './watch-canary.ts';
 import { keepWatchdog, watchdogStartup } from './watchdog.ts';
 import { askWorkflow } from './workflows.ts';
 import { write } from './write.ts';
 
 /** What effects under way share: what was seen last, and which of them are still wanted. */
 interface Memory {
-  seen: Seen;
+  seen: ObjectCache;
   open: readonly Effect[];
   left: Left;
 }
@@ -40,7 +40,7 @@ const ACKNOWLEDGE_PAUSE_MS: Ms = 5_000;
  * is what is known already: a command that was found when the rollout was taken over.
  */
 export async function* drive(
-  context: DriveContext,
+  context: ReconcileContext,
   start: Rollout,
   first: readonly Event[] = [],
 ): AsyncGenerator<Rollout> {
@@ -48,7 +48,7 @@ export async function* drive(
   const events = mailbox<Event>();
   const running: Running = new Map();
   const over = new AbortController();
-  const memory: Memory = { seen: NOTHING_SEEN, open: [], left: null };
+  const memory: Memory = { seen: EMPTY_CACHE, open: [], left: null };
   let rollout = start;
   let turnedAt = clock.now();
 
@@ -60,7 +60,7 @@ export async function* drive(
   const beside = [
     keepLease(context, over.signal, (how) => events.push({ kind: 'lock-lost', now: clock.now(), how })),
     hearCommands(context, over.signal, (command) => events.push({ kind: 'commanded', now: clock.now(), command })),
-    heedCanary(context, start.plan.target, over.signal, () => events.push({ kind: 'pods-lost', now: clock.now() })),
+    watchCanary(context, start.plan.target, over.signal, () => events.push({ kind: 'pods-lost', now: clock.now() })),
     keepWatchdog(
       context,
       () => rollout,
@@ -115,7 +115,7 @@ const dropClosed = (running: Running, open: readonly Effect[]): void => {
 
 /** Commands come from the cluster; a cluster that does not tell them keeps nothing else from going on. */
 const hearCommands = async (
-  { store }: DriveContext,
+  { store }: ReconcileContext,
   signal: AbortSignal,
   heard: (command: Command) => void,
 ): Promise<void> => {
@@ -128,7 +128,7 @@ const hearCommands = async (
 
 /** One effect, one answer. null: it was dropped. Nothing here throws: what goes wrong is an event. */
 const carryOut = async (
-  context: DriveContext,
+  context: ReconcileContext,
   rollout: Rollout,
   effect: Effect,
   memory: Memory,
@@ -143,7 +143,7 @@ const carryOut = async (
 };
 
 const answerTo = async (
-  context: DriveContext,
+  context: ReconcileContext,
   rollout: Rollout,
   effect: Effect,
   memory: Memory,
@@ -185,9 +185,9 @@ const answerTo = async (
           reason: `${read.what}: ${read.problem.message}`,
         };
       }
-      memory.seen = mergeSeen(memory.seen, read.seen);
+      memory.seen = mergeCaches(memory.seen, read.seen);
       const first = observe(context, rollout, effect, memory.seen, at);
-      const told = await seenWithNodes(cluster, rollout, first, effect, memory.seen, signal);
+      const told = await cacheWithNodes(cluster, rollout, first, effect, memory.seen, signal);
       const observation = told === null ? first : observe(context, rollout, effect, told, at);
       const progress =
         rollout.stage.name === 'watchdog'
@@ -229,12 +229,12 @@ const answerTo = async (
 };
 
 const written = async (
-  context: DriveContext,
+  context: ReconcileContext,
   rollout: Rollout,
   effect: Extract<Effect, { kind: 'write' | 'resize' }>,
   memory: Memory,
 ): Promise<WriteOutcome> => {
-  const remember = (seen: Seen): void => {
+  const remember = (seen: ObjectCache): void => {
     memory.seen = seen;
   };
   const signal = AbortSignal.timeout(WRITE_DEADLINE_MS);
@@ -254,10 +254,10 @@ const written = async (
 };
 
 const sample = async (
-  context: DriveContext,
+  context: ReconcileContext,
   rollout: Rollout,
   effect: Extract<Effect, { kind: 'query' }>,
-  seen: Seen,
+  seen: ObjectCache,
   dropped: AbortSignal,
 ) => {
   if (context.source === null) return [];

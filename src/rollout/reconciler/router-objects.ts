@@ -1,7 +1,7 @@
 import { errorFinding } from '../../findings/cluster-errors.ts';
 import { type Guard, markField } from '../../kube/objects/fencing-tokens.ts';
 import { isHeld, isMade, MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
-import { type ObjectRef, objectIn, type Request, refText, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, type ObjectRef, objectIn, type Request, refText } from '../../kube/objects/objects.ts';
 import { fieldsOf, isFields } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
@@ -12,21 +12,21 @@ type Makes = Pick<Target, 'made'>;
 export const madeRefs = ({ made = [] }: Makes): readonly ObjectRef[] => made;
 
 /** Of the objects that the router makes, those that are there and are this rollout's: only they are ever marked. */
-export const ownMade = (seen: Seen, target: Makes, guard: Guard): readonly ObjectRef[] =>
+export const ownMade = (seen: ObjectCache, target: Makes, guard: Guard): readonly ObjectRef[] =>
   madeRefs(target).filter((ref) => {
     const object = objectIn(seen, ref);
     return object !== null && isMade(object, guard);
   });
 
 /** One that somebody else put where the router would make its own; null: there is none. */
-export const strangeMade = (seen: Seen, target: Makes, guard: Guard): ObjectRef | null =>
+export const strangeMade = (seen: ObjectCache, target: Makes, guard: Guard): ObjectRef | null =>
   madeRefs(target).find((ref) => {
     const object = objectIn(seen, ref);
     return object !== null && !isHeld(object, guard);
   }) ?? null;
 
 /** Before the first write nothing of the rollout is there yet: whatever has such a name is in its way. */
-export const occupiedNames = (seen: Seen, target: Makes): readonly Finding[] =>
+export const occupiedNames = (seen: ObjectCache, target: Makes): readonly Finding[] =>
   madeRefs(target).flatMap((ref) => {
     const object = objectIn(seen, ref);
     if (object === null) return [];
@@ -52,7 +52,7 @@ export const occupiedNames = (seen: Seen, target: Makes): readonly Finding[] =>
   });
 
 /** Past the point of no return nothing opens a way back again: what is made then carries the holder's mark alone. */
-export const withoutWayBack = (request: Request, { wayBack }: Guard): Request => {
+export const withoutRollbackToken = (request: Request, { wayBack }: Guard): Request => {
   if (request.verb !== 'create' || !isFields(request.body)) return request;
   const field = markField(request.ref.kind);
   const metadata = fieldsOf(request.body['metadata']);
@@ -62,7 +62,7 @@ export const withoutWayBack = (request: Request, { wayBack }: Guard): Request =>
 };
 
 /** Of planned requests, those that can be sent dry: an object that is still to be made cannot be patched. */
-export const sendableDry = (requests: readonly Request[], seen: Seen, target: Makes): readonly Request[] => {
+export const sendableDry = (requests: readonly Request[], seen: ObjectCache, target: Makes): readonly Request[] => {
   const absent = madeRefs(target).filter((ref) => objectIn(seen, ref) === null);
   const isAbsent = ({ ref }: Request): boolean =>
     absent.some(({ kind, name, plural }) => kind === ref.kind && plural === ref.plural && name === ref.name);

@@ -1,10 +1,10 @@
 import type { Clock } from '../../ports/clock.ts';
 import type { PodNote } from '../../ports/reporter.ts';
-import type { Store } from '../../ports/state-store.ts';
+import type { StateStore } from '../../ports/state-store.ts';
 import type { AskedWorkflow } from '../model/checks.ts';
 import type { Outcome } from '../model/outcome.ts';
 import type { Event, Rollout } from '../model/rollout.ts';
-import type { DriveContext, Means } from './context.ts';
+import type { Dependencies, ReconcileContext } from './context.ts';
 import { type Noted, notePods } from './pod-diagnostics.ts';
 import { drive } from './reconcile.ts';
 import { removeWatchdog } from './watchdog.ts';
@@ -19,13 +19,13 @@ export interface Released {
 export const released = (outcome: Outcome): Released => ({ outcome, pods: [] });
 
 /** Drives, reports each turn, takes the pods' last words when it turns back, and gives the lock back at the end. */
-export const driveToEnd = async (
-  input: Pick<Means, 'progress' | 'witness'> & { readonly store: Store },
-  context: DriveContext,
+export const reconcileToEnd = async (
+  input: Pick<Dependencies, 'progress' | 'witness'> & { readonly store: StateStore },
+  context: ReconcileContext,
   start: Rollout,
   first: readonly Event[] = [],
 ): Promise<Released> => {
-  const saving = (store: Store): Store => input.witness?.withMemos(store) ?? store;
+  const saving = (store: StateStore): StateStore => input.witness?.withMemos(store) ?? store;
   let rollout = start;
   let notes: Promise<Noted> | null = null;
   let afterSteps: Promise<Noted> | null = null;
@@ -65,7 +65,7 @@ const SAVE_MS = 10_000;
 const RELEASE_MS = 20_000;
 
 /** null: state and lock are as they should be. Otherwise what stays behind, in words; the next run takes it away. */
-const putAway = async (store: Store, context: DriveContext, rollout: Rollout): Promise<string | null> => {
+const putAway = async (store: StateStore, context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
   // Who lost the lock writes nothing more.
   if (rollout.reason?.code === 'lock-lost') return null;
   const isOpen = rollout.phase === 'halted' || rollout.phase === 'left';

@@ -1,8 +1,8 @@
 import { subjectOf } from '../../analysis/metric-state.ts';
 import { cutOf } from '../../analysis/query-range.ts';
 import { reachOf } from '../../analysis/query-windows.ts';
-import type { Seen } from '../../kube/objects/objects.ts';
-import type { MetricSource } from '../../ports/metrics-provider.ts';
+import type { ObjectCache } from '../../kube/objects/objects.ts';
+import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { Workload } from '../../ports/workload.ts';
 import { hasDefaultValue, targetSelectors } from '../../promql/scrape-targets.ts';
 import type { Arm, Ms } from '../../util/units.ts';
@@ -95,7 +95,7 @@ const toBeJudged = (
 export const bindQueries = (
   metrics: readonly MetricSpec[],
   workload: Workload,
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
   options: { readonly windowMs: Ms; readonly arms?: readonly Arm[]; readonly raw?: Raw; readonly during?: During },
 ): readonly BoundQuery[] => {
@@ -135,5 +135,5 @@ export const counted = (sample: Sample, metrics: readonly MetricSpec[], isAsleep
 };
 
 /** The inputs that this job lacks to ask these metrics, in words; null: none. */
-export const lackingInputs = (source: MetricSource | null, metrics: readonly MetricSpec[]): string | null =>
+export const lackingInputs = (source: MetricsProvider | null, metrics: readonly MetricSpec[]): string | null =>
   source === null && metrics.length > 0 ? '`prometheus` or `scrape`' : (source?.lacks?.(metrics) ?? null);

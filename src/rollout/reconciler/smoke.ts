@@ -1,18 +1,18 @@
 import { isReady } from '../../kube/objects/conditions.ts';
-import type { KubeObject, ObjectRef, Seen } from '../../kube/objects/objects.ts';
+import type { KubeObject, ObjectCache, ObjectRef } from '../../kube/objects/objects.ts';
 import { podPorts } from '../../kube/objects/pod-ports.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Arm } from '../../util/units.ts';
 import type { SmokeOutcome } from '../model/checks.ts';
 import type { Plan, PlannedCheck } from '../model/plan.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 
 /** A pod that is young, or about to go, may fail once. */
 const TRIES = 3;
 const PAUSE_MS = 1_000;
 
-type Asking = Pick<DriveContext, 'cluster' | 'workload' | 'clock'>;
+type Asking = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>;
 
 const PASSED: SmokeOutcome = { kind: 'passed' };
 
@@ -21,7 +21,7 @@ export const askPods = async (
   context: Asking,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
   arm: Arm,
-  seen: Seen,
+  seen: ObjectCache,
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
   const { cluster, workload } = context;
@@ -41,7 +41,7 @@ const unasked = (problem: CallProblem): SmokeOutcome => ({
 });
 
 /** `known`: an object that may be read, to see whether the API server answers. */
-type AskingPod = Pick<DriveContext, 'cluster' | 'clock'> & { readonly known: ObjectRef };
+type AskingPod = Pick<ReconcileContext, 'cluster' | 'clock'> & { readonly known: ObjectRef };
 
 const askAgain = async (
   context: AskingPod,

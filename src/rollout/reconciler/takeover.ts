@@ -1,5 +1,5 @@
-import { NOTHING_SEEN } from '../../kube/objects/read.ts';
-import type { Store } from '../../ports/state-store.ts';
+import { EMPTY_CACHE } from '../../kube/objects/read.ts';
+import type { StateStore } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Failover } from '../machine/phases/failover.ts';
 import { reopen } from '../machine/reopen.ts';
@@ -9,7 +9,7 @@ import type { Command } from '../model/command.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Event, Rollout } from '../model/rollout.ts';
 import type { Until } from '../model/spec.ts';
-import { contextOf, type DriveContext, type Means, workloadFor } from './context.ts';
+import { contextOf, type Dependencies, type ReconcileContext, workloadFor } from './context.ts';
 import { type Arms, peekArms } from './peek.ts';
 import { write } from './write.ts';
 
@@ -46,7 +46,7 @@ export interface Held {
 
 export interface Taken {
   readonly kind: 'taken';
-  readonly context: DriveContext;
+  readonly context: ReconcileContext;
   readonly rollout: Rollout;
   /** Commands that were waiting, to be fed to the loop first. */
   readonly first: readonly Event[];
@@ -66,7 +66,7 @@ export interface Declined {
   readonly declined: string;
 }
 
-type TakeOver = Pick<Means, 'holder' | 'clock' | 'routers'> & { readonly store: Store };
+type TakeOver = Pick<Dependencies, 'holder' | 'clock' | 'routers'> & { readonly store: StateStore };
 
 /**
  * Takes the lock of a rollout that somebody left open, loads it and writes the new holder mark on all its objects, before
@@ -75,7 +75,7 @@ type TakeOver = Pick<Means, 'holder' | 'clock' | 'routers'> & { readonly store: 
 export const takeOver = async <Input extends TakeOver>(
   input: Input,
   opening: (saved: Rollout) => Opening | Declined,
-  connect: (input: Input, saved: Rollout, token: string) => DriveContext | null,
+  connect: (input: Input, saved: Rollout, token: string) => ReconcileContext | null,
 ): Promise<TakenOver> => {
   const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(ACQUIRE_MS));
   if (acquired.kind === 'held') return acquired;
@@ -117,7 +117,7 @@ export const takeOver = async <Input extends TakeOver>(
  * A rollback is sent without a read, so that nothing delays it. Where a rollout has stood for a while, stable may be gone, and
  * a rollback would take users from the last pods that answer.
  */
-const hasNoStable = async (context: DriveContext, saved: Rollout, { why, command }: Opening): Promise<boolean> => {
+const hasNoStable = async (context: ReconcileContext, saved: Rollout, { why, command }: Opening): Promise<boolean> => {
   const isForward = saved.committedAt === null && saved.reopensAs !== null && saved.reopensAs !== 'rolling-back';
   if (!isForward || (why === null && command?.name !== 'abort') || saved.plan.target.succeeds !== undefined)
     return false;
@@ -129,16 +129,16 @@ const noStableText = ({ plan: { target } }: Rollout): string =>
 
 /** With the adapters that the saved plan names; null when this version does not have them. */
 export const reconnect = (
-  means: Means & { readonly store: Store },
+  means: Dependencies & { readonly store: StateStore },
   { plan }: Rollout,
   token: string,
-): DriveContext | null => {
+): ReconcileContext | null => {
   const router = means.routers.find(({ name }) => name === plan.target.router);
   if (router === undefined || workloadFor(means, plan) === null) return null;
   return contextOf(means, means.store, plan, router, token);
 };
 
-const openAgain = async (context: DriveContext, saved: Rollout, opening: Opening): Promise<Taken | string> => {
+const openAgain = async (context: ReconcileContext, saved: Rollout, opening: Opening): Promise<Taken | string> => {
   const { clock, store } = context;
   // A command that nobody was there for is acted on before anything else.
   const pending = await store.pending(AbortSignal.timeout(READ_MS)).catch(() => null);
@@ -166,7 +166,7 @@ const endingAt = (rollout: Rollout, until: Until): Rollout => ({
 });
 
 /** Nothing has returned the traffic yet: one lost request must not be the end of it. null: claimed, else why not. */
-const claim = async (context: DriveContext, rollout: Rollout): Promise<string | null> => {
+const claim = async (context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
   const intent = rollout.committedAt === null ? 'claim' : 'hold';
   let why = '';
   for (let attempt = 0; attempt < CLAIM_ATTEMPTS; attempt += 1) {
@@ -179,7 +179,7 @@ const claim = async (context: DriveContext, rollout: Rollout): Promise<string | 
     }
     const isWanted = (): boolean => context.clock.now() < (context.store.heldUntil() ?? 0);
     const options = { signal, remember: () => undefined, isWanted };
-    const outcome = await write(context, rollout, { kind: intent }, NOTHING_SEEN, options);
+    const outcome = await write(context, rollout, { kind: intent }, EMPTY_CACHE, options);
     if (outcome.kind === 'done') return null;
     why = outcome.reason;
     if (outcome.kind === 'refused' && outcome.final) return why;

@@ -1,16 +1,20 @@
 // The last check before the point of no return: can stable still be updated?
 
-import { objectIn, objectRef, SERVICE, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, objectIn, objectRef, SERVICE } from '../../kube/objects/objects.ts';
 import { isOldVersion, leavesAtPromotion } from '../machine/phases/in-place.ts';
 import type { Rollout } from '../model/rollout.ts';
-import type { DriveContext } from './context.ts';
-import { wayBackClosed } from './fencing.ts';
+import type { ReconcileContext } from './context.ts';
+import { isRollbackClosed } from './fencing.ts';
 
 /** After an attempt whose answer was lost, or a crash in the middle of the commit, a rollback may be closed already. */
-const canRollBack = ({ guard, workload }: DriveContext, { plan: { target }, stage }: Rollout, seen: Seen): boolean => {
+const canRollBack = (
+  { guard, workload }: ReconcileContext,
+  { plan: { target }, stage }: Rollout,
+  seen: ObjectCache,
+): boolean => {
   const service = target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)];
   const refs = [...service, ...target.routes, workload.canary(target)];
-  return stage.attempts === 0 && refs.every((ref) => !wayBackClosed(objectIn(seen, ref), guard));
+  return stage.attempts === 0 && refs.every((ref) => !isRollbackClosed(objectIn(seen, ref), guard));
 };
 
 /**
@@ -18,9 +22,9 @@ const canRollBack = ({ guard, workload }: DriveContext, { plan: { target }, stag
  * longer possible. With `until: promotion` the update is the user's.
  */
 export const updateBlocked = async (
-  context: DriveContext,
+  context: ReconcileContext,
   rollout: Rollout,
-  seen: Seen,
+  seen: ObjectCache,
   signal: AbortSignal,
 ): Promise<string | null> => {
   const { workload, guard, cluster } = context;

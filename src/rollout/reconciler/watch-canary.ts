@@ -1,7 +1,7 @@
-import { type KubeObject, listRef, refKey, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, listRef, type ObjectCache, refKey } from '../../kube/objects/objects.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 
 /** A watch that is refused, or ends at once, is not opened again before. */
 const AGAIN_MS: Ms = 60_000;
@@ -11,8 +11,8 @@ const AGAIN_MS: Ms = 60_000;
  * until then their share of users, or with some routers everybody, gets errors. Only a hint to look: without the right to
  * watch, or when a connection dies unnoticed, the next look sees the same. Ends when the signal fires; never throws.
  */
-export const heedCanary = async (
-  { cluster, workload, clock }: Pick<DriveContext, 'cluster' | 'workload' | 'clock'>,
+export const watchCanary = async (
+  { cluster, workload, clock }: Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>,
   target: Target,
   signal: AbortSignal,
   podsLost: () => void,
@@ -20,7 +20,7 @@ export const heedCanary = async (
   const ref = workload.canary(target);
   const name = { ...listRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
   const readyIn = (object: KubeObject | null): number => {
-    const seen: Seen = { objects: new Map([[refKey(ref), object]]), lists: new Map() };
+    const seen: ObjectCache = { objects: new Map([[refKey(ref), object]]), lists: new Map() };
     return workload.observe(seen, target).canary?.ready ?? 0;
   };
   let ready = 0;

@@ -1,28 +1,28 @@
 import { podsOfJob } from '../../kube/objects/check-job.ts';
-import { objectIn, objectRef, POD, type Request, refText, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, objectIn, objectRef, POD, type Request, refText } from '../../kube/objects/objects.ts';
 import { readAll } from '../../kube/objects/read.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../ports/watchdog.ts';
 import type { Ms } from '../../util/units.ts';
 import { hasMatch } from '../model/cohort.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Progress, Rollout } from '../model/rollout.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 import { lastResortRequest } from './fencing.ts';
 import { refsOf } from './observe.ts';
 
-const LOOK_EVERY_MS: Ms = 30_000;
+const POLL_EVERY_MS: Ms = 30_000;
 const CALL_MS: Ms = 10_000;
 /** Scheduling and pulling an image take a while; from here on it is worth a word. */
 const UNREADY_MS: Ms = 90_000;
 
 /** What has to be read beside routes and Services before a watchdog can be started. */
-export const watchdogReads = ({ watchdog }: DriveContext, { target }: Plan) => watchdog?.reads(target) ?? [];
+export const watchdogReads = ({ watchdog }: ReconcileContext, { target }: Plan) => watchdog?.reads(target) ?? [];
 
 /** The requests that start the watchdog, from a read of `refsOf(…, 'full')` and `watchdogReads`; [] when it runs. Pure. */
 export const watchdogRequests = (
-  { watchdog, router, guard }: DriveContext,
+  { watchdog, router, guard }: ReconcileContext,
   plan: Plan,
-  seen: Seen,
+  seen: ObjectCache,
 ): readonly Request[] => {
   const lastResort = lastResortRequest(seen, plan.target, guard);
   // Orders are written once, and the rule of a cohort comes and goes: its Service is what stays.
@@ -33,9 +33,9 @@ export const watchdogRequests = (
 
 /** The Job as it would be created, for dry runs and previews: before there is a state to own it. */
 export const watchdogCreation = (
-  { watchdog, router, guard }: Pick<DriveContext, 'watchdog' | 'router' | 'guard'>,
+  { watchdog, router, guard }: Pick<ReconcileContext, 'watchdog' | 'router' | 'guard'>,
   plan: Plan,
-  seen: Seen,
+  seen: ObjectCache,
 ): readonly Request[] => {
   const orders = { plan, guard, returns: router.returns(seen, plan.target, guard), lastResort: null };
   return watchdog?.creation(orders, 'dry-run') ?? [];
@@ -43,9 +43,9 @@ export const watchdogCreation = (
 
 /** Pods of the Job as it is now: those of a Job that it replaced have the same label. */
 const podsOf = async (
-  { cluster, watchdog, readsLogs = true }: DriveContext,
+  { cluster, watchdog, readsLogs = true }: ReconcileContext,
   { target }: Plan,
-  seen: Seen,
+  seen: ObjectCache,
   signal: AbortSignal,
 ): Promise<WatchdogPods> => {
   const uid = watchdog === null ? undefined : objectIn(seen, watchdog.ref(target))?.metadata.uid;
@@ -61,9 +61,9 @@ const podsOf = async (
 
 /** Whether the watchdog has read the Lease, so that traffic may shift. `routes`: a read of `refsOf(…, 'full')`. */
 export const watchdogStartup = async (
-  context: DriveContext,
+  context: ReconcileContext,
   plan: Plan,
-  routes: Seen,
+  routes: ObjectCache,
   signal: AbortSignal,
 ): Promise<Progress> => {
   const { watchdog, cluster } = context;
@@ -86,7 +86,7 @@ const isWatched = ({ plan, phase, committedAt }: Rollout): boolean =>
  * again. Ends when the signal fires; never throws, and what it cannot read it tries again.
  */
 export const keepWatchdog = async (
-  context: DriveContext,
+  context: ReconcileContext,
   rolloutNow: () => Rollout,
   signal: AbortSignal,
   warn: (message: string) => void,
@@ -108,16 +108,16 @@ export const keepWatchdog = async (
       tell(unreadyText(context, rollout.plan));
       unreadySince = Number.POSITIVE_INFINITY;
     }
-    await context.clock.sleepUntil(now + LOOK_EVERY_MS, signal).catch(() => undefined);
+    await context.clock.sleepUntil(now + POLL_EVERY_MS, signal).catch(() => undefined);
   }
 };
 
-const unreadyText = ({ watchdog }: DriveContext, { target }: Plan): string =>
+const unreadyText = ({ watchdog }: ReconcileContext, { target }: Plan): string =>
   `the watchdog (${watchdog === null ? '' : refText(watchdog.ref(target))}) does not see the Lease: its pod does not start, or may not or cannot reach the API server; until it does, only the next run or \`sweep\` finishes this rollout if the runner is lost`;
 
 /** One look; null when there was no answer. */
 const look = async (
-  context: DriveContext,
+  context: ReconcileContext,
   plan: Plan,
   signal: AbortSignal,
   warn: (message: string) => void,
@@ -137,7 +137,7 @@ const look = async (
 };
 
 /** null: it was started. Otherwise why not. */
-const startAgain = async (context: DriveContext, plan: Plan, signal: AbortSignal): Promise<string | null> => {
+const startAgain = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<string | null> => {
   const refs = [...refsOf(context, plan, 'full'), ...watchdogReads(context, plan)];
   const read = await readAll(context.cluster, refs, signal).catch(() => null);
   if (read === null) return 'there was no answer';
@@ -153,7 +153,7 @@ const startAgain = async (context: DriveContext, plan: Plan, signal: AbortSignal
 };
 
 /** At the end of a rollout, before its state goes: best effort, because the Job goes with the state that owns it. */
-export const removeWatchdog = async (context: DriveContext, plan: Plan, signal: AbortSignal): Promise<void> => {
+export const removeWatchdog = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<void> => {
   const { watchdog, cluster } = context;
   if (watchdog === null || plan.watchdog === null) return;
   const read = await readAll(cluster, watchdogReads(context, plan), signal).catch(() => null);

@@ -2,7 +2,7 @@ import type { WorkflowQuestion } from '../../ports/workflows.ts';
 import type { INPUT_NAMES, PlannedWorkflow, WorkflowOutcome } from '../model/checks.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Effect, Rollout } from '../model/rollout.ts';
-import type { DriveContext } from './context.ts';
+import type { ReconcileContext } from './context.ts';
 
 /** The header by which the users' own address gives the new version, as curl takes it; '': none does. */
 export const previewInput = ({ target: { preview } }: Plan): string => {
@@ -38,7 +38,7 @@ const PAUSE_MS = 2_000;
 
 /** Starts a workflow, looks how it is, or cancels it. */
 export const askWorkflow = async (
-  context: Pick<DriveContext, 'workflows' | 'clock'>,
+  context: Pick<ReconcileContext, 'workflows' | 'clock'>,
   { plan, workflows: all = [] }: Pick<Rollout, 'plan' | 'workflows'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
   signal: AbortSignal,

@@ -2,6 +2,7 @@ import { unmakeRequest } from '../../kube/objects/managed.ts';
 import {
   DEPLOYMENT,
   isListRef,
+  type ObjectCache,
   type ObjectRef,
   objectRef,
   type ReadRef,
@@ -9,23 +10,22 @@ import {
   refKey,
   refText,
   SERVICE,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { previewObjects } from '../../kube/objects/preview-objects.ts';
-import { lostRoute, mergeSeen, readAll } from '../../kube/objects/read.ts';
+import { lostRoute, mergeCaches, readAll } from '../../kube/objects/read.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { ReasonCode } from '../model/reason.ts';
 import type { Intent, Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { Traffic } from '../model/traffic.ts';
-import type { DriveContext } from './context.ts';
-import { claimRequest, commitRequest, lastResortRequest, unmarkRequest, wayBackClosed } from './fencing.ts';
+import type { ReconcileContext } from './context.ts';
+import { claimRequest, commitRequest, isRollbackClosed, lastResortRequest, unmarkRequest } from './fencing.ts';
 import { foreignChange, type Left } from './foreign-change.ts';
 import { withLastRelease } from './last-release.ts';
 import { adoptions, adoptLate } from './late-objects.ts';
 import { refsOf } from './observe.ts';
-import { madeRefs, ownMade, strangeMade, withoutWayBack } from './router-objects.ts';
+import { madeRefs, ownMade, strangeMade, withoutRollbackToken } from './router-objects.ts';
 import { updateBlocked } from './update-check.ts';
 import { watchdogReads, watchdogRequests } from './watchdog.ts';
 
@@ -36,7 +36,11 @@ const MAX_ROUNDS = 5;
  * Everything that carries marks, the canary Service first: it is the last resort, and must be closed before any other
  * way back. Objects that do not exist are passed over, and of what a router makes, what is not ours.
  */
-const markedObjects = ({ workload, guard }: DriveContext, { plan }: Rollout, seen: Seen): readonly ObjectRef[] => {
+const markedObjects = (
+  { workload, guard }: ReconcileContext,
+  { plan }: Rollout,
+  seen: ObjectCache,
+): readonly ObjectRef[] => {
   const { namespace, canaryService, canaryDeployment, routes, companions } = plan.target;
   const service = canaryService === null ? [] : [objectRef(SERVICE, namespace, canaryService)];
   const ofPreview = previewObjects(plan.target);
@@ -59,10 +63,10 @@ const present = (requests: readonly (Request | null)[]): readonly Request[] =>
 
 /** The requests that bring an intent about, given what was seen; [] when it is so already. Pure. */
 export const requestsFor = (
-  context: DriveContext,
+  context: ReconcileContext,
   rollout: Rollout,
   intent: Intent,
-  seen: Seen,
+  seen: ObjectCache,
 ): Result<readonly Request[], string> => {
   const { router, workload, guard } = context;
   const { target, original } = rollout.plan;
@@ -96,17 +100,17 @@ export const requestsFor = (
 };
 
 const trafficRequests = (
-  { router, guard }: DriveContext,
+  { router, guard }: ReconcileContext,
   { plan: { target, original }, committedAt }: Rollout,
   want: Traffic,
-  seen: Seen,
+  seen: ObjectCache,
 ): Result<readonly Request[], string> => {
   const planned = router.plan(seen, target, want, guard, original);
   if (!planned.ok || committedAt === null) return planned;
-  return ok(planned.value.map((request) => withoutWayBack(request, guard)));
+  return ok(planned.value.map((request) => withoutRollbackToken(request, guard)));
 };
 
-const isWayBack = (intent: Intent): boolean => intent.kind === 'way-back' || intent.kind === 'last-resort';
+const isRollbackWrite = (intent: Intent): boolean => intent.kind === 'way-back' || intent.kind === 'last-resort';
 
 const refusedWith = (code: ReasonCode, reason: string, final: boolean): WriteOutcome => ({
   kind: 'refused',
@@ -117,10 +121,10 @@ const refusedWith = (code: ReasonCode, reason: string, final: boolean): WriteOut
 
 /** The requests, or why there can be none. */
 const plannedFor = (
-  context: DriveContext,
+  context: ReconcileContext,
   rollout: Rollout,
   intent: Intent,
-  { seen, left, isWanted }: { readonly seen: Seen; readonly left: Left; readonly isWanted: () => boolean },
+  { seen, left, isWanted }: { readonly seen: ObjectCache; readonly left: Left; readonly isWanted: () => boolean },
 ): Result<readonly Request[], WriteOutcome> => {
   const strange = intent.kind === 'traffic' ? strangeMade(seen, rollout.plan.target, context.guard) : null;
   if (strange !== null) {
@@ -130,15 +134,15 @@ const plannedFor = (
   const planned = requestsFor(context, rollout, intent, seen);
   const changed = foreignChange(context, rollout, intent, { seen, left, planned });
   if (changed !== null) return problem(isWanted() ? refusedWith('route-changed', changed, true) : NOT_WANTED);
-  return planned.ok ? planned : problem(refusedWith('refused-by-cluster', planned.problem, !isWayBack(intent)));
+  return planned.ok ? planned : problem(refusedWith('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
 };
 
 /** What others did to what we write, which the rollout lives with: told once. */
 const notesOf = (
-  { router, workload }: DriveContext,
+  { router, workload }: ReconcileContext,
   { plan, warnings }: Rollout,
   intent: Intent,
-  seen: Seen,
+  seen: ObjectCache,
 ): readonly string[] => {
   if (intent.kind === 'workload')
     return (workload.notes?.(seen, plan.target, intent.stage) ?? []).filter((message) => !warnings.includes(message));
@@ -155,13 +159,13 @@ const notesOf = (
  * when it would have nothing to send. `remember` keeps what the reads showed.
  */
 export const write = async (
-  context: DriveContext,
+  context: ReconcileContext,
   rollout: Rollout,
   intent: Intent,
-  seen: Seen,
+  seen: ObjectCache,
   options: {
     readonly signal: AbortSignal;
-    readonly remember: (seen: Seen) => void;
+    readonly remember: (seen: ObjectCache) => void;
     /** Asked right before each forward request: a cancel or a lost lock since must stop it. */
     readonly isWanted?: () => boolean;
     /** Absent: nothing is known of what was set before. */
@@ -170,16 +174,16 @@ export const write = async (
 ): Promise<WriteOutcome> => {
   let known = seen;
   for (let round = 0; round < MAX_ROUNDS; round += 1) {
-    if (round > 0 || !isWayBack(intent) || !isKnown(context, rollout, known)) {
+    if (round > 0 || !isRollbackWrite(intent) || !isKnown(context, rollout, known)) {
       const { routes } = rollout.plan.target;
       const fresh = await readAll(context.cluster, refsFor(context, rollout, intent), options.signal, routes);
       if (fresh.kind === 'failed') return outcomeOf(fresh.problem, fresh.what, intent);
       const lost = intent.kind === 'last-resort' ? null : lostRoute(fresh.seen, routes);
       if (lost !== null) return refusedWith('refused-by-cluster', notServed(lost), false);
-      known = mergeSeen(known, fresh.seen);
+      known = mergeCaches(known, fresh.seen);
       options.remember(known);
     }
-    const isWanted = (): boolean => isWayBack(intent) || (options.isWanted?.() ?? true);
+    const isWanted = (): boolean => isRollbackWrite(intent) || (options.isWanted?.() ?? true);
     const late = adoptions(context, rollout, intent, known);
     if (late.length > 0 && (await adoptLate(context, late, { signal: options.signal, isWanted }))) continue;
     const blocked = intent.kind === 'commit' ? await updateBlocked(context, rollout, known, options.signal) : null;
@@ -187,10 +191,14 @@ export const write = async (
     const planned = plannedFor(context, rollout, intent, { seen: known, left: options.left ?? null, isWanted });
     if (!planned.ok) return planned.problem;
     // Nothing to return by what was seen last: a write that landed since would be missed.
-    if (isWayBack(intent) && round === 0 && planned.value.length === 0) continue;
-    const closed = isWayBack(intent) && round > 0 ? closedWayBack(context, rollout, planned.value, known) : null;
+    if (isRollbackWrite(intent) && round === 0 && planned.value.length === 0) continue;
+    const closed = isRollbackWrite(intent) && round > 0 ? closedRollback(context, rollout, planned.value, known) : null;
     if (closed !== null) return closed;
-    const sent = await sendAll(context, planned.value, { atOnce: isWayBack(intent), signal: options.signal, isWanted });
+    const sent = await sendAll(context, planned.value, {
+      atOnce: isRollbackWrite(intent),
+      signal: options.signal,
+      isWanted,
+    });
     if (sent === 'unwanted') return NOT_WANTED;
     if (sent === null) return { kind: 'done', notes: notesOf(context, rollout, intent, known) };
     if (sent.problem.kind !== 'conflict') return outcomeOf(sent.problem, sent.what, intent);
@@ -208,26 +216,26 @@ const isAboutCopies = (intent: Intent): boolean => {
   return ['claim', 'hold', 'commit', 'unclaim'].includes(intent.kind);
 };
 
-const refsFor = (context: DriveContext, { plan }: Rollout, intent: Intent): readonly ReadRef[] => [
+const refsFor = (context: ReconcileContext, { plan }: Rollout, intent: Intent): readonly ReadRef[] => [
   ...refsOf(context, plan, 'full'),
   ...(isAboutCopies(intent) ? plan.target.companions.map(({ ref }) => ref) : []),
   ...(intent.kind === 'watchdog' ? watchdogReads(context, plan) : []),
 ];
 
 /** Whether the routes were ever read: a way back planned from nothing would write nothing. */
-const isKnown = ({ router }: DriveContext, { plan }: Rollout, seen: Seen): boolean =>
+const isKnown = ({ router }: ReconcileContext, { plan }: Rollout, seen: ObjectCache): boolean =>
   router.reads(plan.target).every((ref) => isListRef(ref) || seen.objects.has(refKey(ref)));
 
-const closedWayBack = (
-  context: DriveContext,
+const closedRollback = (
+  context: ReconcileContext,
   { plan: { target } }: Rollout,
   requests: readonly Request[],
-  seen: Seen,
+  seen: ObjectCache,
 ): WriteOutcome | null => {
   const [unread] = requests.length > 0 ? [] : (context.router.unread?.(seen, target) ?? []);
   if (unread !== undefined)
     return refusedWith('refused-by-cluster', `${refText(unread)} cannot be read any more, and names the canary`, false);
-  const closed = requests.find(({ ref }) => wayBackClosed(seen.objects.get(refKey(ref)) ?? null, context.guard));
+  const closed = requests.find(({ ref }) => isRollbackClosed(seen.objects.get(refKey(ref)) ?? null, context.guard));
   if (closed === undefined) return null;
   return {
     kind: 'refused',
@@ -250,7 +258,7 @@ const NOT_WANTED: WriteOutcome = {
 
 /** Forward in order, stopping at the first problem; back all at once, because every route that returns traffic counts. */
 const sendAll = async (
-  context: DriveContext,
+  context: ReconcileContext,
   requests: readonly Request[],
   {
     atOnce,
@@ -271,7 +279,7 @@ const sendAll = async (
 };
 
 const sendOne = async (
-  { cluster }: DriveContext,
+  { cluster }: ReconcileContext,
   request: Request,
   signal: AbortSignal,
 ): Promise<SendProblem | null> => {
@@ -288,9 +296,9 @@ const outcomeOf = (problem: CallProblem, what: string, intent: Intent): WriteOut
   const reason = `${what}: ${problem.message}`;
   switch (problem.kind) {
     case 'forbidden':
-      return { kind: 'refused', code: 'forbidden', reason, final: !isWayBack(intent) };
+      return { kind: 'refused', code: 'forbidden', reason, final: !isRollbackWrite(intent) };
     case 'invalid':
-      return { kind: 'refused', code: 'refused-by-cluster', reason, final: !isWayBack(intent) };
+      return { kind: 'refused', code: 'refused-by-cluster', reason, final: !isRollbackWrite(intent) };
     case 'conflict':
     case 'missing':
       return { kind: 'refused', code: 'refused-by-cluster', reason, final: false };

@@ -2,7 +2,7 @@ import { follow } from '../../kube/client/follow-object.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
-import type { Command, Store } from '../../ports/state-store.ts';
+import type { Command, StateStore } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
 import {
   COMMAND,
@@ -21,7 +21,7 @@ const MOST_CONFLICTS = 5;
 const AGAIN_MS: Ms = 500;
 const OURS = [COMMAND, COMMAND_BY, COMMAND_ID] as const;
 
-export type CommandChannel = Pick<Store, 'commands' | 'pending' | 'hand' | 'acknowledge'>;
+export type CommandChannel = Pick<StateStore, 'commands' | 'pending' | 'hand' | 'acknowledge'>;
 
 interface Channel {
   readonly cluster: Cluster;

@@ -8,7 +8,7 @@ import type { Ms } from '../../util/units.ts';
 export const LEASE_SECONDS = 30;
 const POLL_MS: Ms = 1_000;
 /** What one look counts at most: a clock that jumps, or a read that hangs, is no time in which the Lease was watched. */
-const LONGEST_LOOK_MS: Ms = 3 * POLL_MS;
+const LONGEST_POLL_MS: Ms = 3 * POLL_MS;
 const MOST_CONFLICTS = 5;
 
 export const RUN_URL = 'canary-rollout.github.io/run-url';
@@ -194,7 +194,7 @@ const standsStill = async (
     const now = found.value;
     if (now === null || holderOf(now) === null) return { kind: 'still' };
     if (now.metadata.resourceVersion !== lease.metadata.resourceVersion) return { kind: 'held', lease: now };
-    watchedMs += Math.min(clock.now() - lookedAt, LONGEST_LOOK_MS);
+    watchedMs += Math.min(clock.now() - lookedAt, LONGEST_POLL_MS);
     lookedAt = clock.now();
   }
   return { kind: 'still' };

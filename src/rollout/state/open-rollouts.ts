@@ -1,12 +1,12 @@
 import { parseJson } from '../../kube/client/responses.ts';
 import { CONFIG_MAP, type KubeObject, LEASE, listRef } from '../../kube/objects/objects.ts';
-import { storeName } from '../../kube/objects/state-name.ts';
+import { stateName } from '../../kube/objects/state-name.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { OpenRollout } from '../../ports/state-store.ts';
 import { isFields } from '../../util/shape.ts';
 import { MANAGED_BY } from './lock.ts';
 
-const PREFIX = storeName('');
+const PREFIX = stateName('');
 /** What the API server accepts as a name: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/ */
 const NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 const SELECTOR = Object.entries(MANAGED_BY)
@@ -57,7 +57,7 @@ const openIn = (configMap: KubeObject, asked: string | null): OpenRollout | null
   if (!name.startsWith(PREFIX) || !NAME.test(namespace)) return null;
   const told = deploymentIn(configMap);
   // Only the Deployment that this ConfigMap is for: the state of one cannot send a sweep to another.
-  const deployment = told !== null && storeName(told) === name ? told : name.slice(PREFIX.length);
+  const deployment = told !== null && stateName(told) === name ? told : name.slice(PREFIX.length);
   return NAME.test(deployment) ? { namespace, deployment } : null;
 };
 

@@ -22,13 +22,13 @@ import {
 const refOf = <Kind extends string>(kinds: readonly Kind[]) =>
   z.object({ apiVersion: text, kind: z.enum(kinds), plural: text, namespace: name, name });
 
-const COMPANIONS: readonly ResourceKind[] = [...Object.values(COPIED), HORIZONTAL_POD_AUTOSCALER, SERVICE];
+const COPIED_RESOURCES: readonly ResourceKind[] = [...Object.values(COPIED), HORIZONTAL_POD_AUTOSCALER, SERVICE];
 
 /** What is read back is created or patched: only kinds that are ever copied or held, and of those only the fields held. */
 const companion = z.object({
   ref: refOf([...COPIED_KINDS, 'HorizontalPodAutoscaler', 'Service']).refine(
     ({ apiVersion, kind, plural }) =>
-      COMPANIONS.some((one) => one.kind === kind && one.apiVersion === apiVersion && one.plural === plural),
+      COPIED_RESOURCES.some((one) => one.kind === kind && one.apiVersion === apiVersion && one.plural === plural),
     'is none of the resources that are copied',
   ),
   body: z.json(),

@@ -81,7 +81,7 @@ const digests = {
     .optional(),
 };
 
-const armSeen = z.object({
+const armStatus = z.object({
   uid: text,
   replicas: count,
   ready: count,
@@ -119,8 +119,8 @@ const observation = z.object({
     ]),
   ),
   restored: z.boolean(),
-  stable: nullable(armSeen),
-  canary: nullable(armSeen),
+  stable: nullable(armStatus),
+  canary: nullable(armStatus),
 });
 
 const trafficState = z.object({

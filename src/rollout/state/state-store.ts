@@ -1,8 +1,8 @@
 import { CONFIG_MAP, type KubeObject, objectRef, type ResourceKind } from '../../kube/objects/objects.ts';
-import { storeName } from '../../kube/objects/state-name.ts';
+import { stateName } from '../../kube/objects/state-name.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
-import type { Acquired, Saved, SavedRollout, Store } from '../../ports/state-store.ts';
+import type { Acquired, Saved, SavedRollout, StateStore } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
 import { commandChannel } from './commands.ts';
 import {
@@ -35,9 +35,9 @@ export interface StoreOptions {
  * State and lock of one Deployment. Every write of the state tests the lock's token, which each takeover replaces in the
  * ConfigMap before it reads the state: a run that lost the lock cannot save, whatever it believes.
  */
-export const createStore = (options: StoreOptions): Store => {
+export const createStateStore = (options: StoreOptions): StateStore => {
   const { cluster, namespace, deployment, clock, routeKinds } = options;
-  const name = storeName(deployment);
+  const name = stateName(deployment);
   const lock = createLock(cluster, namespace, name, clock);
   const context: Context = {
     cluster,
@@ -90,7 +90,7 @@ const savedOf = (renewed: Renewed | Saved): Saved => {
   return renewed.kind === 'saved' ? { kind: 'saved' } : renewed;
 };
 
-const load = async (context: Context, signal: AbortSignal): ReturnType<Store['load']> => {
+const load = async (context: Context, signal: AbortSignal): ReturnType<StateStore['load']> => {
   const [state, lease] = await Promise.all([readState(context, signal), context.lock.read(signal)]);
   if (state.kind !== 'ok') return { kind: 'failed', problem: state };
   if (lease.kind !== 'ok') return { kind: 'failed', problem: lease };

@@ -1,5 +1,5 @@
 import { conditionOf, isTrue } from '../../kube/objects/conditions.ts';
-import { type KubeObject, objectIn, type Request, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, objectIn, type Request } from '../../kube/objects/objects.ts';
 import type { Watchdog, WatchdogHealth } from '../../ports/watchdog.ts';
 import { countOf, fieldsOf, textOf } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
@@ -13,7 +13,7 @@ const isOurs = (job: KubeObject): boolean =>
   Object.entries(MANAGED_BY).every(([key, value]) => job.metadata.labels?.[key] === value);
 
 /** The Job of the state that stands now; null for one of an earlier rollout, and one that is going. */
-const currentJob = (seen: Seen, target: Target): KubeObject | null => {
+const currentJob = (seen: ObjectCache, target: Target): KubeObject | null => {
   const job = objectIn(seen, jobRef(target));
   const uid = objectIn(seen, stateRef(target))?.metadata.uid;
   const isOwned = job?.metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false;
@@ -45,7 +45,7 @@ const healthOf = (job: KubeObject): WatchdogHealth => {
   return { kind: (countOf(fieldsOf(job['status'])['ready']) ?? 0) > 0 ? 'alive' : 'unready' };
 };
 
-const removals = (seen: Seen, target: Target): readonly Request[] => {
+const removals = (seen: ObjectCache, target: Target): readonly Request[] => {
   const job = objectIn(seen, jobRef(target));
   return job === null || !isOurs(job) || job.metadata.deletionTimestamp !== undefined ? [] : [deletion(job, target)];
 };

@@ -9,7 +9,7 @@ import {
   objectRef,
   type Request,
 } from '../../kube/objects/objects.ts';
-import { storeName } from '../../kube/objects/state-name.ts';
+import { stateName } from '../../kube/objects/state-name.ts';
 import type { WatchdogOrders } from '../../ports/watchdog.ts';
 import type { Json, Ms } from '../../util/units.ts';
 import type { Plan, Target } from '../model/plan.ts';
@@ -18,7 +18,7 @@ import { SEES_SCRIPT, WATCHDOG_SCRIPT } from './script.ts';
 
 /** A Job's name is a label of its pods. */
 const NAME_LIMIT = 63;
-const LOOK_EVERY_SECONDS = 5;
+const POLL_EVERY_SECONDS = 5;
 /** What the end of a rollout may take beyond its `timeout`. */
 const RESERVE_SECONDS = 3600;
 /** Long enough to read the log of one that ended. */
@@ -54,7 +54,7 @@ export const jobRef = ({ namespace, deployment }: Target): ObjectRef =>
   objectRef(JOB, namespace, watchdogName(deployment));
 
 export const stateRef = ({ namespace, deployment }: Target): ObjectRef =>
-  objectRef(CONFIG_MAP, namespace, storeName(deployment));
+  objectRef(CONFIG_MAP, namespace, stateName(deployment));
 
 /** Kubernetes replaces `$(NAME)` in arguments and variables, and `$$` by `$`. */
 const literal = (text: string): string => text.replaceAll('$', '$$$$');
@@ -84,11 +84,11 @@ const lastResortOf = (request: Request | null, { guard }: WatchdogOrders): Reado
 
 const variablesOf = (orders: WatchdogOrders, stateUid: string, afterMs: Ms): Readonly<Record<string, string>> => ({
   NAMESPACE: orders.plan.target.namespace,
-  STORE: storeName(orders.plan.target.deployment),
+  STORE: stateName(orders.plan.target.deployment),
   STATE: stateUid,
   ROLLOUT: orders.guard.wayBack.value,
   AFTER: String(seconds(afterMs)),
-  EVERY: String(LOOK_EVERY_SECONDS),
+  EVERY: String(POLL_EVERY_SECONDS),
   ...lastResortOf(orders.lastResort, orders),
   // Since the machine's start: monotonic.
   CLOCK: '/proc/uptime',

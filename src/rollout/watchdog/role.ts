@@ -7,7 +7,7 @@ import {
   objectRef,
   SERVICE,
 } from '../../kube/objects/objects.ts';
-import { storeName } from '../../kube/objects/state-name.ts';
+import { stateName } from '../../kube/objects/state-name.ts';
 import type { Plan, Target } from '../model/plan.ts';
 import { watchdogName } from './job.ts';
 
@@ -26,7 +26,7 @@ export const roleOf = ({ target, watchdog }: Plan): string | null => {
   const { namespace, deployment } = target;
   const name = watchdogName(deployment);
   const metadata = `metadata: { name: ${JSON.stringify(name)}, namespace: ${JSON.stringify(namespace)} }`;
-  const own = [LEASE, CONFIG_MAP].map((type) => objectRef(type, namespace, storeName(deployment)));
+  const own = [LEASE, CONFIG_MAP].map((type) => objectRef(type, namespace, stateName(deployment)));
   return [
     'apiVersion: rbac.authorization.k8s.io/v1',
     'kind: Role',

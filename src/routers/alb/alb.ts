@@ -1,12 +1,12 @@
 import { addAt, type Operation, removeAt } from '../../kube/objects/json-patch.ts';
 import {
   type KubeObject,
+  type ObjectCache,
   objectIn,
   objectRef,
   refKey,
   refText,
   SERVICE,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -145,11 +145,11 @@ const dialectWith = (service: KubeObject | null): Dialect => ({
   },
 });
 
-const serviceIn = (seen: Seen, { namespace, service }: Target): KubeObject | null =>
+const serviceIn = (seen: ObjectCache, { namespace, service }: Target): KubeObject | null =>
   service === null ? null : objectIn(seen, objectRef(SERVICE, namespace, service));
 
 /** Before the first write: what the controller reads from the Service as well. */
-const checkBesideService = (seen: Seen, target: Target): readonly Finding[] => {
+const checkBesideService = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const service = serviceIn(seen, target);
   if (service === null) return [];
   const started = target.routes.flatMap((ref) => {

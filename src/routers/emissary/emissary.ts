@@ -9,8 +9,8 @@ import { routeFinding } from '../base/findings.ts';
 import type { Unsplit } from '../base/kinds.ts';
 import { withPreview } from '../base/preview/sibling.ts';
 import { cameLater } from '../base/sibling/check.ts';
-import type { BesideDialect, Main } from '../base/sibling/dialect.ts';
-import { besideRouter } from '../base/sibling/router.ts';
+import type { Main, SiblingDialect } from '../base/sibling/dialect.ts';
+import { siblingRouter } from '../base/sibling/router.ts';
 import { shortened } from '../base/status.ts';
 import { stickyFinding } from '../base/sticky.ts';
 import { addressFor, addressOf, specOf } from './mapping.ts';
@@ -71,7 +71,7 @@ const placeText = ({ hostname, host, prefix }: Fields): string => {
   return shortened(`${textOf(hostname) ?? textOf(host) ?? '*'}${textOf(prefix) ?? ''}`, 80);
 };
 
-const places: BesideDialect['places'] = (object, namespace, service) => {
+const places: SiblingDialect['places'] = (object, namespace, service) => {
   const spec = specOf(object);
   const address = addressOf(spec);
   if (textOf(spec['service']) === null || textOf(spec['prefix']) === null)
@@ -192,7 +192,7 @@ const groupFindings = (main: Main): readonly Finding[] => {
  * https://www.getambassador.io/docs/emissary/latest/topics/using/canary: a Mapping with a weight takes so many percent of its
  * group, the one without gets the rest. Weight 0 is a runtime fraction of 0, which no request is in (v3route.py).
  */
-const dialect: BesideDialect = {
+const dialect: SiblingDialect = {
   kind: MAPPING,
   parts: 100,
   nameLimit: 253,
@@ -237,7 +237,7 @@ const tcpMapping: Unsplit = {
   },
 };
 
-const router = besideRouter({
+const router = siblingRouter({
   name: 'emissary',
   title: 'Emissary-ingress: Mapping',
   dialect,

@@ -1,4 +1,11 @@
-import { DEPLOYMENT, type KubeObject, objectIn, objectRef, refText, type Seen } from '../../kube/objects/objects.ts';
+import {
+  DEPLOYMENT,
+  type KubeObject,
+  type ObjectCache,
+  objectIn,
+  objectRef,
+  refText,
+} from '../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -18,7 +25,7 @@ const labelsIn = (value: unknown): ReturnType<typeof fieldsOf> =>
   fieldsOf(fieldsOf(fieldsOf(value)['metadata'])['labels']);
 
 /** Stable's pods, where a look read any. */
-const podsOf = (seen: Seen, deployment: KubeObject): readonly KubeObject[] => {
+const podsOf = (seen: ObjectCache, deployment: KubeObject): readonly KubeObject[] => {
   const selector = Object.entries(fieldsOf(fieldsOf(fieldsOf(deployment['spec'])['selector'])['matchLabels']));
   return [...seen.lists.values()]
     .flat()
@@ -28,7 +35,7 @@ const podsOf = (seen: Seen, deployment: KubeObject): readonly KubeObject[] => {
     );
 };
 
-const isAmbient = (seen: Seen, target: Target): boolean => {
+const isAmbient = (seen: ObjectCache, target: Target): boolean => {
   const stable = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.deployment));
   if (stable === null) return false;
   const mode = labelsIn(fieldsOf(stable['spec'])['template'])[MODE];
@@ -50,7 +57,7 @@ const isForMesh = (object: KubeObject): 'only' | 'too' | 'not' => {
  * https://istio.io/latest/docs/ambient/usage/waypoint/: without a sidecar, and without a waypoint, nobody reads weights for
  * calls inside the mesh; VirtualService with waypoints is alpha.
  */
-const checkAmbient = (seen: Seen, target: Target): readonly Finding[] => {
+const checkAmbient = (seen: ObjectCache, target: Target): readonly Finding[] => {
   if (!isAmbient(seen, target)) return [];
   return target.routes.flatMap((ref) => {
     const object = objectIn(seen, ref);

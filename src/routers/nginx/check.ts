@@ -3,7 +3,7 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { routeFinding } from '../base/findings.ts';
 import { cameLater } from '../base/sibling/check.ts';
-import type { BesideDialect, Main, Named } from '../base/sibling/dialect.ts';
+import type { Main, Named, SiblingDialect } from '../base/sibling/dialect.ts';
 import { defaultService, locationOf, type Path, pathsTo, pathText, quoted, rulesOf } from './ingress.ts';
 import { secondBackend } from './second-backend.ts';
 import { isOfIngressNginx, isOfTraefik } from './version.ts';
@@ -212,7 +212,7 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
   ];
 };
 
-export const checkIngress: BesideDialect['check'] = (main, target, claimed) =>
+export const checkIngress: SiblingDialect['check'] = (main, target, claimed) =>
   claimed
     ? cameLater(rivalFindings(main, target))
     : [

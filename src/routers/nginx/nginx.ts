@@ -5,8 +5,8 @@ import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical } from '../../util/shape.ts';
 import { withPreviewFields } from '../base/preview/fields.ts';
-import type { BesideDialect, Held } from '../base/sibling/dialect.ts';
-import { besideRouter } from '../base/sibling/router.ts';
+import type { Held, SiblingDialect } from '../base/sibling/dialect.ts';
+import { siblingRouter } from '../base/sibling/router.ts';
 import { checkIngress, hintedBy, isOfF5, isOfNginx, othersOf } from './check.ts';
 import { classFields, classTies, defaultService, pathsTo, placesOf, quoted, rulesFor, servicesOf } from './ingress.ts';
 import { previewFields } from './preview.ts';
@@ -67,7 +67,7 @@ const HOLDS_NOBODY: readonly Held[] = [
  * ingress-nginx before 1.7.0 does not read the total in rules and takes every weight for whole percents
  * (https://github.com/kubernetes/ingress-nginx/blob/main/changelog/controller-1.7.0.md, #9729): it is written for tenths only.
  */
-const write: BesideDialect['write'] = (share) => {
+const write: SiblingDialect['write'] = (share) => {
   const isWhole = share % 100 === 0;
   return [
     ...HOLDS_NOBODY,
@@ -78,7 +78,7 @@ const write: BesideDialect['write'] = (share) => {
 };
 
 /** Of the total that an action before this one wrote always, too. */
-const read: BesideDialect['read'] = (object) => {
+const read: SiblingDialect['read'] = (object) => {
   const [weight, total] = [nginxValue(object, 'canary-weight') ?? '', nginxValue(object, 'canary-weight-total')];
   const isOurs = isOn(object, 'canary') && [null, '100', String(TENTHS)].includes(total);
   if (!isOurs || !/^\d{1,4}$/.test(weight)) return null;
@@ -103,7 +103,7 @@ const isIdle = (object: KubeObject): boolean =>
  * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary, and Traefik's provider
  * (pkg/provider/kubernetes/ingress-nginx/build.go). Certificates come from the user's Ingress.
  */
-const dialect: BesideDialect = {
+const dialect: SiblingDialect = {
   kind: INGRESS,
   parts: TENTHS,
   nameLimit: 253,
@@ -174,7 +174,7 @@ const others: NonNullable<TrafficRouter['others']> = (object) => {
       };
 };
 
-const router = besideRouter({
+const router = siblingRouter({
   name: 'nginx',
   title: 'Ingress with the canary annotations of ingress-nginx',
   dialect,

@@ -1,7 +1,7 @@
 import type { FieldPath } from '../../kube/objects/field-managers.ts';
-import { type ObjectRef, objectIn, refKey, refText, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, type ObjectRef, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
-import type { Check, CheckRow, Situation } from '../../ports/rule.ts';
+import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { formatDuration } from '../../util/format.ts';
@@ -24,7 +24,7 @@ const templatePaths = ({ images, template }: Target): readonly FieldPath[] =>
         'f:image',
       ]);
 
-const ownerIn = (seen: Seen, ref: ObjectRef, paths: readonly FieldPath[]): Owner | null => {
+const ownerIn = (seen: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[]): Owner | null => {
   const object = objectIn(seen, ref);
   return object === null ? null : ownerOf(object, paths);
 };
@@ -61,7 +61,7 @@ const OF_FIRST_FLUX = ['fluxcd.io/sync-checksum', 'flux.weave.works/antecedent',
  * Flux 1 applies all of git at each sync, but for what has `fluxcd.io/ignore` (github.com/fluxcd/flux,
  * pkg/cluster/kubernetes/sync.go). Only a warning: its mark stays where it was removed long ago.
  */
-const firstFlux = (seen: Seen, ref: ObjectRef): readonly Finding[] => {
+const firstFlux = (seen: ObjectCache, ref: ObjectRef): readonly Finding[] => {
   const annotations = objectIn(seen, ref)?.metadata.annotations ?? {};
   const mark = OF_FIRST_FLUX.find((key) => annotations[key] !== undefined);
   if (mark === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
@@ -70,7 +70,7 @@ const firstFlux = (seen: Seen, ref: ObjectRef): readonly Finding[] => {
   return [finding('warning', ref, text, advice)];
 };
 
-const stableFindings = ({ spec, target, plan }: Situation, seen: Seen): readonly Finding[] => {
+const stableFindings = ({ spec, target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
   const [own] = target.succeeds === undefined ? [] : target.routes;
   const ref = own ?? deploymentRef(target, 'stable');
   const owner = ownerIn(seen, ref, templatePaths(target));
@@ -101,7 +101,7 @@ const HELM_ADVICE =
 
 // --- what else is written ---------------------------------------------------------
 
-const canaryFindings = ({ target }: Situation, seen: Seen): readonly Finding[] => {
+const canaryFindings = ({ target }: Situation, seen: ObjectCache): readonly Finding[] => {
   if (target.pair === null) return [];
   const ref = deploymentRef(target, 'canary');
   const owner = ownerIn(seen, ref, [...templatePaths(target), ['f:spec', 'f:replicas']]);
@@ -110,7 +110,7 @@ const canaryFindings = ({ target }: Situation, seen: Seen): readonly Finding[] =
   return [finding('error', ref, text, 'let it ignore both (docs/gitops.md)', 'drift')];
 };
 
-const routeFindings = ({ target, plan, fields }: Situation, seen: Seen): readonly Finding[] =>
+const routeFindings = ({ target, plan, fields }: Situation, seen: ObjectCache): readonly Finding[] =>
   routeOwners(seen, target.routes, fields).flatMap(({ route, owner }) => {
     const snippet = snippetFor(owner, route, fields[refKey(route)] ?? []);
     if (snippet === null) return [];
@@ -134,7 +134,7 @@ const pathOfPointer = (pointer: string): FieldPath =>
     .slice(1)
     .map((part) => `f:${part.replaceAll('~1', '/').replaceAll('~0', '~')}`);
 
-const autoscalerFindings = ({ target: { autoscaler } }: Situation, seen: Seen): readonly Finding[] => {
+const autoscalerFindings = ({ target: { autoscaler } }: Situation, seen: ObjectCache): readonly Finding[] => {
   if (autoscaler === null) return [];
   const pointers = autoscaler.fields.map(({ path }) => path);
   const owner = ownerIn(seen, autoscaler.ref, pointers.map(pathOfPointer));
@@ -183,7 +183,7 @@ const ROWS: readonly CheckRow[] = [
 ];
 
 /** Tools that put objects back to what stands in git or in a chart. Whether they do is not written on the objects. */
-export const gitops: Check = {
+export const gitops: ClusterRule = {
   name: 'gitops',
   rows: ROWS,
   ofAll: true,

@@ -1,4 +1,4 @@
-import { objectIn, refText, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -28,7 +28,7 @@ const KEEL = 'keel.sh/policy';
 const UPDATING = /^(all|major|minor|patch|force)$|^(glob|regexp):/;
 
 /** Only a warning: whether Keel runs, and whether the next tag fits its policy, is not written on the Deployment. */
-export const findKeel = (seen: Seen, target: Target): readonly Finding[] => {
+export const findKeel = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const ref = deploymentRef(target, 'stable');
   const metadata = objectIn(seen, ref)?.metadata;
   const policy = metadata?.annotations?.[KEEL] ?? metadata?.labels?.[KEEL];
@@ -75,7 +75,7 @@ const isOfRelease = ({ field }: Trigger, { images, template }: Target): boolean 
  * The controller writes the stream's image whenever the Deployment changes, so that `kubectl set image` and a promotion are
  * undone at once: https://github.com/openshift/origin/issues/25662.
  */
-export const findTriggers = (seen: Seen, target: Target): readonly Finding[] => {
+export const findTriggers = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const ref = deploymentRef(target, 'stable');
   const text = objectIn(seen, ref)?.metadata.annotations?.[TRIGGERS];
   const trigger = text === undefined ? undefined : activeIn(text).find((one) => isOfRelease(one, target));

@@ -1,4 +1,11 @@
-import { groupOf, type KubeObject, type ObjectRef, objectIn, refText, type Seen } from '../../kube/objects/objects.ts';
+import {
+  groupOf,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  objectIn,
+  refText,
+} from '../../kube/objects/objects.ts';
 import type { CheckRow, Situation } from '../../ports/rule.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
@@ -25,7 +32,7 @@ const findingFor = (ref: ObjectRef, owner: OwnerReference, effect: string, refus
  * `controller: true` is optional, and operators leave it out. Such an owner may also be there for garbage collection only, so
  * the refusal can be overridden. An owner with `controller: true` has been refused before the checks run.
  */
-export const findOwnerReferences = ({ spec, target }: Situation, seen: Seen): readonly Finding[] => {
+export const findOwnerReferences = ({ spec, target }: Situation, seen: ObjectCache): readonly Finding[] => {
   const of = (ref: ObjectRef, effect: string, refusal: string | null): readonly Finding[] =>
     (objectIn(seen, ref)?.metadata.ownerReferences ?? [])
       .filter(({ controller }) => controller !== true)

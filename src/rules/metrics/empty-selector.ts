@@ -4,7 +4,7 @@ import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { codeOf, listed, MOST_SHOWN, shown } from './shown.ts';
 
-export type Seen = 'now' | 'past' | 'never' | 'unknown';
+export type ObjectCache = 'now' | 'past' | 'never' | 'unknown';
 export type Asked = Pick<Matcher, 'text' | 'label' | 'matches'>;
 
 /**
@@ -13,7 +13,7 @@ export type Asked = Pick<Matcher, 'text' | 'label' | 'matches'>;
  */
 export interface Catalogue {
   /** When any series satisfied these matchers: `past` is not long ago. `unknown`: not now, and the past is not known. */
-  has(metric: string, matchers: readonly Asked[]): Promise<Seen>;
+  has(metric: string, matchers: readonly Asked[]): Promise<ObjectCache>;
   /** Labels as some of the series have them that satisfy the matchers, each with one of its values. */
   labels(metric: string, matchers: readonly Asked[]): Promise<ReadonlyMap<string, string>>;
   /** Of the series that satisfy the matchers, most frequent first; null: not all of them are known. */
@@ -94,7 +94,7 @@ interface Doubt {
   readonly isOfStable: boolean;
 }
 
-const isSeen = (seen: Seen): boolean => seen === 'now' || seen === 'past';
+const isSeen = (seen: ObjectCache): boolean => seen === 'now' || seen === 'past';
 
 /**
  * What only other apps of the store count by: their failures are found, and those of this one never. A label that others
@@ -224,7 +224,7 @@ const noLabel = async (
   catalogue: Catalogue,
   about: Empty,
   { metric, matcher, isOfStable }: Doubt,
-  has: Seen,
+  has: ObjectCache,
 ): Promise<Finding> => {
   const { label } = matcher;
   const isForFailures = comesWithFailure(matcher);

@@ -3,8 +3,8 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   type ResourceKind,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -60,7 +60,7 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
   [RESOLVER.kind]: 'requests to the canary would have other timeouts, another failover and another choice of pods',
 };
 
-const ofStableAlone = (seen: Seen, target: Target, { stable, canary }: Services): readonly Finding[] =>
+const ofStableAlone = (seen: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
   ALL.flatMap((type) => {
     const objects = listIn(seen, listRef(type, target.namespace));
     if (objects.some(isFor(canary))) return [];
@@ -78,7 +78,7 @@ const ofStableAlone = (seen: Seen, target: Target, { stable, canary }: Services)
 /** One that names no protocol is for tcp, whatever ProxyDefaults say: agent/consul/discoverychain/compile.go (recordServiceProtocol). */
 const protocolOf = ({ spec }: KubeObject): string => (textOf(fieldsOf(spec)['protocol']) || 'tcp').toLowerCase();
 
-const otherProtocol = (seen: Seen, target: Target, { stable, canary }: Services): readonly Finding[] => {
+const otherProtocol = (seen: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] => {
   const defaults = listIn(seen, listRef(DEFAULTS, target.namespace));
   const [own, copy] = [defaults.find(isFor(stable)), defaults.find(isFor(canary))];
   if (own === undefined || copy === undefined || protocolOf(own) === protocolOf(copy)) return [];
@@ -96,7 +96,7 @@ const otherProtocol = (seen: Seen, target: Target, { stable, canary }: Services)
 const sourcesOf = ({ spec }: KubeObject): readonly Fields[] => listOf(fieldsOf(spec)['sources']).map(fieldsOf);
 
 /** What the canary calls knows it by its own name: agent/structs/config_entry_intentions.go (SourceIntention). */
-const asCaller = (seen: Seen, target: Target, { stable, canary }: Services): readonly Finding[] =>
+const asCaller = (seen: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
   listIn(seen, listRef(INTENTIONS, target.namespace)).flatMap((intentions) => {
     const names = sourcesOf(intentions).map(({ name }) => name);
     if (!names.includes(stable) || names.includes(canary)) return [];
@@ -120,7 +120,7 @@ const warn = (target: Target, mismatch: Mismatch): Finding => {
  * The hash chooses among the pods of one service, after the weights have chosen the service: agent/xds/routes.go
  * (makeRouteActionForSplitter) does not tell Envoy to use it for both.
  */
-const hashed = (seen: Seen, target: Target, { stable }: Services): readonly Finding[] =>
+const hashed = (seen: ObjectCache, target: Target, { stable }: Services): readonly Finding[] =>
   listIn(seen, listRef(RESOLVER, target.namespace))
     .filter(isFor(stable))
     .filter(({ spec }) =>
@@ -137,7 +137,7 @@ const hashed = (seen: Seen, target: Target, { stable }: Services): readonly Find
     );
 
 /** Settings of Consul that name stable's service. */
-export const findConsul = (seen: Seen, target: Target): readonly Finding[] => {
+export const findConsul = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const { router, service, canaryService } = target;
   if (router !== 'consul' || service === null || canaryService === null) return [];
   const services = { stable: service, canary: canaryService };

@@ -1,6 +1,6 @@
 import { COPIED, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listIn, listRef, SERVICE, type Seen } from '../../kube/objects/objects.ts';
-import type { Check, CheckRow } from '../../ports/rule.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../../kube/objects/objects.ts';
+import type { CheckRow, ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import type { CopiedKind } from '../../rollout/model/spec.ts';
@@ -87,7 +87,7 @@ const lackingFinding = (kind: CopiedKind, name: string, target: Target, conseque
 };
 
 /** Objects of a copied kind that cover one arm, and of which no copy is made. */
-export const findOneSided = (kind: CopiedKind, target: Target, seen: Seen): readonly Finding[] => {
+export const findOneSided = (kind: CopiedKind, target: Target, seen: ObjectCache): readonly Finding[] => {
   const covered = coveredIn(seen, target);
   if (covered === null) return [];
   const objects = listIn(seen, listRef(COPIED[kind], target.namespace));
@@ -103,7 +103,7 @@ export const findOneSided = (kind: CopiedKind, target: Target, seen: Seen): read
   return [...lacking, ...ahead, ...peerFindings(target, objects, covered)];
 };
 
-const check = (name: string, kinds: readonly CopiedKind[], why: string, rows: readonly CheckRow[]): Check => ({
+const check = (name: string, kinds: readonly CopiedKind[], why: string, rows: readonly CheckRow[]): ClusterRule => ({
   name,
   rows,
   reads: ({ target }) => kinds.map((kind) => listRef(COPIED[kind], target.namespace)),
@@ -127,7 +127,7 @@ const WARNED: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPo
 /** Releases that are judged by their router, or by the pods' own pages, have always gone without a copy of these. */
 const asWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
 
-export const monitors: Check = {
+export const monitors: ClusterRule = {
   ...check('monitors', MONITOR_KINDS, 'tell monitors that miss the canary', [
     rowOf('ServiceMonitor', 'a ServiceMonitor for stable only'),
     rowOf('PodMonitor', 'a PodMonitor for stable only'),

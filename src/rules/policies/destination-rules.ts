@@ -1,5 +1,5 @@
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listIn, listRef, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -13,7 +13,7 @@ import { refuse } from './mismatch.ts';
 import { findUndefinedSubsets } from './undefined-subsets.ts';
 
 /** A template with other labels takes stable's pods out of a subset when it is promoted: what is sent there finds nobody. */
-const findLeftSubsets = (seen: Seen, target: Target): readonly Finding[] => {
+const findLeftSubsets = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const stable = deploymentIn(seen, target, 'stable');
   const { service, namespace } = target;
   if (stable === null || service === null || target.template === null) return [];
@@ -53,7 +53,7 @@ const holdsCallers = ({ spec }: KubeObject): boolean => [spec, ...listOf(fieldsO
  * A hash chooses among the pods of one host, after the weights have chosen the host (istio.io/api,
  * networking/v1alpha3/destination_rule.proto): who was always on one pod is on two from the first weight on.
  */
-const findHashedCallers = (seen: Seen, target: Target): readonly Finding[] => {
+const findHashedCallers = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const { service, canaryService, namespace, router } = target;
   if (router !== 'istio' || service === null || canaryService === null) return [];
   return listIn(seen, listRef(COPIED.DestinationRule, namespace))
@@ -68,7 +68,7 @@ const findHashedCallers = (seen: Seen, target: Target): readonly Finding[] => {
 };
 
 /** Settings for connections to stable's host that miss the canary's, and subsets that the new version leaves. */
-export const findDestinationRules = (seen: Seen, target: Target): readonly Finding[] => [
+export const findDestinationRules = (seen: ObjectCache, target: Target): readonly Finding[] => [
   ...findOneSided('DestinationRule', target, seen),
   ...findLeftSubsets(seen, target),
   ...findHashedCallers(seen, target),

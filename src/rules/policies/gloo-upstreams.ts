@@ -1,4 +1,11 @@
-import { type KubeObject, type ListRef, listIn, listRef, objectIn, type Seen } from '../../kube/objects/objects.ts';
+import {
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  type ObjectCache,
+  objectIn,
+} from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -45,7 +52,7 @@ const upstreamsIn = (value: unknown): readonly Fields[] => {
 };
 
 /** Those that the routes name for stable: `shop-checkout-80`. */
-const discovered = (seen: Seen, { router, routes, namespace, service }: Target): readonly ListRef[] => {
+const discovered = (seen: ObjectCache, { router, routes, namespace, service }: Target): readonly ListRef[] => {
   if (router !== 'gloo') return [];
   const found = routes.flatMap((ref) => upstreamsIn(objectIn(seen, ref)?.['spec']));
   return found.flatMap((upstream) => {
@@ -56,7 +63,7 @@ const discovered = (seen: Seen, { router, routes, namespace, service }: Target):
 };
 
 /** In the namespace of Gloo, mostly: a Role for the rollout's cannot give the right, and docs/routers/gloo.md has it. */
-export const upstreamReads = (seen: Seen, target: Target): readonly ListRef[] =>
+export const upstreamReads = (seen: ObjectCache, target: Target): readonly ListRef[] =>
   target.canaryService === null || target.pair !== null ? [] : discovered(seen, target);
 
 /** What Gloo makes of the Service itself, and so of the canary's too (serviceconverter/): by annotations, and names of ports. */
@@ -83,7 +90,7 @@ const findingOf = (target: Target, name: string, fields: readonly string[]): Fin
 };
 
 /** Settings of stable's Upstream that the canary's will not have. */
-export const findUpstreams = (seen: Seen, target: Target): readonly Finding[] => {
+export const findUpstreams = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const service = target.service === null ? null : objectIn(seen, serviceRef(target, target.service));
   return upstreamReads(seen, target)
     .flatMap((ref) => listIn(seen, ref).map((upstream) => ({ upstream, home: ref.namespace })))

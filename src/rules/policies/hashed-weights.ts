@@ -1,4 +1,4 @@
-import { groupOf, type KubeObject, type ObjectRef, objectIn, type Seen } from '../../kube/objects/objects.ts';
+import { groupOf, type KubeObject, type ObjectCache, type ObjectRef, objectIn } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -97,7 +97,7 @@ const rulesInOneCluster = (spec: Fields, { service }: Target): readonly Fields[]
       );
     });
 
-export const findHashed = (seen: Seen, target: Target, policies: readonly KubeObject[]): readonly Finding[] =>
+export const findHashed = (seen: ObjectCache, target: Target, policies: readonly KubeObject[]): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const { namespace } = target;
     if (groupOf(ref) !== GATEWAY_API || ref.namespace !== namespace) return [];

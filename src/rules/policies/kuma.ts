@@ -3,8 +3,8 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   type ResourceKind,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -87,7 +87,7 @@ const warning = (target: Target, { type, consequence }: KumaPolicy, name: string
   return { ...finding, severity: 'warning' } as const;
 };
 
-const ofDestinations = (seen: Seen, target: Target, policy: KumaPolicy): readonly Finding[] => {
+const ofDestinations = (seen: ObjectCache, target: Target, policy: KumaPolicy): readonly Finding[] => {
   const { service, canaryService, namespace } = target;
   const objects = listIn(seen, listRef(policy.type, namespace));
   if (service === null || canaryService === null || objects.some(isFor(canaryService, namespace))) return [];
@@ -102,7 +102,7 @@ const ofDestinations = (seen: Seen, target: Target, policy: KumaPolicy): readonl
 const isDerived = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
 
 /** Proxies have the labels of their pods. */
-const ofPods = (seen: Seen, target: Target, policy: KumaPolicy): readonly Finding[] => {
+const ofPods = (seen: ObjectCache, target: Target, policy: KumaPolicy): readonly Finding[] => {
   const covered = coveredIn(seen, target);
   const { service, namespace } = target;
   if (covered === null || service === null) return [];
@@ -118,7 +118,7 @@ const ofPods = (seen: Seen, target: Target, policy: KumaPolicy): readonly Findin
 };
 
 /** Settings of Kuma that name stable. */
-export const findKuma = (seen: Seen, target: Target): readonly Finding[] =>
+export const findKuma = (seen: ObjectCache, target: Target): readonly Finding[] =>
   target.router === 'kuma'
     ? [
         ...OF_DESTINATIONS.flatMap((policy) => ofDestinations(seen, target, policy)),

@@ -1,6 +1,6 @@
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listIn, listRef, type ResourceKind, type Seen } from '../../kube/objects/objects.ts';
-import type { Check } from '../../ports/rule.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, isFields } from '../../util/shape.ts';
@@ -78,7 +78,11 @@ const POLICIES: readonly MeshPolicy[] = [
 
 const DESTINATION_RULE = COPIED.DestinationRule;
 
-const findSelected = (seen: Seen, target: Target, { type, selector, consequence }: MeshPolicy): readonly Finding[] => {
+const findSelected = (
+  seen: ObjectCache,
+  target: Target,
+  { type, selector, consequence }: MeshPolicy,
+): readonly Finding[] => {
   const covered = coveredIn(seen, target);
   if (covered === null) return [];
   const objects = listIn(seen, listRef(type, target.namespace));
@@ -90,7 +94,7 @@ const findSelected = (seen: Seen, target: Target, { type, selector, consequence 
   return [...alone(target, type.kind, selecting, consequence), ...onStableAlone(target, objects, type, consequence)];
 };
 
-export const meshPolicies: Check = {
+export const meshPolicies: ClusterRule = {
   name: 'mesh-policies',
   rows: [
     rowOf('DestinationRule', 'an Istio DestinationRule for stable only'),

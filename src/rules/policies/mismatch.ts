@@ -1,11 +1,11 @@
 import { copiedKindOf } from '../../kube/objects/copied-kinds.ts';
 import {
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type ResourceKind,
   refKey,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { CheckRow } from '../../ports/rule.ts';
@@ -17,7 +17,7 @@ import { type Covered, copyRef, isCounterpart } from '../../workloads/deployment
 import { type Coverage, podLabels } from '../../workloads/deployment/canary/coverage.ts';
 
 /** What policies can select by; null while there is no stable. */
-export const coveredIn = (seen: Seen, target: Target): Covered | null => {
+export const coveredIn = (seen: ObjectCache, target: Target): Covered | null => {
   const pods = podLabels(seen, target);
   const { service, canaryService, namespace } = target;
   const hosts = service === null || canaryService === null ? null : { stable: service, canary: canaryService };

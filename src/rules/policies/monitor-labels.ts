@@ -1,7 +1,7 @@
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listIn, listRef, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -62,7 +62,7 @@ interface Monitored {
   readonly monitors: readonly KubeObject[];
 }
 
-const ofTheRoute = (seen: Seen, target: Target): readonly Monitored[] => {
+const ofTheRoute = (seen: ObjectCache, target: Target): readonly Monitored[] => {
   const covered = coveredIn(seen, target);
   if (covered?.services == null || covered.hosts === null) return [];
   const monitors = listIn(seen, listRef(COPIED.ServiceMonitor, target.namespace)).filter(
@@ -71,7 +71,7 @@ const ofTheRoute = (seen: Seen, target: Target): readonly Monitored[] => {
   return [{ name: covered.hosts.stable, copy: covered.hosts.canary, labels: covered.services.stable, monitors }];
 };
 
-const besideTheRoute = (seen: Seen, target: Target): readonly Monitored[] =>
+const bypassingRoute = (seen: ObjectCache, target: Target): readonly Monitored[] =>
   scrapedIn(seen, target).flatMap(({ service, monitors }) => {
     const ref = scrapedCopyRef(service, target.namespace);
     const { name, labels = {} } = service.metadata;
@@ -142,8 +142,8 @@ const byLabel = ({ target }: Situation, metric: AskedMetric, monitored: Monitore
  * Stable answers such a metric, so that nothing else tells before users have been on a canary that nobody judged. Like all
  * findings about metrics it has its row in docs/metrics/prometheus.md.
  */
-export const findLabelsOfStable = (situation: Situation, seen: Seen): readonly Finding[] => {
-  const beside = besideTheRoute(seen, situation.target);
+export const findLabelsOfStable = (situation: Situation, seen: ObjectCache): readonly Finding[] => {
+  const beside = bypassingRoute(seen, situation.target);
   const all = [...ofTheRoute(seen, situation.target), ...beside];
   return situation.spec.metrics.flatMap((metric) => [
     ...all.flatMap((one) => byName(situation, metric, one)),

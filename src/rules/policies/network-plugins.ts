@@ -1,6 +1,6 @@
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { listIn, listRef, type ResourceKind, type Seen } from '../../kube/objects/objects.ts';
-import type { Check } from '../../ports/rule.ts';
+import { listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
@@ -18,7 +18,7 @@ const CALICO: readonly ResourceKind[] = [
 /** As `allow` names it: Kubernetes has a kind of the same name. */
 const CALICO_NAME = 'CalicoNetworkPolicy';
 
-const findCilium = (seen: Seen, target: Target): readonly Finding[] => {
+const findCilium = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const covered = coveredIn(seen, target);
   if (covered === null) return [];
   return alone(
@@ -40,7 +40,7 @@ const notUnderstood = (target: Target, name: string): Finding => ({
   advice: null,
 });
 
-const findCalico = (seen: Seen, target: Target): readonly Finding[] => {
+const findCalico = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const covered = coveredIn(seen, target);
   if (covered === null) return [];
   const all = CALICO.flatMap((type) => listIn(seen, listRef(type, target.namespace)));
@@ -60,7 +60,7 @@ const findCalico = (seen: Seen, target: Target): readonly Finding[] => {
 
 const KINDS = [COPIED.CiliumNetworkPolicy, ...CALICO];
 
-export const networkPlugins: Check = {
+export const networkPlugins: ClusterRule = {
   name: 'network-plugins',
   rows: [
     rowOf(COPIED.CiliumNetworkPolicy.kind, 'a CiliumNetworkPolicy for one version only'),

@@ -5,14 +5,14 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type ResourceKind,
   refKey,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { copiedLabels } from '../../kube/objects/tracking.ts';
-import type { Check, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
@@ -63,7 +63,7 @@ const sectionsOf = (
     ...items(spec['targetSelectors']).filter((selector) => matches(selectorOf(selector), labels)),
   ].flatMap((one) => (one['kind'] === kind ? [one['sectionName'] ?? ''] : []));
 
-const onRouteAlone = (target: Target, seen: Seen, kind: string, policy: KubeObject): readonly Finding[] =>
+const onRouteAlone = (target: Target, seen: ObjectCache, kind: string, policy: KubeObject): readonly Finding[] =>
   pairsOf(target).flatMap(([route, copy]) => {
     const [object, spec] = [objectIn(seen, route), fieldsOf(policy['spec'])];
     if (object === null) return [];
@@ -88,13 +88,13 @@ const unread = (ref: ListRef): Finding => ({
   allow: UNREAD,
 });
 
-const mismatches = (situation: Situation, seen: Seen): readonly Finding[] =>
+const mismatches = (situation: Situation, seen: ObjectCache): readonly Finding[] =>
   [networkPolicies, networkPlugins, meshPolicies, gatewayPolicies]
     .flatMap((check) => check.find(situation, seen))
     .filter(({ severity, code }) => severity === 'error' && code === 'policy-mismatch');
 
 /** What the canary's checks would find if the preview's pod were the canary, and do not find anyway. */
-const missingThePod = (situation: Situation, seen: Seen): readonly Finding[] => {
+const missingThePod = (situation: Situation, seen: ObjectCache): readonly Finding[] => {
   const { target } = situation;
   const own = target.preview?.own ?? null;
   if (own === null) return [];
@@ -113,7 +113,7 @@ const missingThePod = (situation: Situation, seen: Seen): readonly Finding[] => 
     }));
 };
 
-export const previewPolicies: Check = {
+export const previewPolicies: ClusterRule = {
   name: 'preview-policies',
   rows: [
     {

@@ -1,5 +1,5 @@
 import { predictingRollback } from '../../findings/rollback-risk.ts';
-import { refText, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -16,14 +16,14 @@ export const BESIDE_ROW: CheckRow = {
   override: null,
 };
 
-export const scrapedIn = (seen: Seen, target: Target): readonly Scraped[] => {
+export const scrapedIn = (seen: ObjectCache, target: Target): readonly Scraped[] => {
   const stable = deploymentIn(seen, target, 'stable');
   const pair = target.pair === null ? null : deploymentIn(seen, target, 'canary');
   return stable === null ? [] : scrapedBeside(seen, target, stable, pair);
 };
 
 /** What the cluster refuses is told where it is asked. */
-const hindrances = (scraped: Scraped, seen: Seen, { namespace, companions }: Target): readonly string[] => {
+const hindrances = (scraped: Scraped, seen: ObjectCache, { namespace, companions }: Target): readonly string[] => {
   const ref = scrapedCopyRef(scraped.service, namespace);
   if (isTaken(seen, ref)) return [`rename or remove ${refText(ref)}, whose name the canary's copy needs`];
   return monitorsLacking(scraped, namespace, companions).map(
@@ -36,7 +36,7 @@ const OTHER_WAYS =
   'scrape the pods by a PodMonitor in its place, or let the action read them with `scrape`. What the router counts is not affected.';
 
 /** Charts often have a Service for the port of metrics, and a monitor of that. Without a copy of it nothing finds the canary. */
-export const findScrapedBeside = ({ target, spec }: Situation, seen: Seen): readonly Finding[] => {
+export const findScrapedBeside = ({ target, spec }: Situation, seen: ObjectCache): readonly Finding[] => {
   const { namespace } = target;
   const all = spec.metrics.length === 0 ? [] : scrapedIn(seen, target);
   const found = all.find(({ service }) => !isMade(target, scrapedCopyRef(service, namespace)));

@@ -3,9 +3,9 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   type ResourceKind,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -36,7 +36,7 @@ export const isLinkerd = (route: KubeObject): boolean =>
   );
 
 /** `checkout.shop.`: what the name of a profile begins with; the domain of the cluster follows. */
-const profilePrefixes = (seen: Seen, { routes }: Target): readonly string[] =>
+const profilePrefixes = (seen: ObjectCache, { routes }: Target): readonly string[] =>
   routes.flatMap((ref) => {
     const route = objectIn(seen, ref);
     if (route === null || !isLinkerd(route)) return [];
@@ -46,11 +46,11 @@ const profilePrefixes = (seen: Seen, { routes }: Target): readonly string[] =>
   });
 
 /** Only where Linkerd splits: nobody else has to have the right. */
-export const serviceProfileReads = (seen: Seen, target: Target): readonly ListRef[] =>
+export const serviceProfileReads = (seen: ObjectCache, target: Target): readonly ListRef[] =>
   profilePrefixes(seen, target).length === 0 ? [] : [listRef(SERVICE_PROFILE, target.namespace)];
 
 /** https://linkerd.io/2/reference/httproute/: proxies use the profile, rather than the route, as long as it exists. */
-export const findServiceProfiles = (seen: Seen, target: Target): readonly Finding[] => {
+export const findServiceProfiles = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const prefixes = profilePrefixes(seen, target);
   return listIn(seen, listRef(SERVICE_PROFILE, target.namespace))
     .filter(({ metadata }) => prefixes.some((prefix) => metadata.name.startsWith(prefix)))

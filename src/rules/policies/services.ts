@@ -1,6 +1,6 @@
 import { COPIED, copiedKindOf } from '../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listIn, listRef, type ResourceKind, type Seen } from '../../kube/objects/objects.ts';
-import type { Check } from '../../ports/rule.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { targetServices } from '../../workloads/deployment/canary/attached-policies.ts';
@@ -87,11 +87,11 @@ export const onStableAlone = (
 };
 
 const findIn =
-  (seen: Seen, target: Target) =>
+  (seen: ObjectCache, target: Target) =>
   ({ type: kind, consequence }: ServicePolicy): readonly Finding[] =>
     onStableAlone(target, listIn(seen, listRef(kind, target.namespace)), kind, consequence);
 
-export const gatewayPolicies: Check = {
+export const gatewayPolicies: ClusterRule = {
   name: 'gateway-policies',
   rows: [
     ...rowsOf([...new Set(POLICIES.map((one) => one.type.kind))], "for stable's Service only"),

@@ -2,9 +2,9 @@ import {
   type KubeObject,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   type ResourceKind,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
 import type { CheckRow } from '../../ports/rule.ts';
@@ -61,7 +61,7 @@ const toStable = (entries: readonly unknown[], { service, namespace }: Target): 
  * The name of a balancer is `NAMESPACE-SERVICE-PORT` wherever it is not alone in its route, and the last object that makes one
  * wins (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go: buildServicesLB, fullServiceName).
  */
-export const findSharedBalancers = (seen: Seen, target: Target): readonly Finding[] => {
+export const findSharedBalancers = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const named = target.routes
     .filter(({ kind, apiVersion }) => kind === INGRESS_ROUTE.kind && apiVersion === INGRESS_ROUTE.apiVersion)
     .flatMap((ref) => objectIn(seen, ref) ?? []);

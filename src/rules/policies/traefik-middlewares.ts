@@ -3,9 +3,9 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   type ResourceKind,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -44,7 +44,7 @@ export const MIDDLEWARE_ROW: CheckRow = {
 export const middlewareReads = (target: Target): readonly ListRef[] =>
   routesOf(target).length === 0 ? [] : [listRef(MIDDLEWARE, target.namespace)];
 
-export const findMiddlewares = (seen: Seen, target: Target): readonly Finding[] => {
+export const findMiddlewares = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const used = routesOf(target)
     .flatMap((ref) => objectIn(seen, ref) ?? [])
     .flatMap(middlewaresOf);

@@ -1,5 +1,5 @@
 // Where a mesh does not apply a route to stable's Service as its weights say.
-import { type KubeObject, listIn, listRef, objectIn, SERVICE, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache, objectIn, SERVICE } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -87,7 +87,7 @@ const splitTwice = (target: Target, { metadata }: KubeObject, routes: readonly K
 
 /** `hosts` is whom a call is for, and people write who makes it: https://github.com/istio/istio/issues/9268 */
 const hostOfCaller = (
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
   services: readonly KubeObject[],
   routes: readonly KubeObject[],
@@ -116,7 +116,7 @@ const hostOfCaller = (
   ];
 };
 
-export const findUnappliedRoutes = (seen: Seen, target: Target): readonly Finding[] => {
+export const findUnappliedRoutes = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const services = listIn(seen, listRef(SERVICE, target.namespace));
   const service = services.find(({ metadata }) => metadata.name === target.service);
   const routes = target.routes.flatMap((ref) => objectIn(seen, ref) ?? []);

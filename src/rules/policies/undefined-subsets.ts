@@ -1,5 +1,5 @@
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { listRef, objectIn, refKey, refText, type Seen } from '../../kube/objects/objects.ts';
+import { listRef, type ObjectCache, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -29,7 +29,7 @@ export const destinationsIn = (spec: unknown): readonly Fields[] =>
  * needs none: it would seem the cure until the release ends. Only a warning, as rules of other namespaces are not seen.
  */
 export const findUndefinedSubsets = (
-  seen: Seen,
+  seen: ObjectCache,
   { namespace, service, routes, router }: Target,
 ): readonly Finding[] => {
   const rules = seen.lists.get(refKey(listRef(COPIED.DestinationRule, namespace)));

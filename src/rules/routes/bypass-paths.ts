@@ -6,12 +6,12 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   type ResourceKind,
   SERVICE,
-  type Seen,
 } from '../../kube/objects/objects.ts';
-import type { Check, CheckRow, Situation } from '../../ports/rule.ts';
+import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
@@ -33,7 +33,7 @@ const UNSPLIT =
 // --- what leads to stable -----------------------------------------------------
 
 /** The Services that select stable's pods; those that a rollout made are not the user's. */
-const servicesOf = ({ target }: Situation, seen: Seen): readonly KubeObject[] => {
+const servicesOf = ({ target }: Situation, seen: ObjectCache): readonly KubeObject[] => {
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null) return [];
   return listIn(seen, listRef(SERVICE, target.namespace)).filter(
@@ -87,7 +87,7 @@ const isOurs = ({ routes }: Target, object: KubeObject): boolean => {
 };
 
 /** Whether one of the routes takes the object's requests with it. */
-const isSplitToo = ({ paths, target }: Situation, object: KubeObject, seen: Seen): boolean => {
+const isSplitToo = ({ paths, target }: Situation, object: KubeObject, seen: ObjectCache): boolean => {
   const { service: name, namespace, router } = target;
   const joined = paths.find((path) => path.router === router && isSameKind(path.type, object))?.joined;
   return (
@@ -107,7 +107,7 @@ const typesOf = ({ paths }: Situation): readonly ResourceKind[] => [
 ];
 
 /** Each object that leads to one of these Services past the routes. */
-const pathsTo = (situation: Situation, services: readonly KubeObject[], seen: Seen): readonly KubeObject[] =>
+const pathsTo = (situation: Situation, services: readonly KubeObject[], seen: ObjectCache): readonly KubeObject[] =>
   typesOf(situation)
     .flatMap((type) => listIn(seen, listRef(type, situation.target.namespace)))
     .filter(
@@ -256,7 +256,7 @@ const readsOf = (situation: Situation): readonly ListRef[] =>
  * Ways to stable's pods that the route does not split. Who calls the address of the Service itself cannot be seen in any
  * object: that is only measured (`core/outside.ts`).
  */
-export const otherPaths: Check = {
+export const otherPaths: ClusterRule = {
   name: 'other-paths',
   rows,
   reads: readsOf,

@@ -1,5 +1,5 @@
-import { type KubeObject, refText, type Seen } from '../../kube/objects/objects.ts';
-import type { Check } from '../../ports/rule.ts';
+import { type KubeObject, type ObjectCache, refText } from '../../kube/objects/objects.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
@@ -21,7 +21,7 @@ interface Registered {
   readonly isPair: boolean;
 }
 
-const registered = (seen: Seen, target: Target, service: string): Registered | null => {
+const registered = (seen: ObjectCache, target: Target, service: string): Registered | null => {
   const isPair = target.pair !== null;
   const arm = isPair ? 'canary' : 'stable';
   const deployment = deploymentIn(seen, target, arm);
@@ -65,7 +65,7 @@ const logsIn = (pod: KubeObject): boolean =>
   );
 
 /** A pod whose account has another name than its service ends in its init container: subcommand/connect-init/command.go */
-const ofAccount = (seen: Seen, target: Target, pods: Registered): readonly Finding[] => {
+const ofAccount = (seen: ObjectCache, target: Target, pods: Registered): readonly Finding[] => {
   const account = textOf(fieldsOf(pods.template['spec'])['serviceAccountName']) || 'default';
   if (account === pods.service || !podsIn(seen, target, 'stable').some(logsIn)) return [];
   return refuse(
@@ -78,7 +78,7 @@ const ofAccount = (seen: Seen, target: Target, pods: Registered): readonly Findi
 };
 
 /** Pods of the canary that Consul would register as something else, or not at all. */
-export const consul: Check = {
+export const consul: ClusterRule = {
   name: 'consul',
   rows: [
     {

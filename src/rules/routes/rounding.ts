@@ -1,4 +1,4 @@
-import type { Check, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fittingWeights, tooCoarse } from '../../rollout/model/pod-share.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 
@@ -12,7 +12,7 @@ const findings = ({ spec, plan }: Situation): readonly Finding[] => {
 };
 
 /** With `route: replicas` a share is a number of pods: few of them cannot express a small one. */
-export const rounding: Check = {
+export const rounding: ClusterRule = {
   name: 'rounding',
   rows: [
     {

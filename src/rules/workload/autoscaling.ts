@@ -1,5 +1,5 @@
 import { refText } from '../../kube/objects/objects.ts';
-import type { Check, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
@@ -45,7 +45,7 @@ const sharedSignals = ({ target }: Situation): readonly Finding[] =>
     });
 
 /** What scales stable while the rollout counts on its pods. It is found and held by `src/workloads`. */
-export const autoscaling: Check = {
+export const autoscaling: ClusterRule = {
   name: 'autoscaling',
   rows: [
     {

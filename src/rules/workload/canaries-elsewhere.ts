@@ -4,9 +4,9 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   refText,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -37,7 +37,7 @@ const placesOf = (object: KubeObject): readonly { readonly place: string; readon
  * The controller joins a canary to a rule by host and path, whatever their namespaces are
  * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself sees those of the rollout's.
  */
-export const canariesElsewhere = (target: Target, seen: Seen): readonly Finding[] => {
+export const canariesElsewhere = (target: Target, seen: ObjectCache): readonly Finding[] => {
   const canaries = ingressesEverywhere(target)
     .flatMap((ref) => listIn(seen, ref))
     .filter((one) => isCanary(one) && one.metadata.namespace !== target.namespace);

@@ -4,12 +4,12 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   RESOURCE_QUOTA,
   refKey,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import { quantityOf } from '../../kube/objects/quantity.ts';
-import type { Check, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Plan, Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { formatAmount } from '../../util/format.ts';
@@ -98,7 +98,7 @@ const quotaFindings = (quota: KubeObject, target: Target, demand: Demand): reado
 /** A list of all pods is long: only `plan` reads it. In a rollout, pods that find no node end it before they get traffic. */
 const nodeLists = ({ spec }: Situation): readonly ListRef[] => (spec.command === 'plan' ? [NODES, PODS_OF_ALL] : []);
 
-const nodeFindings = (situation: Situation, plan: Plan, seen: Seen, demand: Demand): readonly Finding[] => {
+const nodeFindings = (situation: Situation, plan: Plan, seen: ObjectCache, demand: Demand): readonly Finding[] => {
   const stable = deploymentIn(seen, plan.target, 'stable');
   const lists = nodeLists(situation);
   if (stable === null || lists.length === 0) return [];
@@ -119,7 +119,7 @@ const nodeFindings = (situation: Situation, plan: Plan, seen: Seen, demand: Dema
 };
 
 /** Whether the plan's peak fits quotas and nodes. */
-export const capacity: Check = {
+export const capacity: ClusterRule = {
   name: 'capacity',
   rows: [
     {

@@ -1,6 +1,6 @@
 import { predictingRollback } from '../../findings/rollback-risk.ts';
-import { listIn, refKey, refText, type Seen } from '../../kube/objects/objects.ts';
-import type { Check, Situation } from '../../ports/rule.ts';
+import { listIn, type ObjectCache, refKey, refText } from '../../kube/objects/objects.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
@@ -20,14 +20,17 @@ const portsOf = (pod: Fields): readonly number[] =>
     .filter((port): port is number => typeof port === 'number' && port > 0);
 
 /** The ports that the new version's pods take of their nodes, and that pod; null without stable. */
-const takenPorts = (seen: Seen, target: Target): { readonly pod: Fields; readonly ports: readonly number[] } | null => {
+const takenPorts = (
+  seen: ObjectCache,
+  target: Target,
+): { readonly pod: Fields; readonly ports: readonly number[] } | null => {
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null) return null;
   const pod = newPodSpec(seen, target, stable);
   return { pod, ports: [...new Set(portsOf(pod))].sort((one, other) => one - other) };
 };
 
-const portFindings = ({ target, plan }: Situation, seen: Seen): readonly Finding[] => {
+const portFindings = ({ target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
   const stable = deploymentIn(seen, target, 'stable');
   const taken = takenPorts(seen, target);
   const demand = plan === null ? null : demandOf(seen, plan);
@@ -70,7 +73,7 @@ const keepsFrom = (pod: Fields, labels: Readonly<Record<string, string>>): boole
   );
 
 /** The labels that keep stable's pods from each other may be ones that the canary's have too; null: none keeps them. */
-const apart = (seen: Seen, target: Target): 'all' | 'from stable' | null => {
+const apart = (seen: ObjectCache, target: Target): 'all' | 'from stable' | null => {
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null) return null;
   const pod = newPodSpec(seen, target, stable);
@@ -79,7 +82,7 @@ const apart = (seen: Seen, target: Target): 'all' | 'from stable' | null => {
 };
 
 /** Only a warning: clusters that keep pods apart often add nodes for them. Nothing is said where nodes cannot be read. */
-const affinityFindings = ({ target, plan }: Situation, seen: Seen): readonly Finding[] => {
+const affinityFindings = ({ target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
   const stable = deploymentIn(seen, target, 'stable');
   const demand = plan === null ? null : demandOf(seen, plan);
   const kept = apart(seen, target);
@@ -102,7 +105,7 @@ const affinityFindings = ({ target, plan }: Situation, seen: Seen): readonly Fin
 };
 
 /** Pods that cannot share a node, because they take a port of it or keep from each other. */
-export const hostPorts: Check = {
+export const hostPorts: ClusterRule = {
   name: 'host-ports',
   rows: [
     {

@@ -1,10 +1,10 @@
-import type { Check } from '../../ports/rule.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
 
 /**
  * Only its rows: what a manifest needs, and what else is in it, is looked at before there is a target, because the first
  * release of a Deployment needs it too (src/preflight/validate-template.ts).
  */
-export const manifest: Check = {
+export const manifest: ClusterRule = {
   name: 'manifest',
   rows: [
     {

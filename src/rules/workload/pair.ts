@@ -3,13 +3,13 @@ import {
   type KubeObject,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   objectRef,
   refText,
   SERVICE,
-  type Seen,
 } from '../../kube/objects/objects.ts';
-import type { Check, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
@@ -40,7 +40,7 @@ const capacityFindings = ({ target, plan }: Situation): readonly Finding[] => {
 };
 
 /** Services of the user's that select the pair's pods and not stable's. */
-const ownServices = (target: Target, seen: Seen): readonly string[] => {
+const ownServices = (target: Target, seen: ObjectCache): readonly string[] => {
   const stable = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.deployment));
   const pair = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
   if (stable === null || pair === null) return [];
@@ -75,7 +75,7 @@ const splitFindings = (route: KubeObject, target: Target, services: readonly str
 };
 
 /** Two versions kept side by side by hand. What can be seen before a plan is made is found where the target is (workloads/pair). */
-export const pair: Check = {
+export const pair: ClusterRule = {
   name: 'pair',
   rows: [
     {

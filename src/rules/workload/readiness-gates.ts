@@ -1,4 +1,4 @@
-import { listIn, listRef, POD, REPLICA_SET, refText, type Seen } from '../../kube/objects/objects.ts';
+import { listIn, listRef, type ObjectCache, POD, REPLICA_SET, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -28,7 +28,7 @@ const gatesOf = (spec: unknown): readonly string[] =>
  * In a namespace with the label the controller takes its old gates out of each new pod (aws-load-balancer-controller,
  * docs/deploy/pod_readiness_gate.md): only a gate that stable's pods have too is waited for.
  */
-export const gateFindings = (seen: Seen, target: Target, stable: Deployment): readonly Finding[] => {
+export const gateFindings = (seen: ObjectCache, target: Target, stable: Deployment): readonly Finding[] => {
   if (target.canaryService === null || target.pair !== null) return [];
   const { namespace } = target;
   const pods = podsOf(stable, listIn(seen, listRef(REPLICA_SET, namespace)), listIn(seen, listRef(POD, namespace)));

@@ -1,5 +1,5 @@
-import { objectIn, refText, type Seen } from '../../kube/objects/objects.ts';
-import type { Check } from '../../ports/rule.ts';
+import { type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, isFields } from '../../util/shape.ts';
@@ -23,7 +23,7 @@ const servingContainers = (pod: Fields, service: Fields): readonly Fields[] => {
 };
 
 /** Reads the pod as it is sent, not as admitted: the probe of an injected mesh proxy says nothing about the app. */
-const findings = (target: Target, seen: Seen): readonly Finding[] => {
+const findings = (target: Target, seen: ObjectCache): readonly Finding[] => {
   const stable = deploymentIn(seen, target, 'stable');
   const service = target.service === null ? null : objectIn(seen, serviceRef(target, target.service));
   if (stable === null || service === null) return [];
@@ -43,7 +43,7 @@ const findings = (target: Target, seen: Seen): readonly Finding[] => {
   ];
 };
 
-export const readinessProbe: Check = {
+export const readinessProbe: ClusterRule = {
   name: 'readiness-probe',
   rows: [
     {

@@ -1,6 +1,6 @@
 import { changedPaths } from '../../kube/objects/changed-paths.ts';
-import { type KubeObject, objectIn, refText, type Seen } from '../../kube/objects/objects.ts';
-import type { Check, Situation } from '../../ports/rule.ts';
+import { type KubeObject, type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
 import { currentReplicaSet, deploymentIn, podsIn, replicaSetsIn } from '../../workloads/deployment/canary/arms.ts';
@@ -80,7 +80,7 @@ interface Compared {
   readonly pod: KubeObject | null;
 }
 
-const compared = ({ target }: Situation, seen: Seen): Compared | null => {
+const compared = ({ target }: Situation, seen: ObjectCache): Compared | null => {
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null) return null;
   const sample = createSamplePod(stable, target);
@@ -150,7 +150,7 @@ const rewritten = ({ where, sent, admitted, stable, pod }: Compared): readonly F
 };
 
 /** What webhooks make of the canary's pods, from the answer to the dry run of one. */
-export const sidecars: Check = {
+export const sidecars: ClusterRule = {
   name: 'sidecars',
   rows: [
     {

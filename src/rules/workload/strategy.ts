@@ -1,5 +1,5 @@
-import { refText, type Seen } from '../../kube/objects/objects.ts';
-import type { Check, CheckRow, Situation } from '../../ports/rule.ts';
+import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
+import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { formatDuration } from '../../util/format.ts';
@@ -159,13 +159,13 @@ const rows: readonly CheckRow[] = [
 ];
 
 /** How stable is updated, and whether users would notice. */
-export const strategy: Check = {
+export const strategy: ClusterRule = {
   name: 'strategy',
   withoutRoute: true,
   rows,
   reads: () => [],
   permissions: [],
-  find: (situation: Situation, seen: Seen) => {
+  find: (situation: Situation, seen: ObjectCache) => {
     const stable = deploymentIn(seen, situation.target, 'stable');
     if (stable === null) return [];
     const asked: Asked = { ...situation, stable, where: refText(deploymentRef(situation.target, 'stable')) };

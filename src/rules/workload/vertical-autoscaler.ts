@@ -1,5 +1,5 @@
 import { type ListRef, listIn, listRef, type ResourceKind } from '../../kube/objects/objects.ts';
-import type { Check, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
 
@@ -18,7 +18,7 @@ const effectOf = (mode: string): string | null => {
   return mode === 'Initial' ? uneven : `it may restart pods of stable at any time, and ${uneven}`;
 };
 
-export const verticalAutoscaler: Check = {
+export const verticalAutoscaler: ClusterRule = {
   name: 'vertical-autoscaler',
   rows: [
     {

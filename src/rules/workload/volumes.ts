@@ -1,5 +1,12 @@
-import { type ListRef, listIn, listRef, type ResourceKind, refKey, type Seen } from '../../kube/objects/objects.ts';
-import type { Check } from '../../ports/rule.ts';
+import {
+  type ListRef,
+  listIn,
+  listRef,
+  type ObjectCache,
+  type ResourceKind,
+  refKey,
+} from '../../kube/objects/objects.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
@@ -12,7 +19,7 @@ const CLAIM: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', p
 const claims = ({ namespace }: Target): ListRef => listRef(CLAIM, namespace);
 
 /** Claims that the new version's pods mount by name; generic ephemeral volumes have one of their own for each pod. */
-const claimNames = (seen: Seen, target: Target): readonly string[] => {
+const claimNames = (seen: ObjectCache, target: Target): readonly string[] => {
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null) return [];
   const { template } = withNewTemplate(stable, target);
@@ -46,7 +53,7 @@ const refused = (name: string, { namespace }: Target, why: string, advice: strin
   };
 };
 
-const find = (seen: Seen, target: Target): readonly Finding[] => {
+const find = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const listed = listIn(seen, claims(target));
   if (!seen.lists.has(refKey(claims(target)))) return [];
   return claimNames(seen, target).flatMap((name) => {
@@ -72,7 +79,7 @@ const find = (seen: Seen, target: Target): readonly Finding[] => {
 };
 
 /** Volumes that two versions cannot have at the same time. */
-export const volumes: Check = {
+export const volumes: ClusterRule = {
   name: 'volumes',
   withoutRoute: true,
   rows: [

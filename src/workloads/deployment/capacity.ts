@@ -1,4 +1,4 @@
-import { objectIn, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, objectIn } from '../../kube/objects/objects.ts';
 import type { Peak } from '../../rollout/model/outcome.ts';
 import type { Plan, Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
@@ -19,12 +19,12 @@ export interface Demand {
 }
 
 /** The new version's pod, as the API server admitted it where that is known: defaults and injected containers count. */
-export const newPodSpec = (seen: Seen, target: Target, stable: Deployment): Fields => {
+export const newPodSpec = (seen: ObjectCache, target: Target, stable: Deployment): Fields => {
   const sample = createSamplePod(stable, target);
   return fieldsOf((objectIn(seen, sample.ref) ?? fieldsOf(sample.body))['spec']);
 };
 
-const stablePodSpec = (seen: Seen, target: Target, stable: Deployment): Fields =>
+const stablePodSpec = (seen: ObjectCache, target: Target, stable: Deployment): Fields =>
   fieldsOf(podsIn(seen, target, 'stable')[0]?.['spec'] ?? stable.template['spec']);
 
 /** The largest canary: enough for all traffic where it takes all before stable is updated. */
@@ -38,7 +38,7 @@ const positive = (amounts: Amounts): Amounts =>
   new Map([...amounts].map(([name, amount]) => [name, Math.max(0, amount)]));
 
 /** Stable as at the start, the largest canary beside it, and what a rolling update of stable adds; null without stable. */
-export const demandOf = (seen: Seen, plan: Plan): Demand | null => {
+export const demandOf = (seen: ObjectCache, plan: Plan): Demand | null => {
   const stable = deploymentIn(seen, plan.target, 'stable');
   if (stable === null) return null;
   const { surge } = fenceposts({ ...stable, replicas: plan.stableReplicas });
@@ -63,7 +63,7 @@ export const demandOf = (seen: Seen, plan: Plan): Demand | null => {
 };
 
 /** As people ask for it: pods, cores and bytes. */
-export const peakOf = (seen: Seen, plan: Plan): Peak => {
+export const peakOf = (seen: ObjectCache, plan: Plan): Peak => {
   const demand = demandOf(seen, plan);
   return {
     pods: demand?.pods ?? 0,

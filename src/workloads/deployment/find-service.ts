@@ -4,7 +4,7 @@ import type { Workload } from '../../ports/workload.ts';
 import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
 import { suggestion } from '../../util/nearest.ts';
 import { canonical, fieldsOf } from '../../util/shape.ts';
-import { isOfRollout, podsOf, type Survey, surveyOf } from './read/discovery.ts';
+import { type Discovery, discoveryOf, isOfRollout, podsOf } from './read/discovery.ts';
 import { getsTraffic } from './read/ports.ts';
 import { selects, serviceSelector } from './read/selectors.ts';
 import { type Deployment, items, plain } from './read/shape.ts';
@@ -40,7 +40,7 @@ export const labelText = (labels: ReturnType<typeof lacking>): string =>
  * One that would select them but for labels of which they have none at all, as another tool leaves them in a selector:
  * Argo Rollouts its `rollouts-pod-template-hash`. Where only values differ, the Service is another app's.
  */
-const nearlyTheirs = (survey: Survey, stable: Deployment): string | null => {
+const nearlyTheirs = (survey: Discovery, stable: Deployment): string | null => {
   const near = survey.services.find((service) => {
     const labels = lacking(service, stable);
     const asked = Object.keys(serviceSelector(service)?.matchLabels ?? {}).length;
@@ -51,7 +51,7 @@ const nearlyTheirs = (survey: Survey, stable: Deployment): string | null => {
     : `Service ${near.metadata.name} would, but it asks for ${labelText(lacking(near, stable))} too, which the pods lack: take it out of the selector.`;
 };
 
-const ofTheSameName = (survey: Survey, stable: Deployment): string | null => {
+const ofTheSameName = (survey: Discovery, stable: Deployment): string | null => {
   const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined) return null;
   const asked = lacking(service, stable);
@@ -63,7 +63,7 @@ const ofTheSameName = (survey: Survey, stable: Deployment): string | null => {
 };
 
 const findNamed = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   name: string,
   selecting: readonly KubeObject[],
@@ -88,11 +88,11 @@ const findNamed = (
   return refused('service-not-found', where, message, others);
 };
 
-const selectingOf = (survey: Survey, stable: Deployment): readonly KubeObject[] =>
+const selectingOf = (survey: Discovery, stable: Deployment): readonly KubeObject[] =>
   survey.services.filter((service) => !isOfRollout(service, survey.request) && selects(service, stable.labels));
 
 export const services: Workload['services'] = (seen, request) => {
-  const survey = surveyOf(seen, request);
+  const survey = discoveryOf(seen, request);
   return survey.stable === null ? [] : selectingOf(survey, survey.stable).map(({ metadata }) => metadata.name);
 };
 
@@ -103,7 +103,7 @@ const isHeadless = (service: KubeObject): boolean => fieldsOf(service['spec'])['
  * The one that can only be meant, where no route has told (`preflight/meant-service.ts`). Where pods are the weight, all with the
  * same selector are split alike.
  */
-const likeliest = (survey: Survey, stable: Deployment, selecting: readonly KubeObject[]): readonly KubeObject[] => {
+const likeliest = (survey: Discovery, stable: Deployment, selecting: readonly KubeObject[]): readonly KubeObject[] => {
   const serving = selecting.filter((service) => !isHeadless(service));
   const rest = serving.length === 0 ? selecting : serving;
   const selectors = new Set(rest.map((service) => canonical(serviceSelector(service))));
@@ -113,14 +113,14 @@ const likeliest = (survey: Survey, stable: Deployment, selecting: readonly KubeO
   return chosen === undefined ? [] : [chosen];
 };
 
-const selectsAny = ({ deployments, pods }: Survey, service: KubeObject): boolean =>
+const selectsAny = ({ deployments, pods }: Discovery, service: KubeObject): boolean =>
   [...deployments, ...pods.map(({ metadata }) => metadata)].some(({ labels = {} }) => selects(service, labels));
 
 const FOR_WORKERS = 'Without a Service there is nothing to route: use `route: replicas` for queue workers.';
 const MOST_IDLE = 3;
 
 /** A Service that selects nobody may have been meant for these pods, whatever it is called. */
-const ofIdleServices = (survey: Survey, stable: Deployment): string => {
+const ofIdleServices = (survey: Discovery, stable: Deployment): string => {
   const idle = survey.services
     .filter((service) => lacking(service, stable).length > 0 && !selectsAny(survey, service))
     .slice(0, MOST_IDLE)
@@ -134,7 +134,7 @@ const ofIdleServices = (survey: Survey, stable: Deployment): string => {
 };
 
 /** Without a Service the pods are taken for workers. One of their name that selects nobody was meant for them. */
-const leadsNowhere = (survey: Survey, stable: Deployment): readonly Finding[] => {
+const leadsNowhere = (survey: Discovery, stable: Deployment): readonly Finding[] => {
   const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined || lacking(service, stable).length === 0) return [];
   if (selectsAny(survey, service)) return [];
@@ -143,7 +143,7 @@ const leadsNowhere = (survey: Survey, stable: Deployment): readonly Finding[] =>
   return [{ severity: 'warning', code: 'service-not-found', where, message, advice: ofTheSameName(survey, stable) }];
 };
 
-const findByLabels = (survey: Survey, stable: Deployment, selecting: readonly KubeObject[]): ServiceChoice => {
+const findByLabels = (survey: Discovery, stable: Deployment, selecting: readonly KubeObject[]): ServiceChoice => {
   const where = `Deployment ${survey.request.namespace}/${stable.name}`;
   const [only, ...others] = likeliest(survey, stable, selecting);
   if (only !== undefined && others.length === 0) return { service: only, findings: [] };
@@ -168,7 +168,7 @@ const findByLabels = (survey: Survey, stable: Deployment, selecting: readonly Ku
 };
 
 /** The Service whose traffic is stable's; found by its selector unless it is named. */
-export const findService = (survey: Survey, stable: Deployment): ServiceChoice => {
+export const findService = (survey: Discovery, stable: Deployment): ServiceChoice => {
   const selecting = selectingOf(survey, stable);
   const { service: name } = survey.request;
   return name === null ? findByLabels(survey, stable, selecting) : findNamed(survey, stable, name, selecting);
@@ -192,7 +192,7 @@ const isCanaryOf = (stable: Deployment, other: Deployment): boolean =>
 const hasPorts = ({ template }: Deployment): boolean =>
   items(fieldsOf(template['spec'])['containers']).some(({ ports }) => items(ports).length > 0);
 
-const ofDeployments = ({ request }: Survey, stable: Deployment, others: readonly Deployment[]): string => {
+const ofDeployments = ({ request }: Discovery, stable: Deployment, others: readonly Deployment[]): string => {
   const own = `the route lead to a Service that selects the pods of this Deployment only; \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\` makes one.`;
   const [first, ...more] = others;
   if (first === undefined) return `Let ${own}`;
@@ -209,7 +209,7 @@ const OF_JOBS =
 
 /** Whom else the Service sends requests: Deployments with replicas, and pods of none of them. */
 export const othersBehind = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   service: KubeObject,
 ): { readonly others: readonly Deployment[]; readonly strays: readonly KubeObject[] } => {
@@ -242,7 +242,11 @@ export const othersBehind = (
  * A Service that also selects pods of others: its traffic is not stable's alone, so neither a share of it nor a
  * comparison with stable would mean anything.
  */
-export const sharedServiceFindings = (survey: Survey, stable: Deployment, service: KubeObject): readonly Finding[] => {
+export const sharedServiceFindings = (
+  survey: Discovery,
+  stable: Deployment,
+  service: KubeObject,
+): readonly Finding[] => {
   const { others, strays } = othersBehind(survey, stable, service);
   const found = [
     ...others.map(({ name }) => `Deployment ${name}`),

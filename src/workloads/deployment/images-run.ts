@@ -1,14 +1,14 @@
 import { isSameId, pinnedId } from '../../kube/objects/image-id.ts';
-import { type KubeObject, listIn, listRef, NODE, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, listIn, listRef, NODE, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { ArmSeen } from '../../rollout/model/rollout.ts';
+import type { ArmStatus } from '../../rollout/model/rollout.ts';
 import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
 import { currentReplicaSet, podsIn, replicaSetsIn } from './canary/arms.ts';
 import { controllerUid } from './read/discovery.ts';
 import { items } from './read/shape.ts';
 
-interface SeenImage {
+interface RunningImage {
   readonly id: string;
   /** As the node's label has it (`arm64`); null when nothing tells. */
   readonly platform: string | null;
@@ -16,10 +16,10 @@ interface SeenImage {
 
 const ARCH = 'kubernetes.io/arch';
 
-const nodesIn = (seen: Seen): readonly KubeObject[] => listIn(seen, listRef(NODE, ''));
+const nodesIn = (seen: ObjectCache): readonly KubeObject[] => listIn(seen, listRef(NODE, ''));
 
 /** What the pod asks for, or what its node says of itself, where nodes were read. */
-const platformOf = (seen: Seen, pod: KubeObject): string | null => {
+const platformOf = (seen: ObjectCache, pod: KubeObject): string | null => {
   const { nodeSelector, nodeName } = fieldsOf(pod['spec']);
   const node = nodesIn(seen).find(({ metadata }) => metadata.name === nodeName);
   return textOf(fieldsOf(nodeSelector)[ARCH]) ?? node?.metadata.labels?.[ARCH] ?? null;
@@ -40,19 +40,19 @@ const idOf = (pod: KubeObject, status: Fields): string => {
  * one image to a runtime, which then answers with the digest of either (`names` of `status.images`: kubelet v1.37.3,
  * pkg/kubelet/nodestatus/setters.go).
  */
-const digestsOnNodes = (seen: Seen, id: string): readonly (readonly string[])[] =>
+const digestsOnNodes = (seen: ObjectCache, id: string): readonly (readonly string[])[] =>
   nodesIn(seen)
     .flatMap((node) => items(fieldsOf(node['status'])['images']))
     .map(({ names }) => listOf(names).flatMap((name) => (typeof name === 'string' && name.includes('@') ? [name] : [])))
     .filter((names) => names.some((name) => isSameId(name, id)));
 
-const otherDigests = (seen: Seen, { id, platform }: SeenImage): readonly SeenImage[] =>
+const otherDigests = (seen: ObjectCache, { id, platform }: RunningImage): readonly RunningImage[] =>
   digestsOnNodes(seen, id)
     .flatMap((names) => names.filter((name) => !isSameId(name, id)))
     .map((name) => ({ id: name, platform }));
 
 /** Of the containers that the rollout changes, from pods of the current template: others (sidecars that something injects) may differ between the arms for reasons of their own. */
-const seenOf = (seen: Seen, target: Target, arm: Arm): readonly SeenImage[] => {
+const seenOf = (seen: ObjectCache, target: Target, arm: Arm): readonly RunningImage[] => {
   const current = currentReplicaSet(replicaSetsIn(seen, target, arm))?.metadata.uid ?? null;
   const judged = new Set(target.images.map(({ container }) => container));
   return podsIn(seen, target, arm)
@@ -68,10 +68,10 @@ const seenOf = (seen: Seen, target: Target, arm: Arm): readonly SeenImage[] => {
 
 /** The ids of an arm's images, and where they run. The canary's are what stable's are compared with: by all their digests. */
 export const imagesRun = (
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
   arm: Arm,
-): Pick<ArmSeen, 'imageIds' | 'platforms' | 'aliases'> => {
+): Pick<ArmStatus, 'imageIds' | 'platforms' | 'aliases'> => {
   const own = seenOf(seen, target, arm);
   const run = arm === 'stable' ? own : [...own, ...own.flatMap((one) => otherDigests(seen, one))];
   const known = run.flatMap(({ id, platform }) => (platform === null ? [] : [{ id, platform }]));

@@ -1,7 +1,7 @@
 import { conditionOf } from '../../kube/objects/conditions.ts';
-import { type KubeObject, refKey, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, refKey } from '../../kube/objects/objects.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
-import type { ArmSeen } from '../../rollout/model/rollout.ts';
+import type { ArmStatus } from '../../rollout/model/rollout.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
 import { deploymentIn, podsIn, podsWereRead, serviceOf, serviceRef, slicesIn } from './canary/arms.ts';
@@ -42,7 +42,7 @@ const endpointsOf = (slices: readonly KubeObject[]): readonly Endpoint[] =>
  * Pods in the arm's EndpointSlices that take traffic; null without a Service, or when the slices were not read. Those of a
  * Service that was deleted stay until the collector comes, and lead nobody anywhere.
  */
-const countEndpoints = (seen: Seen, target: Target, arm: Arm): number | null => {
+const countEndpoints = (seen: ObjectCache, target: Target, arm: Arm): number | null => {
   const service = serviceOf(target, arm);
   if (service !== null && seen.objects.get(refKey(serviceRef(target, service))) === null) return 0;
   const slices = service === null ? null : slicesIn(seen, target, service);
@@ -99,7 +99,7 @@ const isOther = (deployment: Deployment, target: Target, arm: Arm): boolean =>
   arm === 'canary' && target.pair !== null && !isNewVersion(deployment, target);
 
 /** One arm as it is now; null when its Deployment does not exist. `imageIds`, `lives` and the words about pods need the pods. */
-export const observeArm = (seen: Seen, target: Target, arm: Arm): ArmSeen | null => {
+export const observeArm = (seen: ObjectCache, target: Target, arm: Arm): ArmStatus | null => {
   const deployment = deploymentIn(seen, target, arm);
   if (deployment === null) return null;
   const [template, version] = [templateHash(deployment.template), restartlessHash(deployment.template)];
@@ -120,7 +120,7 @@ export const observeArm = (seen: Seen, target: Target, arm: Arm): ArmSeen | null
   };
 };
 
-export const observe = (seen: Seen, target: Target): Readonly<Record<Arm, ArmSeen | null>> => ({
+export const observe = (seen: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
   stable: observeArm(seen, target, 'stable'),
   canary: observeArm(seen, target, 'canary'),
 });

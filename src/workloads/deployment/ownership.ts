@@ -1,9 +1,9 @@
-import { type ObjectRef, objectIn, objectRef, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, type ObjectRef, objectIn, objectRef } from '../../kube/objects/objects.ts';
 import { KNATIVE_SERVICE, OTHER_WORKLOADS, onlyDeployments } from '../../kube/objects/other-workloads.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
 import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
 import { suggestion } from '../../util/nearest.ts';
-import type { Survey } from './read/discovery.ts';
+import type { Discovery } from './read/discovery.ts';
 import type { Deployment } from './read/shape.ts';
 
 const error = (code: ReasonCode, where: string, message: string, advice: string | null): Finding => ({
@@ -14,7 +14,7 @@ const error = (code: ReasonCode, where: string, message: string, advice: string 
   advice,
 });
 
-const whereOf = (survey: Survey): string => `Deployment ${survey.request.namespace}/${survey.request.deployment}`;
+const whereOf = (survey: Discovery): string => `Deployment ${survey.request.namespace}/${survey.request.deployment}`;
 
 export const namesakes = ({ namespace, deployment }: WorkloadRequest): readonly ObjectRef[] =>
   OTHER_WORKLOADS.map(({ apiVersion, kind, plural }) => objectRef({ apiVersion, kind, plural }, namespace, deployment));
@@ -27,7 +27,7 @@ const knativeService = ({ object }: Deployment): string | null =>
   object.metadata.labels?.['serving.knative.dev/service'] ?? null;
 
 /** Few accounts may read a Knative Service, and its Deployments tell of it too. */
-const otherKind = (seen: Seen, { request, deployments }: Survey): Finding | null => {
+const otherKind = (seen: ObjectCache, { request, deployments }: Discovery): Finding | null => {
   const { namespace, deployment } = request;
   const found =
     OTHER_WORKLOADS.find((kind) => objectIn(seen, objectRef(kind, namespace, deployment)) !== null) ??
@@ -41,7 +41,7 @@ const otherKind = (seen: Seen, { request, deployments }: Survey): Finding | null
   );
 };
 
-export const missingDeployment = (seen: Seen, survey: Survey): Finding => {
+export const missingDeployment = (seen: ObjectCache, survey: Discovery): Finding => {
   const other = otherKind(seen, survey);
   if (other !== null) return other;
   const { namespace, deployment } = survey.request;
@@ -64,7 +64,7 @@ export const missingDeployment = (seen: Seen, survey: Survey): Finding => {
 /** Owners that would put back what the rollout writes, also where they are not marked as the controller. */
 const FOREIGN_OWNERS = new Set(['Rollout', 'Canary', 'Revision', 'Configuration']);
 
-export const ownerFindings = (survey: Survey, stable: Deployment): readonly Finding[] =>
+export const ownerFindings = (survey: Discovery, stable: Deployment): readonly Finding[] =>
   (stable.object.metadata.ownerReferences ?? [])
     .filter(({ controller, kind }) => controller === true || FOREIGN_OWNERS.has(kind))
     .map(({ kind, name, apiVersion }) =>

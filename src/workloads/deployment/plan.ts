@@ -1,21 +1,21 @@
 import { type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../../kube/objects/json-patch.ts';
-import { companionsOf, isHeld } from '../../kube/objects/managed.ts';
+import { copiedResourcesOf, isHeld } from '../../kube/objects/managed.ts';
 import {
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type Request,
   refText,
-  type Seen,
 } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
 import { canonical } from '../../util/shape.ts';
 import { ok, problem, unreachable } from '../../util/units.ts';
 import { deploymentIn, deploymentRef, serviceRef } from './canary/arms.ts';
-import { planCompanions, removeCompanions } from './canary/companions.ts';
+import { planCopiedResources, removeCopiedResources } from './canary/companions.ts';
 import { canaryServiceSelector, createCanaryDeployment, createCanaryService } from './canary/copy.ts';
 import { notOurs, planRemoval, type Requests } from './canary/ours.ts';
 import { observeArm } from './observe.ts';
@@ -37,14 +37,18 @@ const guarded = (object: KubeObject, ref: ObjectRef, guard: Guard, operations: r
   ]);
 
 /** Of the canary's Service; null: the user's own canary Deployment is gone. */
-const selectorFor = (seen: Seen, target: Target, stable: KubeObject): Readonly<Record<string, string>> | null => {
+const selectorFor = (
+  seen: ObjectCache,
+  target: Target,
+  stable: KubeObject,
+): Readonly<Record<string, string>> | null => {
   if (target.pair === null) return canaryServiceSelector(stable, target.relabel);
   const pair = deploymentIn(seen, target, 'canary');
   return pair === null ? null : pairServiceSelector(pair, target.relabel);
 };
 
 /** A watchdog has pointed the canary's Service at stable's pods: who went on so would judge stable in the canary's place. */
-const pointBack = (seen: Seen, target: Target, guard: Guard): Requests => {
+const pointBack = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = serviceRef(target, target.canaryService);
   const [own, stable] = [objectIn(seen, ref), objectIn(seen, serviceRef(target, target.service))];
@@ -56,7 +60,7 @@ const pointBack = (seen: Seen, target: Target, guard: Guard): Requests => {
     : ok([guarded(own, ref, guard, [addAt('/spec/selector', selector)])]);
 };
 
-const planService = (seen: Seen, target: Target, guard: Guard): Requests => {
+const planService = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = serviceRef(target, target.canaryService);
   const existing = objectIn(seen, ref);
@@ -82,7 +86,7 @@ const growCanary = (canary: Deployment, ref: ObjectRef, replicas: number, guard:
 };
 
 /** Its own autoscaler first: it would scale the canary back down to its minimum. */
-const planCanary = (seen: Seen, target: Target, replicas: number, guard: Guard): Requests => {
+const planCanary = (seen: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
   const sized = planSize(seen, target, replicas, guard);
   if (!sized.ok) return sized;
   const pointed = pointBack(seen, target, guard);
@@ -91,7 +95,7 @@ const planCanary = (seen: Seen, target: Target, replicas: number, guard: Guard):
     : pointed;
 };
 
-const planSize = (seen: Seen, target: Target, replicas: number, guard: Guard): Requests => {
+const planSize = (seen: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
   if (target.pair !== null) return adoptPair(seen, target, target.pair, replicas, guard);
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(seen, target, 'canary');
@@ -101,7 +105,7 @@ const planSize = (seen: Seen, target: Target, replicas: number, guard: Guard): R
   return ok([createCanaryDeployment(stable, target, replicas, guard)]);
 };
 
-const planUpdate = (seen: Seen, target: Target, guard: Guard): Requests => {
+const planUpdate = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
   const ref = deploymentRef(target, 'stable');
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null) return missing(ref);
@@ -113,7 +117,7 @@ const planUpdate = (seen: Seen, target: Target, guard: Guard): Requests => {
 
 /** Only a stable that has the new version is written: a hotfix stays. */
 const planRevert = (
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
   stage: Extract<WorkloadStage, { kind: 'revert-stable' }>,
   guard: Guard,
@@ -130,7 +134,7 @@ const planRevert = (
 };
 
 /** What keeps the Deployment controller, or our guarded patch, from rolling out the new version. */
-export const cannotUpdate = (seen: Seen, target: Target, { holder }: Guard): string | null => {
+export const cannotUpdate = (seen: ObjectCache, target: Target, { holder }: Guard): string | null => {
   const name = refText(deploymentRef(target, 'stable'));
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null || stable.object.metadata.deletionTimestamp !== undefined) return `${name} was deleted`;
@@ -158,7 +162,7 @@ const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: G
 };
 
 /** Requests that bring the stage about, from this read; [] when it is so, or under way. Only objects with our mark are changed or removed. */
-export const plan = (seen: Seen, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+export const plan = (seen: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
   switch (stage.kind) {
     case 'canary-service':
       return planService(seen, target, guard);
@@ -175,18 +179,18 @@ export const plan = (seen: Seen, target: Target, stage: WorkloadStage, guard: Gu
         seen,
         deploymentRef(target, 'canary'),
         guard,
-        companionsOf(target, false).length === 0 ? 'Background' : 'Foreground',
+        copiedResourcesOf(target, false).length === 0 ? 'Background' : 'Foreground',
       );
     case 'give-back':
       return giveBack(seen, target, stage.images, guard);
     case 'companions':
-      return planCompanions(
+      return planCopiedResources(
         seen,
-        stage.services === undefined ? target : { ...target, companions: companionsOf(target, stage.services) },
+        stage.services === undefined ? target : { ...target, companions: copiedResourcesOf(target, stage.services) },
         guard,
       );
     case 'remove-companions':
-      return removeCompanions(seen, target, guard);
+      return removeCopiedResources(seen, target, guard);
     case 'preview':
       return planPreview(seen, target, guard);
     case 'remove-preview':

@@ -1,4 +1,4 @@
-import { type KubeObject, type ListRef, listRef, POD, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ListRef, listRef, type ObjectCache, POD } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Arm } from '../../util/units.ts';
 import { allPods, deploymentIn, isInUse, podsIn, replicaSetsIn } from './canary/arms.ts';
@@ -26,7 +26,7 @@ const literal = (name: string): string => name.replace(/[^a-z0-9-]/g, (character
 const oneOf = (parts: readonly string[]): string => (parts.length === 1 ? (parts[0] ?? '') : `(${parts.join('|')})`);
 
 /** ReplicaSets of an arm that have pods, or had when the pods were read. */
-const inUse = (seen: Seen, target: Target, arm: Arm): readonly KubeObject[] => {
+const inUse = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
   const owners = new Set(podsIn(seen, target, arm).map(controllerUid));
   return replicaSetsIn(seen, target, arm).filter(
     (replicaSet) => isInUse(replicaSet) || owners.has(replicaSet.metadata.uid ?? '-'),
@@ -38,7 +38,7 @@ const basesOf = (replicaSets: readonly KubeObject[]): readonly string[] => [
 ];
 
 /** Beginnings of the names of an arm's pods, sorted. */
-export const podNameBases = (seen: Seen, target: Target, arm: Arm): readonly string[] =>
+export const podNameBases = (seen: ObjectCache, target: Target, arm: Arm): readonly string[] =>
   basesOf(inUse(seen, target, arm));
 
 const exactly = (pods: readonly KubeObject[]): string | null =>
@@ -52,13 +52,13 @@ export const namesOf = (pods: readonly KubeObject[]): string | null => {
 };
 
 /** Those that the updated stable has left behind. Their pods take a while to end, and their failures fill a query's range. */
-const replaced = (seen: Seen, target: Target, arm: Arm): readonly KubeObject[] => {
+const replaced = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
   const deployment = arm === 'stable' ? deploymentIn(seen, target, arm) : null;
   if (deployment === null || !isNewVersion(deployment, target)) return [];
   return replicaSetsIn(seen, target, arm).filter((replicaSet) => !isInUse(replicaSet));
 };
 
-const expression = (seen: Seen, target: Target, arm: Arm): string | null => {
+const expression = (seen: ObjectCache, target: Target, arm: Arm): string | null => {
   const old = replaced(seen, target, arm);
   const bases = basesOf(inUse(seen, target, arm).filter((replicaSet) => !old.includes(replicaSet)));
   if (bases.length === 0) return null;
@@ -77,7 +77,7 @@ const expression = (seen: Seen, target: Target, arm: Arm): string | null => {
  * RE2 (fully anchored, as `=~` is) for the names of each arm's pods, safe between the double quotes of a PromQL string. An
  * exact list where a name could be the other arm's or a neighbour's; null when the arm has no pods that can be told.
  */
-export const podsExpression = (seen: Seen, target: Target): Readonly<Record<Arm, string | null>> => ({
+export const podsExpression = (seen: ObjectCache, target: Target): Readonly<Record<Arm, string | null>> => ({
   stable: expression(seen, target, 'stable'),
   canary: expression(seen, target, 'canary'),
 });
@@ -85,7 +85,7 @@ export const podsExpression = (seen: Seen, target: Target): Readonly<Record<Arm,
 const isPair = ({ pair }: Target, arm: Arm): boolean => arm === 'canary' && pair !== null;
 
 /** Its ReplicaSet's hash tells pods of the new version from those it had before; nobody's, before there is one. */
-const newPodsOf = (seen: Seen, target: Target, selector: LabelSelector): LabelSelector | null => {
+const newPodsOf = (seen: ObjectCache, target: Target, selector: LabelSelector): LabelSelector | null => {
   const [newest] = replicaSetsIn(seen, target, 'canary');
   const hash = newest?.metadata.labels?.['pod-template-hash'];
   if (newest === undefined) return null;
@@ -95,7 +95,7 @@ const newPodsOf = (seen: Seen, target: Target, selector: LabelSelector): LabelSe
 };
 
 /** What stable selects by may match the canary's pods too: one of the labels that tell them apart leaves those out. */
-const withoutCanary = (seen: Seen, target: Target, { selector, labels }: Deployment): LabelSelector => {
+const withoutCanary = (seen: ObjectCache, target: Target, { selector, labels }: Deployment): LabelSelector => {
   const canary = podLabels(seen, target)?.canary ?? {};
   const [told] = Object.entries(target.relabel).filter(([key, value]) => labels[key] !== value);
   if (told === undefined || selectorKeys(selector).length === 0 || !matches(selector, canary)) return selector;
@@ -107,7 +107,7 @@ const withoutCanary = (seen: Seen, target: Target, { selector, labels }: Deploym
 };
 
 /** Of the arm's Deployment as it is, or as it will be created. */
-const selectorOf = (seen: Seen, target: Target, arm: Arm): LabelSelector | null => {
+const selectorOf = (seen: ObjectCache, target: Target, arm: Arm): LabelSelector | null => {
   const own = deploymentIn(seen, target, arm);
   if (own !== null && arm === 'stable') return withoutCanary(seen, target, own);
   if (own !== null) return isPair(target, arm) ? newPodsOf(seen, target, own.selector) : own.selector;
@@ -116,7 +116,7 @@ const selectorOf = (seen: Seen, target: Target, arm: Arm): LabelSelector | null 
 };
 
 /** Where an arm's pods are listed, and none of the other's: what its Deployment selects. Nobody's, where no Deployment was read. */
-export const podsOf = (seen: Seen, target: Target, arm: Arm): ListRef => {
+export const podsOf = (seen: ObjectCache, target: Target, arm: Arm): ListRef => {
   const selector = selectorOf(seen, target, arm);
   return listRef(POD, target.namespace, selector === null ? NO_PODS : selectorText(selector));
 };

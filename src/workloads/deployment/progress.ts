@@ -1,10 +1,10 @@
-import { type ObjectRef, refKey, refText, type Seen } from '../../kube/objects/objects.ts';
+import { type ObjectCache, type ObjectRef, refKey, refText } from '../../kube/objects/objects.ts';
 import { cannotStart } from '../../kube/objects/pod-start.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { ArmSeen, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
+import type { ArmStatus, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
 import { type Arm, unreachable } from '../../util/units.ts';
 import { deploymentIn, deploymentRef, podsIn, serviceOf, serviceRef } from './canary/arms.ts';
-import { companionsProgress } from './canary/companions.ts';
+import { copiedResourcesProgress } from './canary/companions.ts';
 import { observeArm } from './observe.ts';
 import { giveBackProgress } from './pair/pair-plan.ts';
 import { previewProgress } from './preview/pod.ts';
@@ -16,17 +16,17 @@ const DONE: Progress = { kind: 'done' };
 const pending = (waitingFor: string): Progress => ({ kind: 'pending', waitingFor });
 
 /** Whether an object exists; null when nobody looked. */
-const exists = (seen: Seen, ref: ObjectRef): boolean | null => {
+const exists = (seen: ObjectCache, ref: ObjectRef): boolean | null => {
   const object = seen.objects.get(refKey(ref));
   return object === undefined ? null : object !== null;
 };
 
-const gone = (seen: Seen, ref: ObjectRef, detail: string): Progress =>
+const gone = (seen: ObjectCache, ref: ObjectRef, detail: string): Progress =>
   exists(seen, ref) === false ? DONE : pending(`${refText(ref)} to be removed${detail}`);
 
-const because = (arm: ArmSeen): string => (arm.problem === null ? '' : `: ${arm.problem}`);
+const because = (arm: ArmStatus): string => (arm.problem === null ? '' : `: ${arm.problem}`);
 
-const deadlineExceeded = (deployment: Deployment, arm: ArmSeen): string | null => {
+const deadlineExceeded = (deployment: Deployment, arm: ArmStatus): string | null => {
   const { status } = deployment;
   if (!status.observed) return null;
   const message = conditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
@@ -37,7 +37,7 @@ const deadlineExceeded = (deployment: Deployment, arm: ArmSeen): string | null =
 const missingPods = (
   target: Target,
   arm: Arm,
-  seen: ArmSeen,
+  seen: ArmStatus,
   deployment: Deployment,
   wanted: number,
 ): string | null => {
@@ -62,7 +62,7 @@ const notAdopted = (deployment: Deployment, target: Target, replicas: number): s
     : oldPods(deployment);
 };
 
-const canaryProgress = (seen: Seen, target: Target, replicas: number): Progress => {
+const canaryProgress = (seen: ObjectCache, target: Target, replicas: number): Progress => {
   const deployment = deploymentIn(seen, target, 'canary');
   const arm = observeArm(seen, target, 'canary');
   if (deployment === null || arm === null) return pending(`${refText(deploymentRef(target, 'canary'))} to be created`);
@@ -85,7 +85,7 @@ const oldPods = ({ status }: Deployment): string | null =>
   status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to go` : null;
 
 /** `wanted`: the released version, or any other one. */
-const updateProgress = (seen: Seen, target: Target, wanted: 'released' | 'other'): Progress => {
+const updateProgress = (seen: ObjectCache, target: Target, wanted: 'released' | 'other'): Progress => {
   const ref = deploymentRef(target, 'stable');
   const deployment = deploymentIn(seen, target, 'stable');
   const arm = observeArm(seen, target, 'stable');
@@ -112,7 +112,7 @@ const updateProgress = (seen: Seen, target: Target, wanted: 'released' | 'other'
 };
 
 /** How far the stage is, from this read. Waiting says for what, with counts and the worst pod's reason. */
-export const progress = (seen: Seen, target: Target, stage: WorkloadStage): Progress => {
+export const progress = (seen: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
   switch (stage.kind) {
     case 'canary-service': {
       if (target.canaryService === null) return DONE;
@@ -133,7 +133,7 @@ export const progress = (seen: Seen, target: Target, stage: WorkloadStage): Prog
       return giveBackProgress(seen, target, stage.images);
     case 'companions':
     case 'remove-companions':
-      return companionsProgress(seen, target, stage.kind);
+      return copiedResourcesProgress(seen, target, stage.kind);
     case 'preview':
       return previewProgress(seen, target);
     case 'hold-autoscaler':

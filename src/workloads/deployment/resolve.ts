@@ -1,7 +1,7 @@
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
-import type { KubeObject, Seen } from '../../kube/objects/objects.ts';
+import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
@@ -10,7 +10,7 @@ import { findService } from './find-service.ts';
 import { missingDeployment, ownerFindings } from './ownership.ts';
 import { adoptPair } from './pair/pair.ts';
 import { previewFindings, previewPod } from './preview/pod.ts';
-import { isOfRollout, type Survey, surveyOf } from './read/discovery.ts';
+import { type Discovery, discoveryOf, isOfRollout } from './read/discovery.ts';
 import { canaryServiceName } from './read/labels.ts';
 import { type Deployment, isRolledOut } from './read/shape.ts';
 import { isSameTemplate } from './read/template.ts';
@@ -28,7 +28,7 @@ type Resolved = ReturnType<Workload['resolve']>;
 /** What a Deployment of this name is for where two versions are kept side by side. */
 const PAIRED = ' To have it as the canary, name it with `canary-deployment`.';
 
-const occupied = (survey: Survey, kind: string, object: KubeObject): Finding => {
+const occupied = (survey: Discovery, kind: string, object: KubeObject): Finding => {
   const { namespace } = survey.request;
   const where = `${kind} ${namespace}/${object.metadata.name}`;
   const remove = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
@@ -55,7 +55,7 @@ const occupied = (survey: Survey, kind: string, object: KubeObject): Finding => 
       };
 };
 
-const existingFindings = (survey: Survey, canaryService: string | null): readonly Finding[] => {
+const existingFindings = (survey: Discovery, canaryService: string | null): readonly Finding[] => {
   const isForeign = (object: KubeObject): boolean => !isOfRollout(object, survey.request);
   return [
     ...survey.deployments
@@ -70,8 +70,8 @@ const existingFindings = (survey: Survey, canaryService: string | null): readonl
 
 /** The target with the copies that were asked for. */
 const withCopies = (
-  seen: Seen,
-  survey: Survey,
+  seen: ObjectCache,
+  survey: Discovery,
   stable: Deployment,
   service: KubeObject | null,
   target: NonNullable<Resolved['target']>,
@@ -87,7 +87,7 @@ const withCopies = (
   };
 };
 
-const resolveFor = (seen: Seen, survey: Survey, stable: Deployment): Resolved => {
+const resolveFor = (seen: ObjectCache, survey: Discovery, stable: Deployment): Resolved => {
   const { request } = survey;
   const { version, findings: versionFindings } = chooseVersion(survey, stable);
   const next = version?.next ?? stable;
@@ -146,16 +146,16 @@ const resolveFor = (seen: Seen, survey: Survey, stable: Deployment): Resolved =>
 };
 
 /** Every reason not to start, at once. A target is given whenever one can be made: checks of others need it too. */
-export const resolve = (seen: Seen, request: WorkloadRequest): Resolved => {
-  const survey = surveyOf(seen, request);
+export const resolve = (seen: ObjectCache, request: WorkloadRequest): Resolved => {
+  const survey = discoveryOf(seen, request);
   return survey.stable === null
     ? { target: null, findings: [missingDeployment(seen, survey)] }
     : resolveFor(seen, survey, survey.stable);
 };
 
 /** Whether all of stable runs this version already and is ready. The version before is never the one that runs. */
-export const isUnchanged = (seen: Seen, request: WorkloadRequest): boolean => {
-  const { stable } = surveyOf(seen, request);
+export const isUnchanged = (seen: ObjectCache, request: WorkloadRequest): boolean => {
+  const { stable } = discoveryOf(seen, request);
   if (request.version.kind === 'previous') return false;
   if (stable === null || stable.paused || stable.replicas === 0 || !isRolledOut(stable)) return false;
   if (request.version.kind === 'manifest') return isSameTemplate(stable.template, templateOfManifest(request.version));

@@ -1,5 +1,5 @@
 // Undoing a promotion that halted: stable gets back the version that it had before the rollout.
-import type { KubeObject, Seen } from '../../kube/objects/objects.ts';
+import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
 import type { Json } from '../../util/units.ts';
@@ -14,7 +14,7 @@ const hasHash = (replicaSet: KubeObject, hash: string): boolean =>
 
 /** The old version, in the form in which the new one was released; null when its ReplicaSet is gone. */
 export const oldVersion = (
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
   { images, template }: Revert,
 ): { readonly images: readonly ContainerImage[]; readonly template: Json | null } | null => {

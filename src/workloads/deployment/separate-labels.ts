@@ -3,7 +3,7 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import { isOfOriginal, untracked } from '../../kube/objects/tracking.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { canaryDeploymentSelector, canaryServiceSelector } from './canary/copy.ts';
-import { isLeaving, podsOf, type Survey } from './read/discovery.ts';
+import { type Discovery, isLeaving, podsOf } from './read/discovery.ts';
 import { CANARY_LABEL, canaryServiceName, findRelabel, type LabelRules, type Relabelling } from './read/labels.ts';
 import { matches, selectorKeys, selectorText, serviceSelector } from './read/selectors.ts';
 import type { Deployment, LabelSelector } from './read/shape.ts';
@@ -17,7 +17,7 @@ interface Others {
   readonly pods: readonly KubeObject[];
 }
 
-const othersOf = (survey: Survey, service: KubeObject | null): Others => {
+const othersOf = (survey: Discovery, service: KubeObject | null): Others => {
   const canaryService = service === null ? null : canaryServiceName(service.metadata.name);
   const canaries = survey.deployments.filter(({ name }) => name === survey.canaryDeployment);
   const canaryPods = new Set(canaries.flatMap((one) => podsOf(one, survey.replicaSets, survey.pods)));
@@ -54,7 +54,7 @@ const demanded = (stable: Deployment, shared: KubeObject | null): Labels => {
  * ReplicaSets without a controller, and a ReplicaSet only pods without one (kubernetes,
  * pkg/controller/controller_ref_manager.go). `stable` has the new version's template here and in `strangerFindings`.
  */
-export const relabelling = (survey: Survey, stable: Deployment, service: KubeObject | null): Relabelling => {
+export const relabelling = (survey: Discovery, stable: Deployment, service: KubeObject | null): Relabelling => {
   const others = othersOf(survey, service);
   const shared = survey.request.unit === 'pods' ? service : null;
   const services = others.services.flatMap((one) => {
@@ -94,7 +94,7 @@ export const armsOf = (next: Deployment, relabel: Labels): { readonly arms?: str
  * by a metric such as memory up to the maximum: there its bounds have to be held.
  */
 export const countedTogether = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   relabel: Labels | null,
   scaling: readonly Finding[],
@@ -103,7 +103,7 @@ export const countedTogether = (
     ? scaling.map(({ allow: _allow, ...finding }) => finding)
     : scaling;
 
-const adviceFor = ({ services, request }: Survey, what: string): string => {
+const adviceFor = ({ services, request }: Discovery, what: string): string => {
   const own = services.find(
     ({ metadata }) => what === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY] === MANAGER,
   );
@@ -113,7 +113,7 @@ const adviceFor = ({ services, request }: Survey, what: string): string => {
 };
 
 /** Says why no labels do. `what` is the selector that nothing gets around. */
-export const noLabels = (survey: Survey, stable: Deployment, what: string): Finding =>
+export const noLabels = (survey: Discovery, stable: Deployment, what: string): Finding =>
   unsafe(
     `Deployment ${survey.request.namespace}/${stable.name}`,
     `No change of label values keeps the canary's pods apart from ${what}.`,
@@ -122,7 +122,7 @@ export const noLabels = (survey: Survey, stable: Deployment, what: string): Find
 
 /** Existing pods and Deployments that the canary's selectors would take for the canary's. */
 export const strangerFindings = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   service: KubeObject | null,
   relabel: Labels,

@@ -1,6 +1,6 @@
 import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf } from '../../util/shape.ts';
-import { podsOf, type Survey } from './read/discovery.ts';
+import { type Discovery, podsOf } from './read/discovery.ts';
 import { areStarting, worstPod } from './read/pod-problem.ts';
 import { matches, selects } from './read/selectors.ts';
 import { type Deployment, isRolledOut, plain, texts } from './read/shape.ts';
@@ -10,7 +10,7 @@ import { chooseImages } from './version/images.ts';
 type Words = readonly [message: string, advice: string];
 
 /** Where stable serves nobody, steps protect nobody. null: no short command gives it the new version. */
-const atOnce = ({ request }: Survey, stable: Deployment): string | null => {
+const atOnce = ({ request }: Discovery, stable: Deployment): string | null => {
   if (request.version.kind !== 'images') return null;
   const { images, findings } = chooseImages(stable, request.version.images);
   if (findings.length > 0 || images.length === 0) return null;
@@ -22,7 +22,7 @@ const atOnce = ({ request }: Survey, stable: Deployment): string | null => {
  * The one that the Service of stable's name leads to: Flagger keeps the user's Deployment at zero and serves by a copy
  * (https://fluxcd.io/flagger/usage/how-it-works).
  */
-const servesInstead = (survey: Survey, stable: Deployment): string | null => {
+const servesInstead = (survey: Discovery, stable: Deployment): string | null => {
   const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined || selects(service, stable.labels)) return null;
   const other = survey.deployments.find((one) => one.replicas > 0 && selects(service, one.labels));
@@ -41,7 +41,7 @@ const labelsOf = (spec: unknown): Readonly<Record<string, string>> =>
  * Argo Rollouts takes the template of a Deployment and scales that to zero (`workloadRef`):
  * https://github.com/argoproj/argo-rollouts/issues/2748. Its ReplicaSets tell of it to accounts that may not read a Rollout.
  */
-const rolloutInstead = ({ replicaSets }: Survey, stable: Deployment): string | null => {
+const rolloutInstead = ({ replicaSets }: Discovery, stable: Deployment): string | null => {
   const own = { matchLabels: stable.labels, matchExpressions: [] };
   const owner = replicaSets
     .filter(({ spec }) => matches(own, labelsOf(spec)))
@@ -56,7 +56,7 @@ const rolloutInstead = ({ replicaSets }: Survey, stable: Deployment): string | n
 const isDownscaled = ({ object }: Deployment): boolean =>
   Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith('downscaler/'));
 
-const howToScaleUp = (survey: Survey, stable: Deployment): string => {
+const howToScaleUp = (survey: Discovery, stable: Deployment): string => {
   const keda = scalersOf(survey, stable.name).find(({ kind }) => kind === 'ScaledObject');
   if (keda !== undefined)
     return `ScaledObject ${keda.object.metadata.name} scales it to 0 while there is nothing to do: set its minReplicaCount to 1 or more for the time of the release.`;
@@ -65,7 +65,7 @@ const howToScaleUp = (survey: Survey, stable: Deployment): string => {
     : 'Scale it up first: a canary is compared with stable under traffic.';
 };
 
-const withoutPods = (survey: Survey, stable: Deployment): Words => {
+const withoutPods = (survey: Discovery, stable: Deployment): Words => {
   const message = 'has 0 replicas';
   const other = servesInstead(survey, stable) ?? rolloutInstead(survey, stable);
   if (other !== null) return [message, other];
@@ -78,7 +78,7 @@ const withoutPods = (survey: Survey, stable: Deployment): Words => {
 };
 
 /** A rollback with steps compares with stable too. */
-const repair = (survey: Survey, stable: Deployment): string => {
+const repair = (survey: Discovery, stable: Deployment): string => {
   const { version, namespace, deployment } = survey.request;
   if (version.kind === 'previous')
     return `Steps need a stable that serves. To bring the version before back at once: \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
@@ -87,7 +87,7 @@ const repair = (survey: Survey, stable: Deployment): string => {
   return command === null ? first : `${first} If the new version is the repair, give it to all at once: ${command}.`;
 };
 
-const unhealthy = (survey: Survey, stable: Deployment): Words | null => {
+const unhealthy = (survey: Discovery, stable: Deployment): Words | null => {
   const { status, replicas } = stable;
   if (stable.object.metadata.deletionTimestamp !== undefined) return ['is being deleted', 'Create it again first.'];
   if (stable.paused) return ['is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
@@ -103,11 +103,11 @@ const unhealthy = (survey: Survey, stable: Deployment): Words | null => {
 };
 
 /** An autoscaler adds pods, a node is replaced, somebody else's rollout ends. Whoever wants the version before wants it now. */
-const isOnItsWay = ({ request }: Survey, { object, paused, replicas }: Deployment): boolean =>
+const isOnItsWay = ({ request }: Discovery, { object, paused, replicas }: Deployment): boolean =>
   request.version.kind !== 'previous' && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 
 /** Stable as a rollout needs it: running, ready, and not in the middle of something. */
-export const healthFindings = (survey: Survey, stable: Deployment): readonly Finding[] => {
+export const healthFindings = (survey: Discovery, stable: Deployment): readonly Finding[] => {
   const found = unhealthy(survey, stable);
   if (found === null) return [];
   const [message, advice] = found;

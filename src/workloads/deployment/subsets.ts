@@ -1,11 +1,11 @@
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listIn, listRef, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { Subsets } from '../../rollout/model/plan.ts';
 import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { carries, hasService } from './canary/destination-rules.ts';
 import { othersBehind, sharedServiceFindings } from './find-service.ts';
-import type { Survey } from './read/discovery.ts';
+import type { Discovery } from './read/discovery.ts';
 import { type Deployment, items, plain, texts } from './read/shape.ts';
 
 export interface Sharing {
@@ -18,7 +18,7 @@ const BY_PODS =
   "Select metrics by `{{pods}}` or `{{deployment}}`: by `{{service}}` the others would count as stable's.";
 
 /** Where the versions have subsets, the others are neither workers nor idle: what is missing is the route by them. */
-const withSubset = (refusal: Finding, { request }: Survey, { own }: Subsets): Finding =>
+const withSubset = (refusal: Finding, { request }: Discovery, { own }: Subsets): Finding =>
   request.unit === 'pods'
     ? refusal
     : {
@@ -27,7 +27,12 @@ const withSubset = (refusal: Finding, { request }: Survey, { own }: Subsets): Fi
       };
 
 /** A Service with the pods of others is served where the router sends by subsets, and one of these is stable's alone. */
-export const sharingOf = (seen: Seen, survey: Survey, stable: Deployment, service: KubeObject | null): Sharing => {
+export const sharingOf = (
+  seen: ObjectCache,
+  survey: Discovery,
+  stable: Deployment,
+  service: KubeObject | null,
+): Sharing => {
   if (service === null) return { findings: [] };
   const refusals = sharedServiceFindings(survey, stable, service);
   const { bySubsets, canaryDeployment, namespace } = survey.request;
@@ -42,7 +47,7 @@ export const sharingOf = (seen: Seen, survey: Survey, stable: Deployment, servic
 };
 
 /** https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset */
-const subsetsOf = (seen: Seen, survey: Survey, stable: Deployment, service: KubeObject): Subsets | null => {
+const subsetsOf = (seen: ObjectCache, survey: Discovery, stable: Deployment, service: KubeObject): Subsets | null => {
   const { namespace } = survey.request;
   const { others, strays } = othersBehind(survey, stable, service);
   const strangers = [...others.map(({ labels }) => labels), ...strays.map(({ metadata }) => metadata.labels ?? {})];

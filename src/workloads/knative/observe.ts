@@ -7,9 +7,9 @@ import {
   latestReady,
   templateOf,
 } from '../../kube/objects/knative.ts';
-import { type KubeObject, objectIn, refKey, refText, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { ArmSeen, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
+import type { ArmStatus, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
 import { worstPod } from '../deployment/read/pod-problem.ts';
@@ -22,7 +22,7 @@ import { complaintOf, isPinned, isPinnedByStatus, podsIn, podsOf, revisionRef } 
  * Of the Service: the old template, or the new one, is what this rollout has deployed; another is a change by somebody else.
  * Where only the revision was read, that never changes.
  */
-const stableTemplate = (seen: Seen, target: Target): string => {
+const stableTemplate = (seen: ObjectCache, target: Target): string => {
   const service = objectIn(seen, knativeRef(target));
   const now = service === null ? null : templateOf(service);
   const isOurs = now === null || isSameTemplate(now, target.succeeds?.released);
@@ -36,7 +36,7 @@ const problemOf = (revision: KubeObject, pods: readonly KubeObject[]): string | 
 };
 
 /** As one pod that is ready while the revision is: how many there are, and that there may be none, is Knative's to say. */
-const observeArm = (seen: Seen, target: Target, arm: Arm): ArmSeen | null => {
+const observeArm = (seen: ObjectCache, target: Target, arm: Arm): ArmStatus | null => {
   const revision = objectIn(seen, revisionRef(target, arm));
   if (revision === null || seen.objects.get(refKey(knativeRef(target))) === null) return null;
   const isReady = isTrue(conditionNow(revision, 'Ready'));
@@ -60,7 +60,7 @@ const observeArm = (seen: Seen, target: Target, arm: Arm): ArmSeen | null => {
   };
 };
 
-export const observe = (seen: Seen, target: Target): Readonly<Record<Arm, ArmSeen | null>> => ({
+export const observe = (seen: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
   stable: observeArm(seen, target, 'stable'),
   canary: observeArm(seen, target, 'canary'),
 });
@@ -86,7 +86,7 @@ const madeOf = (service: KubeObject, target: Target): string | null => {
   return isNew && configured !== null && configured['reason'] !== 'OutOfDate' ? latestCreated(service) : null;
 };
 
-const canaryProgress = (seen: Seen, service: KubeObject, target: Target): Progress => {
+const canaryProgress = (seen: ObjectCache, service: KubeObject, target: Target): Progress => {
   const revision = objectIn(seen, revisionRef(target, 'canary'));
   const name = target.canaryDeployment;
   if (revision === null) {
@@ -113,7 +113,7 @@ const withdrawProgress = (service: KubeObject, target: Target): Progress => {
   return pending(`a revision of the old version to be ready${why === null ? '' : `: ${plain(why)}`}`);
 };
 
-export const progress = (seen: Seen, target: Target, stage: WorkloadStage): Progress => {
+export const progress = (seen: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
   const service = objectIn(seen, knativeRef(target));
   if (service === null) return pending(`${refText(knativeRef(target))} to exist`);
   switch (stage.kind) {

@@ -1,7 +1,7 @@
 import { type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../../kube/objects/json-patch.ts';
 import { isSameTemplate, knativeRef, pinned, placesIn, templateOf, trafficOf } from '../../kube/objects/knative.ts';
-import { type KubeObject, objectIn, type Request, refText, type Seen } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, objectIn, type Request, refText } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
@@ -62,7 +62,7 @@ const planWithdrawal = (service: KubeObject, target: Target, guard: Guard): Requ
     : ok([]);
 
 /** Requests that bring the stage about. Knative makes, scales and removes everything but the Service itself. */
-export const plan = (seen: Seen, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+export const plan = (seen: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
   const service = objectIn(seen, knativeRef(target));
   if (service === null) return problem(`${refText(knativeRef(target))} does not exist.`);
   switch (stage.kind) {

@@ -1,7 +1,14 @@
 import { isTrue } from '../../kube/objects/conditions.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { conditionNow, KNATIVE, latestCreated, latestReady, REVISION, templateOf } from '../../kube/objects/knative.ts';
-import { type KubeObject, listRef, objectIn, objectRef, type ReadRef, type Seen } from '../../kube/objects/objects.ts';
+import {
+  type KubeObject,
+  listRef,
+  type ObjectCache,
+  objectIn,
+  objectRef,
+  type ReadRef,
+} from '../../kube/objects/objects.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
 import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
@@ -17,7 +24,7 @@ export const surveys = ({ namespace, deployment }: WorkloadRequest): readonly Re
   listRef(REVISION, namespace, `${SERVICE_LABEL}=${deployment}`),
 ];
 
-const serviceIn = (seen: Seen, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
+const serviceIn = (seen: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
   objectIn(seen, objectRef(KNATIVE, namespace, deployment));
 
 const refusalOf =

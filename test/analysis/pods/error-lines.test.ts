@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { errorKinds } from '../../../src/analysis/pods/error-lines.ts';
 import { errorSection } from '../../../src/report/pod-diagnostics.ts';
-import type { Signs } from '../../../src/rollout/model/pod-diagnostics.ts';
+import type { PodDiagnostics } from '../../../src/rollout/model/pod-diagnostics.ts';
 
 describe('a line of a log', () => {
   test.each([
@@ -50,7 +50,7 @@ describe('kinds of errors', () => {
   });
 
   test('are quoted only where `pod-logs` allows it, in a fence that they cannot close', () => {
-    const signs: Signs = {
+    const signs: PodDiagnostics = {
       weight: 0,
       usage: { stable: null, canary: null },
       errors: errorKinds(['ERROR ``` hunter2'], ['']),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { argo } from '../../../src/external/controllers/argo/argo.ts';
 import { devtron } from '../../../src/external/controllers/argo/devtron.ts';
-import { ENGINES } from '../../../src/external/controllers/index.ts';
+import { CONTROLLERS } from '../../../src/external/controllers/index.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { changesOf, lookAt, NEW, object, template } from './looks.ts';
 
@@ -158,7 +158,8 @@ describe('Argo Rollouts', () => {
 
 describe("Devtron's fork", () => {
   test('is told from its origin by its status', () => {
-    const ownerOf = (one: KubeObject) => ENGINES.find((engine) => engine.kind.kind === one.kind && engine.owns(one));
+    const ownerOf = (one: KubeObject) =>
+      CONTROLLERS.find((engine) => engine.kind.kind === one.kind && engine.owns(one));
     expect([ownerOf(fork({}).object), ownerOf(look({}).object)]).toEqual([devtron, argo]);
   });
 

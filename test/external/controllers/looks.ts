@@ -1,5 +1,5 @@
 import { isListRef, type KubeObject, objectRef, refKey } from '../../../src/kube/objects/objects.ts';
-import type { Engine, EngineLook } from '../../../src/ports/external-controller.ts';
+import type { ControllerSnapshot, ExternalController } from '../../../src/ports/external-controller.ts';
 import { REVISION, type Revision } from '../../../src/rollout/model/external-note.ts';
 
 export const template = (tag: string, mark = tag): object => ({
@@ -25,7 +25,11 @@ export const object = (kind: string, name: string, rest: object, labels = {}): K
 });
 
 /** What the engine asks for, answered from these objects; the first is its own. */
-export const lookAt = (engine: Engine, own: KubeObject, ...others: readonly KubeObject[]): EngineLook => {
+export const lookAt = (
+  engine: ExternalController,
+  own: KubeObject,
+  ...others: readonly KubeObject[]
+): ControllerSnapshot => {
   const seen = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
   const look = { ref: objectRef(engine.kind, 'shop', 'web'), object: own, seen };
   for (const ref of [engine.holder(look), ...engine.reads(look), ...engine.details(look)]) {
@@ -37,7 +41,7 @@ export const lookAt = (engine: Engine, own: KubeObject, ...others: readonly Kube
 };
 
 /** `status: /status/abort=true` for each change, or why there is none. */
-export const changesOf = (steered: ReturnType<Engine['steer']>): readonly string[] | string =>
+export const changesOf = (steered: ReturnType<ExternalController['steer']>): readonly string[] | string =>
   steered.ok
     ? steered.value.flatMap(({ subresource = 'object', body }) =>
         (body as readonly { op: string; path: string; value?: string }[])

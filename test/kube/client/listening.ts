@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import type { Store } from '../../../src/ports/state-store.ts';
+import type { StateStore } from '../../../src/ports/state-store.ts';
 import type { Command } from '../../../src/rollout/model/command.ts';
 import type { FakeCluster } from '../../fakes/cluster.ts';
 import { aRollout } from '../../fakes/rollout.ts';
@@ -24,7 +24,7 @@ export const running = async (watching: (cluster: FakeCluster) => Cluster = (clu
 };
 
 /** Listens until told to stop; what was heard so far. */
-export const listen = (store: Store, acknowledges = false) => {
+export const listen = (store: StateStore, acknowledges = false) => {
   const over = new AbortController();
   const heard: Command[] = [];
   const done = (async () => {

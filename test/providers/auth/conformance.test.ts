@@ -1,5 +1,5 @@
 import { createClouds, oidcVariables } from '../../../sandbox/clouds.ts';
-import { createLogins } from '../../../src/providers/auth/index.ts';
+import { createAuthenticators } from '../../../src/providers/auth/index.ts';
 import { createPrometheus } from '../../../src/providers/prometheus/index.ts';
 import { createHttp } from '../../../src/util/http/http.ts';
 import { metricSourceConformance } from '../../conformance/metric-source.ts';
@@ -19,7 +19,7 @@ for (const text of LOGINS.slice(0, cases(1, LOGINS.length)))
       else response.writeHead(own[0]).end(own[1]);
     });
     const http = createHttp({ environment: {} });
-    const { logIn } = createLogins({
+    const { logIn } = createAuthenticators({
       http,
       clock: Date,
       environment: oidcVariables(origin),

@@ -9,8 +9,8 @@ import {
 } from '../../../sandbox/clouds.ts';
 import { readSpec } from '../../../src/config/read.ts';
 import type { Http, HttpAnswer, HttpOptions } from '../../../src/ports/http.ts';
-import { createLogins } from '../../../src/providers/auth/index.ts';
-import type { LoginSpec } from '../../../src/rollout/model/auth-spec.ts';
+import { createAuthenticators } from '../../../src/providers/auth/index.ts';
+import type { AuthSpec } from '../../../src/rollout/model/auth-spec.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 
 type Texts = Readonly<Record<string, string>>;
@@ -25,7 +25,7 @@ export const LOGINS = [
 export const OPTIONS: HttpOptions = { headers: [], ca: null, timeoutMs: 10_000, signal: new AbortController().signal };
 
 /** The login, or what is said against it. */
-export const read = (inputs: Texts, file?: string): LoginSpec | string => {
+export const read = (inputs: Texts, file?: string): AuthSpec | string => {
   const found = readSpec(
     {
       inputs: { deployment: 'a', image: 'a:1', ...inputs },
@@ -38,7 +38,7 @@ export const read = (inputs: Texts, file?: string): LoginSpec | string => {
   return ('spec' in found ? found.spec.sources.prometheus?.login : null) ?? found.warnings.join('\n');
 };
 
-export const loginOf = (text: string, prometheus = STORE): LoginSpec => {
+export const loginOf = (text: string, prometheus = STORE): AuthSpec => {
   const login = read({ prometheus, 'prometheus-login': text });
   if (typeof login === 'string') throw new Error(login);
   return login;
@@ -62,7 +62,7 @@ export const jobWith = (text: string, environment: Texts = OIDC, files: Texts = 
     return { kind: 'answer', status, body, retryAfterMs: null };
   };
   const plain: Http = { get: (url, options) => answer(url, '', options), send: (_method, ...rest) => answer(...rest) };
-  const logins = createLogins({
+  const logins = createAuthenticators({
     http: plain,
     clock,
     environment,

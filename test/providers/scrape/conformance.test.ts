@@ -1,4 +1,4 @@
-import type { MetricSource } from '../../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { createRouterScrape, createScrape } from '../../../src/providers/scrape/index.ts';
 import { createSources } from '../../../src/providers/select.ts';
 import type { Arm } from '../../../src/util/units.ts';
@@ -26,7 +26,7 @@ const textOf = (shown: Shown[Arm], labels: string): string =>
 
 const subjectOf = (
   world: PodWorld,
-  source: MetricSource,
+  source: MetricsProvider,
   pods: Readonly<Record<string, (shown: Shown) => string>>,
   own: (arm: Arm) => string,
 ): ScrapeSubject => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { scrapesIn } from '../../../src/analysis/direct-scrape.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import type { MetricSource } from '../../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { agree } from '../../../src/providers/scrape/direct/agreement.ts';
 import { choose } from '../../../src/providers/scrape/direct/choose.ts';
 import { createJoining } from '../../../src/providers/scrape/direct/joining.ts';
@@ -112,7 +112,7 @@ describe('store and pods', () => {
     const world = podWorld([{ ...podNamed('s-1'), status }]);
     world.pages.get = () => requestsTotal(100 + cost * world.asked.length);
     const sample = async () => [told(series(JOB))];
-    const store: MetricSource = {
+    const store: MetricsProvider = {
       sample,
       history: sample,
       check: async () => ({ findings: [], scrapeIntervalMs: null, paceMs: 0 }),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSource } from '../../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { sourceOfSeveral } from '../../../src/providers/combined.ts';
-import { createSources, METRIC_SOURCES, sourceNotices, sourcePermissions } from '../../../src/providers/index.ts';
+import { createSources, METRICS_PROVIDERS, sourceNotices, sourcePermissions } from '../../../src/providers/index.ts';
 import { createScrape } from '../../../src/providers/scrape/index.ts';
 import type { SourcesSpec } from '../../../src/rollout/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../../src/rollout/model/sample.ts';
@@ -21,7 +21,7 @@ interface Asked {
 }
 
 /** A store that has the metrics named, and one value of every expression. */
-const storeOf = (has: readonly string[]): MetricSource & { readonly asked: Asked[] } => {
+const storeOf = (has: readonly string[]): MetricsProvider & { readonly asked: Asked[] } => {
   const asked: Asked[] = [];
   const note = (verb: Asked['verb'], queries: readonly BoundQuery[]): void =>
     void asked.push({ verb, metrics: queries.map(({ metric, arm }) => `${metric}/${arm}`) });
@@ -283,6 +283,6 @@ describe('sources by their inputs', () => {
   });
 
   test('have a line each', () => {
-    expect(METRIC_SOURCES.map(({ name }) => name)).toEqual(['prometheus', 'scrape', 'scrape-router']);
+    expect(METRICS_PROVIDERS.map(({ name }) => name)).toEqual(['prometheus', 'scrape', 'scrape-router']);
   });
 });

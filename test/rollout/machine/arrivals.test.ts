@@ -70,15 +70,15 @@ describe('the path of a canary that only queries judge', () => {
 
   test('is empty after one quiet scrape where these come every 15 s', () => {
     const { timings } = aPlan();
-    const seldom = draining({ timings: { ...timings, minWindowMs: 60_000 } });
+    const throttle = draining({ timings: { ...timings, minWindowMs: 60_000 } });
     const slow = (...values: readonly number[]): Series => ({
       id: 'a',
       pod: 'a',
       points: values.map((value, index) => [LEFT - 70_000 + index * 15_000, value]),
     });
 
-    expect(arrivalsDue(seldom)).toBe(LEFT + 15_000);
-    expect([slow(...BUSY), slow(...BUSY, 250)].map((one) => isDrained(after(seldom, [one]), LEFT + 21_000))).toEqual([
+    expect(arrivalsDue(throttle)).toBe(LEFT + 15_000);
+    expect([slow(...BUSY), slow(...BUSY, 250)].map((one) => isDrained(after(throttle, [one]), LEFT + 21_000))).toEqual([
       'the old path to be empty',
       null,
     ]);

@@ -5,7 +5,7 @@ import { aPlan, PODS } from '../plan.ts';
 import { type WalkOptions, walk } from '../walk.ts';
 import { CALM, type Trouble } from '../world.ts';
 
-interface Ahead {
+interface DirectScrape {
   /** Index of the step that was held, for how long so far, and how many pods were asked for. */
   readonly step: number;
   readonly heldMs: number;
@@ -17,8 +17,8 @@ const aheadIn = (
   change: Partial<Plan> = {},
   trouble: Partial<Trouble> = {},
   options: WalkOptions = {},
-): readonly Ahead[] => {
-  const found: Ahead[] = [];
+): readonly DirectScrape[] => {
+  const found: DirectScrape[] = [];
   const each: WalkOptions['each'] = ({ before, after }) => {
     for (const effect of after.open) {
       const isNew = effect.id >= before.nextEffect && after.stage.name === 'bake';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { transition } from '../../../src/rollout/machine/decide.ts';
-import { freshLook } from '../../../src/rollout/machine/phases/rule.ts';
+import { freshObservation } from '../../../src/rollout/machine/phases/rule.ts';
 import type { Effect, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
@@ -30,6 +30,6 @@ describe('a look', () => {
     });
 
     expect(states.length).toBeGreaterThan(10);
-    expect(after.filter((rollout) => freshLook(rollout) !== null).map(({ stage }) => stage.name)).toEqual([]);
+    expect(after.filter((rollout) => freshObservation(rollout) !== null).map(({ stage }) => stage.name)).toEqual([]);
   });
 });

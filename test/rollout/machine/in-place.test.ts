@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { transition } from '../../../src/rollout/machine/decide.ts';
 import { reopen } from '../../../src/rollout/machine/reopen.ts';
-import type { ArmSeen, Effect, Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
+import type { ArmStatus, Effect, Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM, type Trouble } from '../world.ts';
@@ -31,7 +31,7 @@ const look = (rollout: Rollout, change: Partial<Observation>): Rollout => {
   return transition(rollout, { kind: 'observed', effect: effect.id, now: effect.since + 10, observation });
 };
 
-const armOf = (arm: ArmSeen | null | undefined, change: Partial<ArmSeen>): ArmSeen => {
+const armOf = (arm: ArmStatus | null | undefined, change: Partial<ArmStatus>): ArmStatus => {
   if (arm == null) throw new Error('there is no such arm');
   return { ...arm, ...change };
 };

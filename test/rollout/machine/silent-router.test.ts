@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import type { Abilities } from '../../../src/rollout/model/traffic.ts';
+import type { Capabilities } from '../../../src/rollout/model/traffic.ts';
 import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM } from '../world.ts';
 
 // A router whose objects say nothing of who reads them, and that keeps no entry without traffic.
 
-const abilitiesOf = (change: Partial<Abilities>): Abilities => ({ ...aPlan({}).abilities, ...change });
+const capabilitiesOf = (change: Partial<Capabilities>): Capabilities => ({ ...aPlan({}).abilities, ...change });
 
 /** How long each stage of this name lasted, in a rollout that goes well. */
-const durations = (name: string, change: Partial<Abilities>): readonly number[] => {
+const durations = (name: string, change: Partial<Capabilities>): readonly number[] => {
   const since = new Map<number, number>();
-  walk(aPlan({ abilities: abilitiesOf(change) }), CALM, {
+  walk(aPlan({ abilities: capabilitiesOf(change) }), CALM, {
     each: ({ after, event }) => {
       if (after.stage.name === name) since.set(after.stage.since, event.now - after.stage.since);
     },
@@ -31,7 +31,7 @@ describe('a router that tells nothing', () => {
 
   test('is looked at in the first second and the last while only that time has to pass, and seldom between', () => {
     const looks: number[] = [];
-    const plan = aPlan({ abilities: abilitiesOf({ rung: 'V0' }) });
+    const plan = aPlan({ abilities: capabilitiesOf({ rung: 'V0' }) });
     walk({ ...plan, timings: { ...plan.timings, settleMs: 10_000 } }, CALM, {
       each: ({ after, event }) => {
         if (after.stage.name === 'shift' && after.step === 0 && event.kind === 'observed') looks.push(event.now);
@@ -55,9 +55,13 @@ describe('a router that tells nothing', () => {
 
   test('without an entry of weight 0, a good release ends well, and passes the stages of the entry over', () => {
     const seen = new Set<string>();
-    const { rollout, world } = walk(aPlan({ abilities: abilitiesOf({ rung: 'V0', zeroWeightEntry: false }) }), CALM, {
-      each: ({ after }) => void seen.add(after.stage.name),
-    });
+    const { rollout, world } = walk(
+      aPlan({ abilities: capabilitiesOf({ rung: 'V0', zeroWeightEntry: false }) }),
+      CALM,
+      {
+        each: ({ after }) => void seen.add(after.stage.name),
+      },
+    );
 
     expect(rollout.phase).toBe('promoted');
     expect(world.weight).toBe(0);

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { transition } from '../../../src/rollout/machine/decide.ts';
 import { silentMetric } from '../../../src/rollout/machine/phases/promoting.ts';
 import { reopen } from '../../../src/rollout/machine/reopen.ts';
-import type { ArmSeen, Effect, Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
+import type { ArmStatus, Effect, Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { AUTOSCALED, aPlan, PAIR } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM, type Trouble } from '../world.ts';
@@ -29,7 +29,7 @@ const look = (rollout: Rollout, change: Partial<Observation>): Rollout => {
   return transition(rollout, { kind: 'observed', effect: effect.id, now, observation });
 };
 
-const stableOf = ({ observation }: Rollout): ArmSeen => {
+const stableOf = ({ observation }: Rollout): ArmStatus => {
   if (observation?.stable == null) throw new Error('no stable');
   return observation.stable;
 };

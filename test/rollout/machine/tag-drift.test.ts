@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { movedImage, withUncompared } from '../../../src/rollout/machine/tag-drift.ts';
-import type { ArmSeen, Observation } from '../../../src/rollout/model/observation.ts';
+import type { ArmStatus, Observation } from '../../../src/rollout/model/observation.ts';
 import { anObservation, aRollout } from '../../fakes/rollout.ts';
 
 type Ran = Readonly<Record<string, string | null>>;
 
 /** An arm that runs these images, each where it says. */
-const arm = (ran: Ran): ArmSeen => {
+const arm = (ran: Ran): ArmStatus => {
   const known = Object.entries(ran).flatMap(([id, platforms]) =>
     (platforms?.split(' ') ?? []).map((platform) => ({ id, platform })),
   );

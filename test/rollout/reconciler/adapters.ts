@@ -1,12 +1,12 @@
 import { guardOf, markPath } from '../../../src/kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, testOf } from '../../../src/kube/objects/json-patch.ts';
 import { DEPLOYMENT, type KubeObject, objectIn, objectRef, POD, SERVICE } from '../../../src/kube/objects/objects.ts';
-import type { Store } from '../../../src/ports/state-store.ts';
+import type { StateStore } from '../../../src/ports/state-store.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
-import type { DriveContext } from '../../../src/rollout/reconciler/context.ts';
+import type { ReconcileContext } from '../../../src/rollout/reconciler/context.ts';
 import { fieldsOf } from '../../../src/util/shape.ts';
 import { ok } from '../../../src/util/units.ts';
 import { fakeClock } from '../../fakes/clock.ts';
@@ -100,7 +100,7 @@ export const workload: Workload = {
   pods: () => [],
 };
 
-export const aStore = (change: Partial<Store> = {}): Store => ({
+export const aStore = (change: Partial<StateStore> = {}): StateStore => ({
   load: async () => ({ kind: 'none', lock: null }),
   acquire: async () => ({ kind: 'acquired', token: 'token-2', rollout: null }),
   renew: async () => ({ kind: 'saved' }),
@@ -114,7 +114,7 @@ export const aStore = (change: Partial<Store> = {}): Store => ({
   ...change,
 });
 
-export const aContext = (cluster: FakeCluster, change: Partial<DriveContext> = {}): DriveContext => ({
+export const aContext = (cluster: FakeCluster, change: Partial<ReconcileContext> = {}): ReconcileContext => ({
   cluster,
   store: aStore(),
   router,

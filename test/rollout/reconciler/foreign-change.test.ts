@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { addAt, jsonPatch } from '../../../src/kube/objects/json-patch.ts';
-import { type ObjectRef, objectIn, refKey, type Seen } from '../../../src/kube/objects/objects.ts';
+import { type ObjectCache, type ObjectRef, objectIn, refKey } from '../../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { Intent, Rollout } from '../../../src/rollout/model/rollout.ts';
@@ -28,7 +28,7 @@ const twofold: TrafficRouter = {
     ),
 };
 
-const seeing = (first: number, second = first, marks: Readonly<Record<string, string>> = MARKS): Seen => ({
+const seeing = (first: number, second = first, marks: Readonly<Record<string, string>> = MARKS): ObjectCache => ({
   objects: new Map([
     [refKey(ROUTE), aRoute(first, marks)],
     [refKey(SECOND), aRoute(second, marks)],
@@ -41,7 +41,7 @@ const forward: Rollout = { ...start, phase: 'progressing' };
 const to = (canary: number): Intent => ({ kind: 'traffic', want: weightOnly(canary) });
 const left = (...weights: readonly number[]): Left => weights.map(weightOnly);
 
-const changeIn = (seen: Seen, before: Left, rollout = forward, by = twofold): string | null => {
+const changeIn = (seen: ObjectCache, before: Left, rollout = forward, by = twofold): string | null => {
   const planned = by.plan(seen, rollout.plan.target, weightOnly(2_000), guard, null);
   return foreignChange({ router: by, guard }, rollout, to(2_000), { seen, left: before, planned });
 };

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
 import { DEPLOYMENT, type KubeObject, objectRef } from '../../../src/kube/objects/objects.ts';
-import { NOTHING_SEEN } from '../../../src/kube/objects/read.ts';
+import { EMPTY_CACHE } from '../../../src/kube/objects/read.ts';
 import type { Saved } from '../../../src/ports/state-store.ts';
 import { reopen } from '../../../src/rollout/machine/reopen.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
-import type { ArmSeen, Intent, StageName, WorkloadStage } from '../../../src/rollout/model/rollout.ts';
+import type { ArmStatus, Intent, StageName, WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
 import { drive } from '../../../src/rollout/reconciler/reconcile.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
@@ -42,7 +42,7 @@ const carryOut = (
     aContext(cluster, { router: making, guard: by, store: aStore({ renew: async () => renew }) }),
     { ...startRollout(makingPlan(), 0), committedAt },
     intent,
-    NOTHING_SEEN,
+    EMPTY_CACHE,
     { signal: signal(), remember: () => undefined },
   );
 
@@ -146,7 +146,7 @@ test('a canary Deployment and Service that came too late are claimed before the 
   const rollout = startRollout(makingPlan(), 0);
   const context = aContext(cluster, { router: making, workload: planning });
 
-  await write(context, rollout, { kind: 'workload', stage }, NOTHING_SEEN, {
+  await write(context, rollout, { kind: 'workload', stage }, EMPTY_CACHE, {
     signal: signal(),
     remember: () => undefined,
   });
@@ -155,7 +155,7 @@ test('a canary Deployment and Service that came too late are claimed before the 
 });
 
 describe('a run that takes over after its predecessor sent the creation', () => {
-  const arm = (template: string): ArmSeen => ({
+  const arm = (template: string): ArmStatus => ({
     uid: template,
     replicas: 3,
     ready: 3,

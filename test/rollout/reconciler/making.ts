@@ -1,7 +1,7 @@
 import { markPath } from '../../../src/kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, testOf } from '../../../src/kube/objects/json-patch.ts';
 import { makeRequest, unmakeRequest } from '../../../src/kube/objects/managed.ts';
-import { type KubeObject, objectIn, objectRef, type Seen } from '../../../src/kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, objectIn, objectRef } from '../../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
@@ -21,7 +21,7 @@ export const aMade = (weight: number, annotations: Readonly<Record<string, strin
   },
 });
 
-const weightIn = (seen: Seen): number => Number(fieldsOf(objectIn(seen, MADE)?.['spec'])['weight'] ?? 0);
+const weightIn = (seen: ObjectCache): number => Number(fieldsOf(objectIn(seen, MADE)?.['spec'])['weight'] ?? 0);
 
 /** The user's route is only marked; the weight is that of an object that it makes beside it. */
 export const making: TrafficRouter = {

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { hasErrors, problemFinding } from '../../../src/findings/cluster-errors.ts';
-import { mergeSeen, readAll } from '../../../src/kube/objects/read.ts';
+import { mergeCaches, readAll } from '../../../src/kube/objects/read.ts';
 import { chooseRoute, missingRoutes, routerNamed } from '../../../src/preflight/choose-route.ts';
 import { dryRun, fieldsOfRequest } from '../../../src/preflight/dry-run.ts';
 import type { LatencySpec } from '../../../src/rollout/model/spec.ts';
 import {
   claimRequest,
+  isRollbackClosed,
   lastResortRequest,
   unmarkRequest,
-  wayBackClosed,
 } from '../../../src/rollout/reconciler/fencing.ts';
 import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
 import { mailbox } from '../../../src/util/mailbox.ts';
@@ -119,7 +119,7 @@ describe('marking', () => {
     ['is closed with that of another rollout', aRoute(5, { [guard.wayBack.key]: 'r2' }), true],
     ['is not closed by what nobody has seen', null, false],
   ])('says that the way back %s', (_, object, closed) => {
-    expect(wayBackClosed(object, guard)).toBe(closed);
+    expect(isRollbackClosed(object, guard)).toBe(closed);
   });
 
   test('has no last resort without both Services', async () => {
@@ -157,7 +157,7 @@ describe('reading', () => {
     const older = await marksOn(MARKS);
     const newer = await marksOn({});
 
-    const merged = mergeSeen(older, { objects: newer.objects, lists: new Map() });
+    const merged = mergeCaches(older, { objects: newer.objects, lists: new Map() });
 
     expect([...merged.objects.values()][0]?.metadata.annotations).toEqual({});
   });

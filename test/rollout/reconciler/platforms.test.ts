@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type KubeObject, listRef, NODE, refKey } from '../../../src/kube/objects/objects.ts';
-import { NOTHING_SEEN } from '../../../src/kube/objects/read.ts';
-import { seenWithNodes } from '../../../src/rollout/reconciler/platforms.ts';
+import { EMPTY_CACHE } from '../../../src/kube/objects/read.ts';
+import { cacheWithNodes } from '../../../src/rollout/reconciler/platforms.ts';
 import { fakeCluster } from '../../fakes/cluster.ts';
 import { anObservation } from '../../fakes/rollout.ts';
 import { signal } from './adapters.ts';
@@ -37,7 +37,7 @@ const names = async (
 ) => {
   const cluster = fakeCluster({ objects: NODES });
   if (forbidden) cluster.interfere((verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined));
-  const seen = await seenWithNodes(cluster, { committedAt: 1 }, look, asked(stage), NOTHING_SEEN, signal());
+  const seen = await cacheWithNodes(cluster, { committedAt: 1 }, look, asked(stage), EMPTY_CACHE, signal());
   return seen?.lists.get(refKey(listRef(NODE, '')))?.map(({ metadata }) => metadata.name) ?? null;
 };
 

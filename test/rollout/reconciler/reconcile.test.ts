@@ -5,8 +5,8 @@ import { reopen } from '../../../src/rollout/machine/reopen.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { Entry } from '../../../src/rollout/model/journal.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
-import type { ArmSeen, Rollout } from '../../../src/rollout/model/rollout.ts';
-import type { DriveContext } from '../../../src/rollout/reconciler/context.ts';
+import type { ArmStatus, Rollout } from '../../../src/rollout/model/rollout.ts';
+import type { ReconcileContext } from '../../../src/rollout/reconciler/context.ts';
 import { drive } from '../../../src/rollout/reconciler/reconcile.ts';
 import { fieldsOf } from '../../../src/util/shape.ts';
 import { problem } from '../../../src/util/units.ts';
@@ -26,7 +26,7 @@ import {
   workload,
 } from './adapters.ts';
 
-const arm = (template: string): ArmSeen => ({
+const arm = (template: string): ArmStatus => ({
   uid: template,
   replicas: 3,
   ready: 3,
@@ -52,7 +52,7 @@ interface Driven {
 
 /** `each` may interfere after every turn. */
 const run = async (
-  change: Partial<DriveContext> = {},
+  change: Partial<ReconcileContext> = {},
   each: (rollout: Rollout, cluster: FakeCluster) => void = () => undefined,
   { saved, prepare }: { readonly saved?: Rollout; readonly prepare?: (cluster: FakeCluster) => void } = {},
 ): Promise<Driven> => {

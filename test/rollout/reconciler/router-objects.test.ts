@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, objectIn } from '../../../src/kube/objects/objects.ts';
-import { NOTHING_SEEN, readAll } from '../../../src/kube/objects/read.ts';
+import { EMPTY_CACHE, readAll } from '../../../src/kube/objects/read.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { dryRun, plannedWrites } from '../../../src/preflight/dry-run.ts';
 import { planDetails } from '../../../src/preflight/plan-details.ts';
@@ -33,7 +33,7 @@ const carryOut = (cluster: FakeCluster, intent: Intent, by = guard, committedAt:
     aContext(cluster, { router: making, guard: by }),
     { ...startRollout(makingPlan(), 0), committedAt },
     intent,
-    NOTHING_SEEN,
+    EMPTY_CACHE,
     { signal: signal(), remember: () => undefined },
   );
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DEPLOYMENT, type KubeObject, objectRef } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import { heedCanary } from '../../../src/rollout/reconciler/watch-canary.ts';
+import { watchCanary } from '../../../src/rollout/reconciler/watch-canary.ts';
 import { deploymentWorkload } from '../../../src/workloads/deployment/index.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
@@ -27,7 +27,7 @@ const told = async (cluster: FakeCluster, numbers: readonly (number | null)[]): 
   const lost = (): void => {
     times += 1;
   };
-  const heeding = heedCanary({ cluster, workload: deploymentWorkload, clock: fakeClock() }, target, over.signal, lost);
+  const heeding = watchCanary({ cluster, workload: deploymentWorkload, clock: fakeClock() }, target, over.signal, lost);
   const all: number[] = [];
   for (const ready of numbers) {
     await turn();
@@ -62,7 +62,7 @@ test('a watch that is refused, or breaks, is opened again after a minute', async
     yield* [];
   };
 
-  await heedCanary(
+  await watchCanary(
     { cluster: { ...fakeCluster(), watch }, workload: deploymentWorkload, clock },
     target,
     over.signal,

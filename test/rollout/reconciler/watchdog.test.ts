@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { CONFIG_MAP, type KubeObject, objectRef, SERVICE } from '../../../src/kube/objects/objects.ts';
-import { NOTHING_SEEN } from '../../../src/kube/objects/read.ts';
+import { EMPTY_CACHE } from '../../../src/kube/objects/read.ts';
 import type { Clock } from '../../../src/ports/clock.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
-import type { DriveContext } from '../../../src/rollout/reconciler/context.ts';
+import type { ReconcileContext } from '../../../src/rollout/reconciler/context.ts';
 import { keepWatchdog, removeWatchdog, watchdogStartup } from '../../../src/rollout/reconciler/watchdog.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
 import { jobWatchdog as watchdogFor } from '../../../src/rollout/watchdog/index.ts';
@@ -41,7 +41,7 @@ const rolloutIn = (phase: Rollout['phase'], change: Partial<Rollout> = {}): Roll
 });
 
 const start = (cluster: FakeCluster) =>
-  write(aContext(cluster, { watchdog: jobWatchdog }), rolloutIn('preparing'), { kind: 'watchdog' }, NOTHING_SEEN, {
+  write(aContext(cluster, { watchdog: jobWatchdog }), rolloutIn('preparing'), { kind: 'watchdog' }, EMPTY_CACHE, {
     signal: signal(),
     remember: () => undefined,
   });
@@ -56,7 +56,7 @@ const keep = async (
   cluster: FakeCluster,
   happenings: readonly (() => void)[],
   rollout = rolloutIn('progressing'),
-  change: Partial<DriveContext> = {},
+  change: Partial<ReconcileContext> = {},
 ): Promise<readonly string[]> => {
   const over = new AbortController();
   const left = [...happenings];
@@ -126,7 +126,7 @@ describe('starting the watchdog', () => {
 
 describe('waiting for it', () => {
   const startup = (cluster: FakeCluster, watchdog = jobWatchdog) =>
-    watchdogStartup(aContext(cluster, { watchdog }), PLAN, NOTHING_SEEN, signal());
+    watchdogStartup(aContext(cluster, { watchdog }), PLAN, EMPTY_CACHE, signal());
 
   test('ends when its pod is ready', async () => {
     const cluster = aCluster();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Seen } from '../../../src/kube/objects/objects.ts';
-import { NOTHING_SEEN, readAll } from '../../../src/kube/objects/read.ts';
+import type { ObjectCache } from '../../../src/kube/objects/objects.ts';
+import { EMPTY_CACHE, readAll } from '../../../src/kube/objects/read.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { Intent } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
@@ -33,10 +33,10 @@ const aCluster = (weight: number, annotations = MARKS): FakeCluster =>
 const shift: Intent = { kind: 'traffic', want: weightOnly(500) };
 const back: Intent = { kind: 'way-back' };
 
-const carryOut = (cluster: FakeCluster, intent: Intent, seen: Seen = NOTHING_SEEN) =>
+const carryOut = (cluster: FakeCluster, intent: Intent, seen: ObjectCache = EMPTY_CACHE) =>
   write(aContext(cluster), startRollout(aPlan(), 0), intent, seen, { signal: signal(), remember: () => undefined });
 
-const seenNow = async (cluster: FakeCluster): Promise<Seen> => {
+const seenNow = async (cluster: FakeCluster): Promise<ObjectCache> => {
   const read = await readAll(cluster, [ROUTE, CANARY_SERVICE, STABLE_SERVICE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
   return read.seen;
@@ -50,7 +50,7 @@ test('a way back is refused, so that the last resort follows, while a route that
   const context = aContext(cluster, { router: { ...router, unread: () => [ROUTE] } });
   const options = { signal: signal(), remember: () => undefined };
 
-  const outcome = await write(context, startRollout(aPlan(), 0), back, NOTHING_SEEN, options);
+  const outcome = await write(context, startRollout(aPlan(), 0), back, EMPTY_CACHE, options);
 
   expect(outcome).toMatchObject({ kind: 'refused', final: false, reason: expect.stringMatching(/cannot be read/) });
 });
@@ -78,7 +78,7 @@ describe('a forward write', () => {
       return asked === 1;
     };
 
-    const outcome = await write(aContext(cluster), startRollout(aPlan(), 0), shift, NOTHING_SEEN, {
+    const outcome = await write(aContext(cluster), startRollout(aPlan(), 0), shift, EMPTY_CACHE, {
       signal: signal(),
       remember: () => undefined,
       isWanted,

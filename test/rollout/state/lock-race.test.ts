@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import type { Store } from '../../../src/ports/state-store.ts';
-import { createStore } from '../../../src/rollout/state/state-store.ts';
+import type { StateStore } from '../../../src/ports/state-store.ts';
+import { createStateStore } from '../../../src/rollout/state/state-store.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { aRollout } from '../../fakes/rollout.ts';
 import { type Machine, randomFrom, type Simulation, simulation } from '../../kube/client/simulation.ts';
@@ -55,11 +55,11 @@ const remote = (world: World): Cluster => {
 };
 
 /** A machine that starts one run after another; some end, some are killed, some sleep for a while. */
-const live = async (world: World, machine: Machine, name: string, stores: Map<string, Store>): Promise<void> => {
+const live = async (world: World, machine: Machine, name: string, stores: Map<string, StateStore>): Promise<void> => {
   const clock = world.time.clock(machine);
   for (let run = 0; ; run += 1) {
     const id = `${name}-${run}`;
-    const store = createStore({
+    const store = createStateStore({
       cluster: remote(world),
       namespace: 'shop',
       deployment: 'checkout',
@@ -81,7 +81,7 @@ const live = async (world: World, machine: Machine, name: string, stores: Map<st
   }
 };
 
-const drive = async (world: World, machine: Machine, store: Store): Promise<void> => {
+const drive = async (world: World, machine: Machine, store: StateStore): Promise<void> => {
   const clock = world.time.clock(machine);
   for (let ticks = upTo(world, 8); ticks > 0; ticks -= 1) {
     await store.save(aRollout(), signal);
@@ -104,7 +104,7 @@ const play = async (seed: number, vandal: boolean): Promise<World> => {
     holdings: 0,
     takeovers: 0,
   };
-  const stores = new Map<string, Store>();
+  const stores = new Map<string, StateStore>();
   const machines = Array.from({ length: RUNS }, (): Machine => ({ offset: upTo(world, 1e9), pausedUntil: 0 }));
   for (const [index, machine] of machines.entries()) void live(world, machine, `run-${index}`, stores);
   const deleteLease = async (): Promise<void> => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { CONFIG_MAP, objectRef } from '../../../src/kube/objects/objects.ts';
-import { storeName } from '../../../src/kube/objects/state-name.ts';
+import { stateName } from '../../../src/kube/objects/state-name.ts';
 import { listOpen } from '../../../src/rollout/state/open-rollouts.ts';
-import { createStore } from '../../../src/rollout/state/state-store.ts';
+import { createStateStore } from '../../../src/rollout/state/state-store.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { fakeCluster } from '../../fakes/cluster.ts';
 import { aPlan, aRollout } from '../../fakes/rollout.ts';
@@ -50,7 +50,7 @@ describe('open rollouts', () => {
 
   test('are found as they were saved, by a name that was shortened too', async () => {
     const cluster = fakeCluster();
-    const store = createStore({
+    const store = createStateStore({
       cluster,
       namespace: 'shop',
       deployment: LONG,
@@ -62,7 +62,7 @@ describe('open rollouts', () => {
     await store.acquire(ours, signal);
     await store.save(aRollout({ plan: { ...plan, target: { ...plan.target, deployment: LONG } } }), signal);
 
-    expect(cluster.get(objectRef(CONFIG_MAP, 'shop', storeName(LONG)))).not.toBeNull();
+    expect(cluster.get(objectRef(CONFIG_MAP, 'shop', stateName(LONG)))).not.toBeNull();
     expect(await listOpen(cluster, 'shop', signal)).toEqual({
       kind: 'ok',
       value: [{ namespace: 'shop', deployment: LONG }],
@@ -86,12 +86,12 @@ describe('open rollouts', () => {
   });
 
   test('with an unreadable state and a shortened name lead back to their ConfigMap', async () => {
-    const cluster = fakeCluster({ objects: [aState('shop', storeName(LONG), '{')] });
+    const cluster = fakeCluster({ objects: [aState('shop', stateName(LONG), '{')] });
 
     const open = await listOpen(cluster, 'shop', signal);
 
     const [one] = open.kind === 'ok' ? open.value : [];
-    expect(storeName(one?.deployment ?? '')).toBe(storeName(LONG));
+    expect(stateName(one?.deployment ?? '')).toBe(stateName(LONG));
   });
 
   test('are also locks whose run died before it saved anything', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { HORIZONTAL_POD_AUTOSCALER, objectRef, SCALED_OBJECT, SERVICE } from '../../../src/kube/objects/objects.ts';
-import type { Autoscaler, Companion, Target } from '../../../src/rollout/model/plan.ts';
+import type { Autoscaler, CopiedResource, Target } from '../../../src/rollout/model/plan.ts';
 import { deserialise, serialise } from '../../../src/rollout/state/saved-rollout.ts';
 import { aPlan, aRollout } from '../../fakes/rollout.ts';
 
@@ -17,7 +17,7 @@ const HPA = objectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
 const MINIMUM = { path: '/spec/minReplicas', was: null, held: 3 };
 const MAXIMUM = { path: '/spec/maxReplicas', was: 9, held: 3 };
 const PAUSED = { path: '/metadata/annotations/autoscaling.keda.sh~1paused', was: 'false', held: 'true' };
-const COPY: Companion = { ref: { ...HPA, name: 'checkout-canary' }, body: { spec: {} } };
+const COPY: CopiedResource = { ref: { ...HPA, name: 'checkout-canary' }, body: { spec: {} } };
 
 test('a held autoscaler and a copy are read back', () => {
   const keda = { ref: objectRef(SCALED_OBJECT, 'shop', 'checkout'), fields: [PAUSED] };

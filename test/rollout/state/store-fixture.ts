@@ -1,7 +1,7 @@
 import { CONFIG_MAP, LEASE, objectRef } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import type { Store } from '../../../src/ports/state-store.ts';
-import { createStore, type StoreOptions } from '../../../src/rollout/state/state-store.ts';
+import type { StateStore } from '../../../src/ports/state-store.ts';
+import { createStateStore, type StoreOptions } from '../../../src/rollout/state/state-store.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 
@@ -17,8 +17,8 @@ export const setUp = () => {
   const cluster = fakeCluster();
   const clock = fakeClock();
   let tokens = 0;
-  const store = (changes: Partial<StoreOptions> = {}): Store =>
-    createStore({
+  const store = (changes: Partial<StoreOptions> = {}): StateStore =>
+    createStateStore({
       cluster,
       namespace: 'shop',
       deployment: 'checkout',

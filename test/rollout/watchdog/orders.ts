@@ -4,10 +4,10 @@ import {
   CONFIG_MAP,
   DEPLOYMENT,
   type KubeObject,
+  type ObjectCache,
   objectRef,
   refKey,
   SERVICE,
-  type Seen,
 } from '../../../src/kube/objects/objects.ts';
 import type { WatchdogOrders } from '../../../src/ports/watchdog.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
@@ -74,7 +74,7 @@ const STATE: KubeObject = {
   metadata: { name: 'canary-rollout-checkout', namespace: 'shop', uid: STATE_UID },
 };
 
-export const seenWith = (job: KubeObject | null, state: KubeObject | null = STATE): Seen => ({
+export const seenWith = (job: KubeObject | null, state: KubeObject | null = STATE): ObjectCache => ({
   objects: new Map([
     [refKey(jobWatchdog.ref(aPlan().target)), job],
     [refKey(objectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout')), state],

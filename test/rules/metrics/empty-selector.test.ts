@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricSource } from '../../../src/ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { createScrape } from '../../../src/providers/scrape/index.ts';
 import type { BoundQuery } from '../../../src/rollout/model/sample.ts';
 import { counted, measured, podNamed, podWorld, signal } from '../../providers/pods.ts';
@@ -9,9 +9,9 @@ const POD = 'namespace="shop",pod="s-1",container="app"';
 const series = (name: string, labels: string, value = 100): string => `${name}{${labels}} ${value}\n`;
 
 /** What a store has of one pod: with the labels of the target. */
-const store = (page: string, past = ''): MetricSource => storeWith(samplesOf(page, past)).source;
-const inStore = (page: string): MetricSource => store(page.replaceAll('{', `{${POD},`));
-const onPods = (page: string): MetricSource => {
+const store = (page: string, past = ''): MetricsProvider => storeWith(samplesOf(page, past)).source;
+const inStore = (page: string): MetricsProvider => store(page.replaceAll('{', `{${POD},`));
+const onPods = (page: string): MetricsProvider => {
   const world = podWorld([podNamed('s-1')]);
   world.pages.set('s-1', page);
   return createScrape({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
@@ -21,7 +21,7 @@ const REQUESTS = `${series('http_requests_total', 'code="200"')}${series('http_r
 const failing = (failures: string): BoundQuery => counted({ failures });
 const of = (matcher: string): BoundQuery => failing(`http_requests_total{pod=~"s-.*", ${matcher}}`);
 
-const told = async (source: MetricSource, query: BoundQuery) => {
+const told = async (source: MetricsProvider, query: BoundQuery) => {
   const { findings, notices = [] } = await source.check([query], signal);
   const lines = findings.map(({ severity, message, advice, allow }) => `${severity} ${allow}: ${message} → ${advice}`);
   return [...lines, ...notices.map(({ message }) => `notice: ${message}`)];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, type ListRef, refKey, SERVICE, type Seen } from '../../../src/kube/objects/objects.ts';
+import { type KubeObject, type ListRef, type ObjectCache, refKey, SERVICE } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
 import { gatewayPolicies } from '../../../src/rules/policies/services.ts';
 import { aSpec } from '../../fakes/spec.ts';
@@ -21,7 +21,11 @@ const readsOf = (destination: Parameters<typeof single>[0], to: Target = target)
     .reads({ spec: aSpec(), target: to, plan: null, fields: {}, paths: [] }, seen)
     .filter(({ kind }) => kind === 'Upstream');
 };
-const seenOf = (destination: Parameters<typeof single>[0], service: KubeObject, lists: Seen['lists'] | []): Seen => ({
+const seenOf = (
+  destination: Parameters<typeof single>[0],
+  service: KubeObject,
+  lists: ObjectCache['lists'] | [],
+): ObjectCache => ({
   objects: new Map([
     [refKey(routeTable), routeOf([single(destination)])],
     [refKey({ ...SERVICE, namespace: 'shop', name: 'checkout' }), service],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, refKey, type Seen } from '../../../src/kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, refKey } from '../../../src/kube/objects/objects.ts';
 import { disruptionBudgets } from '../../../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { aSpec } from '../../fakes/spec.ts';
@@ -22,7 +22,7 @@ const found = (guard: KubeObject): readonly string[] => {
   const own = see(deploymentWorkload.reads(target, true), PAIR);
   const [list] = disruptionBudgets.reads(situation, own);
   const lists = new Map([...own.lists, [list === undefined ? '' : refKey(list), [guard]]]);
-  const seen: Seen = { objects: own.objects, lists };
+  const seen: ObjectCache = { objects: own.objects, lists };
   return disruptionBudgets.find(situation, seen).map(({ allow }) => allow ?? '');
 };
 

@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { allowing } from '../../../src/findings/allow.ts';
 import {
   type KubeObject,
+  type ObjectCache,
   type ReadRef,
   type ResourceKind,
   refKey,
-  type Seen,
 } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
 import type { Finding } from '../../../src/rollout/model/reason.ts';
@@ -20,7 +20,7 @@ import { aSpec } from '../../fakes/spec.ts';
 import { CHECKOUT, policy, selecting } from '../../workloads/deployment/policies.ts';
 import { deployment, object, type Strings, see, service, targetIn } from '../../workloads/deployment/world.ts';
 
-const CHECKS = [networkPolicies, disruptionBudgets, monitors, gatewayPolicies, meshPolicies, networkPlugins];
+const CLUSTER_RULES = [networkPolicies, disruptionBudgets, monitors, gatewayPolicies, meshPolicies, networkPlugins];
 const WORLD = [
   deployment(),
   service('checkout', { app: 'checkout' }, { metadata: { labels: { app: 'checkout', 'helm.sh/chart': 'c-1' } } }),
@@ -28,10 +28,10 @@ const WORLD = [
 const TARGET: Target = targetIn(WORLD);
 
 /** Everything that the checks may read, with these objects in it. */
-const seeing = (target: Target, policies: readonly KubeObject[]): Seen => {
+const seeing = (target: Target, policies: readonly KubeObject[]): ObjectCache => {
   const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
   const own = see(deploymentWorkload.reads(target, true), WORLD);
-  const wanted: readonly ReadRef[] = CHECKS.flatMap(({ reads }) => reads(situation, own));
+  const wanted: readonly ReadRef[] = CLUSTER_RULES.flatMap(({ reads }) => reads(situation, own));
   const group = (apiVersion: string) => apiVersion.split('/')[0];
   const lists = wanted.map((ref) => {
     const isOfKind = (one: KubeObject) => one.kind === ref.kind && group(one.apiVersion) === group(ref.apiVersion);
@@ -41,7 +41,7 @@ const seeing = (target: Target, policies: readonly KubeObject[]): Seen => {
 };
 const found = (policies: readonly KubeObject[], target = TARGET): readonly Finding[] => {
   const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  return CHECKS.flatMap((check) => check.find(situation, seeing(target, policies)));
+  return CLUSTER_RULES.flatMap((check) => check.find(situation, seeing(target, policies)));
 };
 const texts = (...policies: readonly KubeObject[]) => found(policies).map(({ message }) => message);
 const kind = (apiVersion: string, name: string): ResourceKind => ({
@@ -335,7 +335,7 @@ describe('a policy of a network plugin', () => {
 });
 
 test('every policy check has rows, with the reason and the way around what it refuses', () => {
-  for (const { rows } of CHECKS) {
+  for (const { rows } of CLUSTER_RULES) {
     expect(rows.length).toBeGreaterThan(0);
     for (const row of rows.filter(({ handling }) => !handling.startsWith('warns'))) {
       expect(row).toMatchObject({ code: 'policy-mismatch', override: expect.stringContaining('`allow: ') });
@@ -348,5 +348,5 @@ test('nothing is said of policies while there is no stable', () => {
   const guard = policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT });
   const seen = { objects: new Map(), lists: seeing(TARGET, [guard]).lists };
 
-  expect(CHECKS.flatMap((check) => check.find(situation, seen))).toEqual([]);
+  expect(CLUSTER_RULES.flatMap((check) => check.find(situation, seen))).toEqual([]);
 });

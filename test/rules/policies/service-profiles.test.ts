@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type KubeObject, refKey, type Seen } from '../../../src/kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, refKey } from '../../../src/kube/objects/objects.ts';
 import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
 import { SERVICE_PROFILE } from '../../../src/rules/policies/service-profiles.ts';
 import { aSpec } from '../../fakes/spec.ts';
@@ -19,7 +19,7 @@ const profile = (name: string): KubeObject => ({
   metadata: { name, namespace: 'shop' },
 });
 
-const seenOf = (route: KubeObject | null, profiles: readonly KubeObject[] | null): Seen => {
+const seenOf = (route: KubeObject | null, profiles: readonly KubeObject[] | null): ObjectCache => {
   const objects = new Map([[refKey(ref), route]]);
   const list = meshPolicies
     .reads(situation, { objects, lists: new Map() })

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, listRef, POD, REPLICA_SET, refKey } from '../../../src/kube/objects/objects.ts';
-import { mergeSeen } from '../../../src/kube/objects/read.ts';
+import { mergeCaches } from '../../../src/kube/objects/read.ts';
 import { gateFindings } from '../../../src/rules/workload/readiness-gates.ts';
 import { deploymentOf } from '../../../src/workloads/deployment/read/shape.ts';
 import { deployment, pod, replicaSet, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
@@ -24,7 +24,7 @@ const found = (gate: string, kept = true) => {
     [refKey(listRef(REPLICA_SET, target.namespace)), [owner]],
     [refKey(listRef(POD, target.namespace)), [running]],
   ]);
-  const seen = mergeSeen(seeFor(target, objects), { objects: new Map(), lists });
+  const seen = mergeCaches(seeFor(target, objects), { objects: new Map(), lists });
   return marksOf(gateFindings(seen, target, deploymentOf(stable)));
 };
 

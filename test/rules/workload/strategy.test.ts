@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Conduct, Until } from '../../../src/rollout/model/spec.ts';
+import type { RolloutPolicy, Until } from '../../../src/rollout/model/spec.ts';
 import { strategy } from '../../../src/rules/workload/strategy.ts';
 import { PODS } from '../../rollout/plan.ts';
 import { deployment } from '../../workloads/deployment/world.ts';
@@ -88,7 +88,7 @@ describe('the time that pods have to become available', () => {
   });
 
   test('is not told of the usual deadline where a long `ready-timeout` is for somebody else to update stable', () => {
-    const ending = (until: Until | null) => ({ readyTimeoutMs: 900_000, conduct: { until } as Conduct });
+    const ending = (until: Until | null) => ({ readyTimeoutMs: 900_000, conduct: { until } as RolloutPolicy });
     const spec = ending({ kind: 'promotion' });
 
     expect(found(seconds({ progressDeadlineSeconds: 600 }), { spec })).toEqual([]);

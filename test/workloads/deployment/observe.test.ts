@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, listRef, NODE, refKey } from '../../../src/kube/objects/objects.ts';
-import { mergeSeen } from '../../../src/kube/objects/read.ts';
+import { mergeCaches } from '../../../src/kube/objects/read.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { created, deployment, type PodOptions, pod, replicaSet, seeFor, service, slice, targetIn } from './world.ts';
@@ -197,7 +197,7 @@ describe('the digests that nodes have for one image', () => {
       running(CANARY_SET, '2'),
     ]);
     const lists = new Map([[refKey(listRef(NODE, '')), nodes]]);
-    const { stable, canary } = deploymentWorkload.observe(mergeSeen(seen, { objects: new Map(), lists }), TARGET);
+    const { stable, canary } = deploymentWorkload.observe(mergeCaches(seen, { objects: new Map(), lists }), TARGET);
 
     expect(stable?.imageIds).toEqual(['mirror/app@sha256:1']);
     expect(canary?.imageIds).toEqual(['ghcr.io/acme/app@sha256:1', 'mirror/app@sha256:2']);
@@ -218,7 +218,7 @@ describe('the platform of an image', () => {
   const platforms = (objects: readonly KubeObject[], seenNodes: readonly KubeObject[] | null) => {
     const seen = seeFor(TARGET, [STABLE, STABLE_SET, ...objects, ...SERVICES]);
     const lists = new Map(seenNodes === null ? [] : [[refKey(listRef(NODE, '')), seenNodes]]);
-    return deploymentWorkload.observe(mergeSeen(seen, { objects: new Map(), lists }), TARGET).stable?.platforms;
+    return deploymentWorkload.observe(mergeCaches(seen, { objects: new Map(), lists }), TARGET).stable?.platforms;
   };
   const pods = [
     running('app@sha256:2', { nodeName: 'node-1' }, 'aaaaa'),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { DEPLOYMENT, type KubeObject, refKey } from '../../../src/kube/objects/objects.ts';
-import { mergeSeen } from '../../../src/kube/objects/read.ts';
+import { mergeCaches } from '../../../src/kube/objects/read.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import {
   type Changes,
@@ -175,7 +175,8 @@ describe('something else of the same name', () => {
             found.find(({ apiVersion, kind: is }) => apiVersion === ref.apiVersion && is === ref.kind) ?? null,
           ] as const,
       );
-    return deploymentWorkload.resolve(mergeSeen(seen, { objects: new Map(objects), lists: new Map() }), asked).findings;
+    return deploymentWorkload.resolve(mergeCaches(seen, { objects: new Map(objects), lists: new Map() }), asked)
+      .findings;
   };
 
   test.each([

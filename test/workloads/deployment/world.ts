@@ -8,6 +8,7 @@ import {
   isListRef,
   type KubeObject,
   type Metadata,
+  type ObjectCache,
   POD,
   REPLICA_SET,
   type ReadRef,
@@ -15,7 +16,6 @@ import {
   refKey,
   SCALED_OBJECT,
   SERVICE,
-  type Seen,
 } from '../../../src/kube/objects/objects.ts';
 import type { WorkloadRequest } from '../../../src/ports/workload.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
@@ -204,7 +204,7 @@ const isListed = (labels: Strings, selector: string): boolean =>
   });
 
 /** What reading these refs shows in a cluster that holds these objects. */
-export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): Seen => {
+export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): ObjectCache => {
   const ofKind = (ref: ReadRef) =>
     objects.filter(
       (one) => groupOf(one) === groupOf(ref) && KINDS.some(({ kind }) => kind === ref.kind && kind === one.kind),
@@ -241,11 +241,16 @@ export const targetIn = (objects: readonly KubeObject[], changes: Changes = {}):
   return { ...target, router: 'gateway-api', routes: [] };
 };
 
-export const seeFor = (target: Target, objects: readonly KubeObject[], pods = true): Seen =>
+export const seeFor = (target: Target, objects: readonly KubeObject[], pods = true): ObjectCache =>
   see(deploymentWorkload.reads(target, pods), objects);
 
 /** The object that a create request makes, as the API server would send it back. */
-export const created = (seen: Seen, target: Target, kind: 'canary' | 'canary-service', replicas = 1): KubeObject => {
+export const created = (
+  seen: ObjectCache,
+  target: Target,
+  kind: 'canary' | 'canary-service',
+  replicas = 1,
+): KubeObject => {
   const stage = kind === 'canary' ? { kind, replicas } : { kind };
   const planned = deploymentWorkload.plan(seen, target, stage, guard);
   if (!planned.ok) throw new Error(planned.problem);

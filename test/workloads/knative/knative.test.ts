@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, listRef, refKey, type Seen } from '../../../src/kube/objects/objects.ts';
+import { type KubeObject, listRef, type ObjectCache, refKey } from '../../../src/kube/objects/objects.ts';
 import type { WorkloadRequest } from '../../../src/ports/workload.ts';
 import type { WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { knativeWorkload } from '../../../src/workloads/knative/knative.ts';
@@ -37,7 +37,7 @@ const request: WorkloadRequest = {
   annotations: {},
 };
 
-const seenOf = (service: KubeObject | null, ...revisions: readonly KubeObject[]): Seen => ({
+const seenOf = (service: KubeObject | null, ...revisions: readonly KubeObject[]): ObjectCache => ({
   objects: new Map([
     [refKey(ref), service],
     ...revisions.map((one) => [refKey(revisionRef(one.metadata.name)), one] as const),

@@ -3,8 +3,8 @@
 import { conditionOf } from '../../../kube/objects/conditions.ts';
 import { valueAt } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, type ListRef, listIn, listRef } from '../../../kube/objects/objects.ts';
-import type { EngineLook } from '../../../ports/external-controller.ts';
-import type { EngineCheck } from '../../../rollout/model/external.ts';
+import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
+import type { ControllerCheck } from '../../../rollout/model/external.ts';
 import type { Reason } from '../../../rollout/model/reason.ts';
 import { countOf, type Fields, textOf } from '../../../util/shape.ts';
 import { controllerUid } from '../../../workloads/deployment/read/discovery.ts';
@@ -13,7 +13,7 @@ import { quoted, reasonOf, textAt } from '../shared.ts';
 
 export const HASH = 'rollouts-pod-template-hash';
 
-export const runsOf = ({ ref, object }: EngineLook): ListRef =>
+export const runsOf = ({ ref, object }: ControllerSnapshot): ListRef =>
   listRef(
     { apiVersion: ref.apiVersion, kind: 'AnalysisRun', plural: 'analysisruns' },
     ref.namespace,
@@ -21,7 +21,7 @@ export const runsOf = ({ ref, object }: EngineLook): ListRef =>
   );
 
 /** A run that was cut off reads Successful, whatever it measured. */
-const verdictOf = ({ phase, dryRun, successful }: Fields): EngineCheck['verdict'] => {
+const verdictOf = ({ phase, dryRun, successful }: Fields): ControllerCheck['verdict'] => {
   if (dryRun === true) return 'ignored';
   if (phase === 'Failed' || phase === 'Error') return 'failed';
   if (phase === 'Inconclusive') return 'held';
@@ -34,7 +34,7 @@ const numberIn = (value: unknown): number | null => {
   return Number.isFinite(number) ? number : null;
 };
 
-const checkOf = (run: KubeObject, result: Fields): EngineCheck => {
+const checkOf = (run: KubeObject, result: Fields): ControllerCheck => {
   const spec = items(valueAt(run, '/spec/metrics')).find(({ name }) => name === result['name']) ?? {};
   const value = numberIn(items(result['measurements']).at(-1)?.['value']);
   const counts = ['successful', 'failed', 'inconclusive', 'error'].flatMap((kind) =>
@@ -56,7 +56,7 @@ const checkOf = (run: KubeObject, result: Fields): EngineCheck => {
 };
 
 /** Of each metric, what the newest run that has it says. */
-export const checksOf = (look: EngineLook): readonly EngineCheck[] => {
+export const checksOf = (look: ControllerSnapshot): readonly ControllerCheck[] => {
   const checks = listIn(look.seen, runsOf(look))
     .filter((run) => controllerUid(run) === look.object.metadata.uid)
     .sort((one, other) => (one.metadata.creationTimestamp ?? '').localeCompare(other.metadata.creationTimestamp ?? ''))
@@ -65,7 +65,7 @@ export const checksOf = (look: EngineLook): readonly EngineCheck[] => {
 };
 
 /** The message ends in the cause; without one, and without a failed run, a person did it. */
-export const abortReason = (look: EngineLook, title: string): Reason => {
+export const abortReason = (look: ControllerSnapshot, title: string): Reason => {
   const message = textOf(conditionOf(look.object['status'], 'Progressing')?.['message']) ?? '';
   const cause = quoted(/^Rollout aborted update to revision \d+: (.+)/s.exec(message)?.[1] ?? '');
   const failed = checksOf(look).find(({ verdict }) => verdict === 'failed');

@@ -2,24 +2,24 @@
 
 import { addAt, jsonPatch, type Operation, removeAt, testOf, valueAt } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, objectIn, type Request } from '../../../kube/objects/objects.ts';
-import type { Engine, EngineArm, EngineLook } from '../../../ports/external-controller.ts';
+import type { ControllerArm, ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
 import { fieldsOf, textOf } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { deploymentOf, plain } from '../../../workloads/deployment/read/shape.ts';
 import { isSet, obstacle, switched, textAt } from '../shared.ts';
 import { runsOf } from './analysis.ts';
 import { currentHash, holderOf, isWithinWindow, markFor, replicaSetOf, replicaSetsOf } from './replica-sets.ts';
-import { type Dialect, invalidSpec, standingOf, waitsForPerson } from './status.ts';
+import { type Dialect, invalidSpec, statusOfRelease, waitsForPerson } from './status.ts';
 import { BLUE_GREEN, CANARY, indexOf, isBlueGreen, stepsOf } from './steps.ts';
 
 /** For the revision that was read, and no later one. */
-export const statusPatch = ({ ref, object }: EngineLook, ...operations: readonly Operation[]): Request => ({
+export const statusPatch = ({ ref, object }: ControllerSnapshot, ...operations: readonly Operation[]): Request => ({
   ...jsonPatch(ref, [testOf('/status/currentPodHash', currentHash(object)), ...operations]),
   subresource: 'status',
 });
 
 /** Unlike `kubectl argo rollouts promote` it never cuts a timed pause or a running analysis short. */
-const resume = (look: EngineLook): ReturnType<Engine['steer']> => {
+const resume = (look: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
   const { object } = look;
   if (!waitsForPerson(object))
     return isSet(object, '/spec/paused') ? ok(switched(look, 'paused', false)) : problem('the release is not paused');
@@ -30,7 +30,7 @@ const resume = (look: EngineLook): ReturnType<Engine['steer']> => {
 };
 
 const steer =
-  (dialect: Dialect): Engine['steer'] =>
+  (dialect: Dialect): ExternalController['steer'] =>
   (look, command) => {
     const { object } = look;
     if (command === 'resume') return resume(look);
@@ -48,7 +48,7 @@ const steer =
     ]);
   };
 
-const workloadObstacles: Engine['obstacles'] = (look) => {
+const workloadObstacles: ExternalController['obstacles'] = (look) => {
   const kind = textAt(look.object, '/spec/workloadRef/kind');
   if (kind === '') return [];
   if (kind !== 'Deployment')
@@ -66,7 +66,7 @@ const workloadObstacles: Engine['obstacles'] = (look) => {
 };
 
 const obstacles =
-  (dialect: Dialect): Engine['obstacles'] =>
+  (dialect: Dialect): ExternalController['obstacles'] =>
   (look) => {
     const invalid = invalidSpec(look.object);
     if (invalid !== null)
@@ -93,7 +93,7 @@ const servicesOf = (rollout: KubeObject): readonly string[] => {
   return textAt(rollout, '/status/canary/stablePingPong') === 'ping' ? pingPong : pingPong.toReversed();
 };
 
-const armOf = (look: EngineLook, hash: string, service = ''): EngineArm => ({
+const armOf = (look: ControllerSnapshot, hash: string, service = ''): ControllerArm => ({
   owner: replicaSetOf(look, hash),
   deployment: look.ref.name,
   service: service || null,
@@ -119,7 +119,7 @@ const routeOf = (rollout: KubeObject): string | undefined =>
     .map((route) => textOf(route) ?? textOf(fieldsOf(route)['name']) ?? '')
     .find((name) => name !== '');
 
-export const rolloutEngine = (dialect: Dialect): Engine => ({
+export const rolloutEngine = (dialect: Dialect): ExternalController => ({
   title: dialect.title,
   kind: { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', plural: 'rollouts' },
   permissions: [
@@ -152,12 +152,12 @@ export const rolloutEngine = (dialect: Dialect): Engine => ({
     replaces: dialect.stableHash(object) === currentHash(object) ? '' : dialect.stableHash(object),
   }),
   markFor: (look, images, id) => markFor(look, dialect.stableHash(look.object), images, id),
-  read: (look, revision) => standingOf(look, revision, dialect),
+  read: (look, revision) => statusOfRelease(look, revision, dialect),
   steer: steer(dialect),
   undo: (look, command) => (command === 'pause' ? switched(look, 'paused', false) : []),
 });
 
-export const argo: Engine = rolloutEngine({
+export const argo: ExternalController = rolloutEngine({
   title: 'Argo Rollouts',
   stableHash: (rollout) => textAt(rollout, '/status/stableRS'),
   isSettled: (rollout) => valueAt(rollout, '/status/phase') === 'Healthy',

@@ -3,7 +3,7 @@
 
 import { addAt, removeAt, valueAt } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, Request } from '../../../kube/objects/objects.ts';
-import type { Engine } from '../../../ports/external-controller.ts';
+import type { ExternalController } from '../../../ports/external-controller.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { deploymentOf } from '../../../workloads/deployment/read/shape.ts';
 import { countAt, switched, textAt } from '../shared.ts';
@@ -35,7 +35,7 @@ const base = rolloutEngine({ title, stableHash, isSettled });
 /** Its definition has no status subresource. */
 const onObject = ({ subresource: _subresource, ...request }: Request): Request => request;
 
-const steer: Engine['steer'] = (look, command) => {
+const steer: ExternalController['steer'] = (look, command) => {
   const { object } = look;
   const usual = base.steer(look, command);
   if (!usual.ok) return usual;
@@ -50,7 +50,7 @@ const steer: Engine['steer'] = (look, command) => {
   return ok([onObject(statusPatch(look, past, ...unpaused)), ...switched(look, 'paused', false)]);
 };
 
-export const devtron: Engine = {
+export const devtron: ExternalController = {
   ...base,
   permissions: base.permissions.filter(({ resource }) => resource !== 'rollouts/status'),
   owns: (rollout) =>

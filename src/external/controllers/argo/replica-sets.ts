@@ -12,7 +12,7 @@ import {
   objectRef,
   REPLICA_SET,
 } from '../../../kube/objects/objects.ts';
-import type { EngineLook } from '../../../ports/external-controller.ts';
+import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
 import type { Revision } from '../../../rollout/model/external-note.ts';
 import { isFields } from '../../../util/shape.ts';
 import { controllerUid } from '../../../workloads/deployment/read/discovery.ts';
@@ -23,13 +23,13 @@ import { HASH } from './analysis.ts';
 
 export const currentHash = (rollout: KubeObject): string => textAt(rollout, '/status/currentPodHash');
 
-export const holderOf = ({ ref, object }: EngineLook): ObjectRef => {
+export const holderOf = ({ ref, object }: ControllerSnapshot): ObjectRef => {
   const name = textAt(object, '/spec/workloadRef/name');
   return name === '' ? ref : objectRef(DEPLOYMENT, ref.namespace, name);
 };
 
 /** With `workloadRef` the selector may be the Deployment's; [] until that was read. */
-export const replicaSetsOf = (look: EngineLook): readonly ListRef[] => {
+export const replicaSetsOf = (look: ControllerSnapshot): readonly ListRef[] => {
   const selector =
     valueAt(look.object, '/spec/selector') ?? valueAt(objectIn(look.seen, holderOf(look)) ?? {}, '/spec/selector');
   return isFields(selector) ? [listRef(REPLICA_SET, look.ref.namespace, selectorText(selectorOf(selector)))] : [];
@@ -38,16 +38,16 @@ export const replicaSetsOf = (look: EngineLook): readonly ListRef[] => {
 const hashOf = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[HASH];
 const createdAt = (replicaSet: KubeObject | null): number => Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
 
-const ownedBy = (look: EngineLook): readonly KubeObject[] =>
+const ownedBy = (look: ControllerSnapshot): readonly KubeObject[] =>
   replicaSetsOf(look)
     .flatMap((list) => listIn(look.seen, list))
     .filter((one) => controllerUid(one) === look.object.metadata.uid);
 
-export const replicaSetOf = (look: EngineLook, hash: string): KubeObject | null =>
+export const replicaSetOf = (look: ControllerSnapshot, hash: string): KubeObject | null =>
   ownedBy(look).find((one) => hashOf(one) === hash) ?? null;
 
 /** Within `rollbackWindow` the controller skips all steps and analyses, and clears `status.abort`. */
-export const isWithinWindow = (look: EngineLook, stableHash: string): boolean => {
+export const isWithinWindow = (look: ControllerSnapshot, stableHash: string): boolean => {
   const [from, to] = [replicaSetOf(look, currentHash(look.object)), replicaSetOf(look, stableHash)];
   const between = ownedBy(look).filter((one) => createdAt(from) < createdAt(one) && createdAt(one) < createdAt(to));
   return createdAt(from) < createdAt(to) && between.length < countAt(look.object, '/spec/rollbackWindow/revisions');
@@ -58,7 +58,7 @@ export const isWithinWindow = (look: EngineLook, stableHash: string): boolean =>
  * just the same, and does not record which ones were stable: each new annotation ends in the hash of the one it replaces.
  */
 export const markFor = (
-  look: EngineLook,
+  look: ControllerSnapshot,
   stableHash: string,
   images: Revision['images'],
   id: string,

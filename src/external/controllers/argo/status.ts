@@ -3,8 +3,8 @@
 import { conditionOf } from '../../../kube/objects/conditions.ts';
 import { valueAt } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, objectIn } from '../../../kube/objects/objects.ts';
-import type { EngineLook } from '../../../ports/external-controller.ts';
-import { type Standing, UNNOTICED } from '../../../rollout/model/external.ts';
+import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
+import { type ControllerStatus, UNNOTICED } from '../../../rollout/model/external.ts';
 import type { Revision } from '../../../rollout/model/external-note.ts';
 import type { Reason } from '../../../rollout/model/reason.ts';
 import { countOf, fieldsOf, isFields, textOf } from '../../../util/shape.ts';
@@ -77,7 +77,7 @@ const doingOf = (rollout: KubeObject): string | null => {
   return kind === undefined ? null : `its ${kind} runs`;
 };
 
-const stepping = (rollout: KubeObject, base: Standing, canary: KubeObject | null): Standing => {
+const stepping = (rollout: KubeObject, base: ControllerStatus, canary: KubeObject | null): ControllerStatus => {
   const isPastSteps = !isBlueGreen(rollout) && indexOf(rollout) >= writtenSteps(rollout).length;
   if (isPastSteps || isSet(rollout, '/status/promoteFull')) return { ...base, phase: 'promoting' };
   const inPreview = readyOf(canary) > 0 ? 0 : -1;
@@ -86,20 +86,20 @@ const stepping = (rollout: KubeObject, base: Standing, canary: KubeObject | null
   return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, doing: doingOf(rollout) };
 };
 
-const aborted = (look: EngineLook, base: Standing, title: string): Standing => {
+const aborted = (look: ControllerSnapshot, base: ControllerStatus, title: string): ControllerStatus => {
   const reason = abortReason(look, title);
   if (isUnverified(look.object)) return { ...base, phase: 'returning', weight: null, doing: UNVERIFIED, reason };
   return { ...base, phase: base.weight === 0 ? 'rolled-back' : 'returning', reason };
 };
 
 /** Until the controller has seen the latest spec, `Healthy` may be about a template with other configuration. */
-const isStale = (look: EngineLook): boolean => {
+const isStale = (look: ControllerSnapshot): boolean => {
   const isOwn = holderOf(look) === look.ref;
   const observed = textAt(look.object, isOwn ? '/status/observedGeneration' : '/status/workloadObservedGeneration');
   return /^\d+$/.test(observed) && Number(observed) < (objectIn(look.seen, holderOf(look))?.metadata.generation ?? 0);
 };
 
-const unpaused = (look: EngineLook, revision: Revision, dialect: Dialect): Standing => {
+const unpaused = (look: ControllerSnapshot, revision: Revision, dialect: Dialect): ControllerStatus => {
   const { object } = look;
   const holder = objectIn(look.seen, holderOf(look));
   const [canary, stable] = [replicaSetOf(look, currentHash(object)), replicaSetOf(look, dialect.stableHash(object))];
@@ -119,7 +119,7 @@ const unpaused = (look: EngineLook, revision: Revision, dialect: Dialect): Stand
   // Until the current hash is that of this template, every field speaks of the release before.
   if (!carries(canary, revision)) return UNNOTICED;
   const weight = canary === stable ? null : weightOf(object, canary, stable);
-  const base: Standing = { ...UNNOTICED, weight, checks: checksOf(look) };
+  const base: ControllerStatus = { ...UNNOTICED, weight, checks: checksOf(look) };
   const isFast = isWithinWindow(look, dialect.stableHash(object));
   if (canary !== stable && isSet(object, '/status/abort') && !isFast) return aborted(look, base, dialect.title);
   const late = lateness(object, dialect.title);
@@ -128,7 +128,7 @@ const unpaused = (look: EngineLook, revision: Revision, dialect: Dialect): Stand
   return canary === stable || isFast ? { ...base, phase: 'promoting' } : stepping(object, base, canary);
 };
 
-export const standingOf = (look: EngineLook, revision: Revision, dialect: Dialect): Standing => {
+export const statusOfRelease = (look: ControllerSnapshot, revision: Revision, dialect: Dialect): ControllerStatus => {
   const standing = unpaused(look, revision, dialect);
   return isSet(look.object, '/spec/paused') ? { ...standing, wait: 'paused' } : standing;
 };

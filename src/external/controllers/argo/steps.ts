@@ -2,7 +2,7 @@
 
 import { valueAt } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import type { EngineStep } from '../../../rollout/model/external.ts';
+import type { ControllerStep } from '../../../rollout/model/external.ts';
 import { countOf, type Fields, fieldsOf, isFields } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
 import { items } from '../../../workloads/deployment/read/shape.ts';
@@ -30,7 +30,7 @@ export const needsPerson = ({ pause }: Fields): boolean => isFields(pause) && pa
 const startsOf = (steps: readonly Fields[]): readonly number[] =>
   steps.flatMap(({ setWeight }, index) => (index === 0 || setWeight !== undefined ? [index] : []));
 
-const blueGreenSteps = (rollout: KubeObject): readonly EngineStep[] => [
+const blueGreenSteps = (rollout: KubeObject): readonly ControllerStep[] => [
   {
     weight: 0,
     intervalMs: countAt(rollout, `${BLUE_GREEN}/autoPromotionSeconds`) * 1_000,
@@ -40,7 +40,7 @@ const blueGreenSteps = (rollout: KubeObject): readonly EngineStep[] => [
 ];
 
 /** A weight with the pauses and analyses that follow it is one step. */
-export const stepsOf = (rollout: KubeObject): readonly EngineStep[] => {
+export const stepsOf = (rollout: KubeObject): readonly ControllerStep[] => {
   if (isBlueGreen(rollout)) return blueGreenSteps(rollout);
   const steps = writtenSteps(rollout);
   return startsOf(steps).map((start, index, starts) => {

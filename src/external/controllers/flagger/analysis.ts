@@ -2,8 +2,8 @@
 
 import { valueAt } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, type ListRef, listIn, listRef } from '../../../kube/objects/objects.ts';
-import type { EngineLook } from '../../../ports/external-controller.ts';
-import type { EngineCheck, EngineStep } from '../../../rollout/model/external.ts';
+import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
+import type { ControllerCheck, ControllerStep } from '../../../rollout/model/external.ts';
 import type { Reason } from '../../../rollout/model/reason.ts';
 import { countOf, type Fields, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
@@ -61,7 +61,7 @@ export const stallOf = (canary: KubeObject): string | null => {
   return last >= 100 ? null : `its \`stepWeights\` do not increase after ${last}`;
 };
 
-export const stepsOf = (canary: KubeObject): readonly EngineStep[] => {
+export const stepsOf = (canary: KubeObject): readonly ControllerStep[] => {
   const iterations = iterationsOf(canary);
   const weights = iterations > 0 ? [0] : weightsOf(analysisOf(canary));
   return weights.map((weight, index) => ({
@@ -72,7 +72,7 @@ export const stepsOf = (canary: KubeObject): readonly EngineStep[] => {
   }));
 };
 
-export const eventsOf = ({ ref, object }: EngineLook): ListRef => ({
+export const eventsOf = ({ ref, object }: ControllerSnapshot): ListRef => ({
   ...listRef({ apiVersion: 'v1', kind: 'Event', plural: 'events' }, ref.namespace),
   fieldSelector: `involvedObject.uid=${object.metadata.uid ?? ''},type=Warning`,
 });
@@ -81,7 +81,7 @@ export const eventsOf = ({ ref, object }: EngineLook): ListRef => ({
 const NO_CAUSE = /^(?:Canary failed!|Rolling back \S+ failed checks threshold|Post-rollout hook)/;
 
 /** Its last complaint since a time of its own clock. Only Events say why, and they get lost: nothing is decided by them. */
-export const complaintSince = (look: EngineLook, since: Ms): string | null => {
+export const complaintSince = (look: ControllerSnapshot, since: Ms): string | null => {
   const last = listIn(look.seen, eventsOf(look))
     .map((event) => ({
       at: Date.parse(textAt(event, '/lastTimestamp')),
@@ -115,9 +115,9 @@ const limitText = ({ name, threshold, thresholdRange }: Fields): string => {
 /** Flagger tells no values. That a step followed is all that says that they held. */
 export const checksOf = (
   canary: KubeObject,
-  verdict: EngineCheck['verdict'],
+  verdict: ControllerCheck['verdict'],
   complaint: string | null = null,
-): readonly EngineCheck[] =>
+): readonly ControllerCheck[] =>
   [
     ...items(analysisOf(canary)['metrics']).map((one) => [plain(textOf(one['name']) ?? ''), limitText(one)] as const),
     ...hooksOf(canary, 'pre-rollout', 'rollout').map((name) => [name, 'a webhook'] as const),
@@ -127,7 +127,7 @@ export const checksOf = (
       : { name, verdict, value: null, explanation },
   );
 
-export const failureOf = ({ object }: EngineLook, complaint: string | null): Reason => {
+export const failureOf = ({ object }: ControllerSnapshot, complaint: string | null): Reason => {
   if (complaint === null)
     return reasonOf('engine-failed', 'Flagger gave it up, and no Event that can be read says why; its log does');
   const text = `Flagger: ${complaint}`;

@@ -3,8 +3,8 @@
 import { conditionOf } from '../../../kube/objects/conditions.ts';
 import { addAt, jsonPatch, testOf } from '../../../kube/objects/json-patch.ts';
 import { objectIn } from '../../../kube/objects/objects.ts';
-import type { Engine, EngineLook } from '../../../ports/external-controller.ts';
-import { type Standing, UNNOTICED } from '../../../rollout/model/external.ts';
+import type { ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
+import { type ControllerStatus, UNNOTICED } from '../../../rollout/model/external.ts';
 import type { Revision } from '../../../rollout/model/external-note.ts';
 import { ALL_TRAFFIC, ok, problem } from '../../../util/units.ts';
 import { deploymentOf, isRolledOut, plain } from '../../../workloads/deployment/read/shape.ts';
@@ -35,16 +35,17 @@ import {
   targetOf,
 } from './status.ts';
 
-const serviceOf = (look: EngineLook): string => textAt(look.object, '/spec/service/name') || targetOf(look).name;
+const serviceOf = (look: ControllerSnapshot): string =>
+  textAt(look.object, '/spec/service/name') || targetOf(look).name;
 
 const ANALYSING: readonly string[] = ['Progressing', 'WaitingPromotion'];
 const GATES: Readonly<Record<string, string>> = { Waiting: 'confirm-rollout', WaitingPromotion: 'confirm-promotion' };
 
 /** A promotion has failed, and the canary serves everybody. */
-const hasHalted = (look: EngineLook): boolean =>
+const hasHalted = (look: ControllerSnapshot): boolean =>
   phaseOf(look) === 'Failed' && countAt(look.object, '/status/canaryWeight') === 100;
 
-const failed = (look: EngineLook): Standing => {
+const failed = (look: ControllerSnapshot): ControllerStatus => {
   // The check that was one too many failed at the tick before.
   const complaint = complaintSince(look, Date.parse(baseline(look).turn) - 1.5 * intervalOf(look.object));
   const checks = checksOf(look.object, 'pending', complaint);
@@ -52,7 +53,7 @@ const failed = (look: EngineLook): Standing => {
 };
 
 /** With `skipAnalysis` it says Succeeded before the primary has rolled. */
-const promotion = (look: EngineLook, isNext: boolean): Standing => {
+const promotion = (look: ControllerSnapshot, isNext: boolean): ControllerStatus => {
   const primary = objectIn(look.seen, primaryOf(look));
   const base = {
     ...UNNOTICED,
@@ -75,20 +76,20 @@ const promotion = (look: EngineLook, isNext: boolean): Standing => {
   return { ...base, phase: isOver ? 'promoted' : 'promoting' };
 };
 
-const gateOf = (look: EngineLook): string | null => {
+const gateOf = (look: ControllerSnapshot): string | null => {
   const type = Object.hasOwn(GATES, phaseOf(look)) ? GATES[phaseOf(look)] : undefined;
   return type === undefined ? null : `its ${type} webhook (${hooksOf(look.object, type).join(', ')})`;
 };
 
 /** In WaitingPromotion `canaryWeight` reads 0, while users stay where they were. */
-const stepOf = (look: EngineLook): number => {
+const stepOf = (look: ControllerSnapshot): number => {
   const steps = stepsOf(look.object);
   if (phaseOf(look) === 'WaitingPromotion') return steps.length - 1;
   if (iterationsOf(look.object) > 0) return countAt(look.object, '/status/iterations') > 0 ? 0 : -1;
   return steps.findLastIndex(({ weight }) => weight <= countAt(look.object, '/status/canaryWeight') * 100);
 };
 
-const analysing = (look: EngineLook): Standing => {
+const analysing = (look: ControllerSnapshot): ControllerStatus => {
   const { object } = look;
   const step = stepOf(look);
   const [failures, done] = [countAt(object, '/status/failedChecks'), countAt(object, '/status/iterations')];
@@ -113,7 +114,7 @@ const analysing = (look: EngineLook): Standing => {
   };
 };
 
-const standingOf = (look: EngineLook, revision: Revision): Standing => {
+const statusOfRelease = (look: ControllerSnapshot, revision: Revision): ControllerStatus => {
   const [target, primary] = [objectIn(look.seen, targetOf(look)), objectIn(look.seen, primaryOf(look))];
   const phase = phaseOf(look);
   // After the template was set back it says Succeeded too: only the primary tells what was promoted.
@@ -129,7 +130,7 @@ const standingOf = (look: EngineLook, revision: Revision): Standing => {
 };
 
 /** There is no abort: a count of failed checks at the threshold is one at the next tick. */
-const abort = (look: EngineLook): ReturnType<Engine['steer']> => {
+const abort = (look: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
   const { ref, object } = look;
   if (isPromoting(look) || isSkipped(object))
     return problem('Flagger cannot abort a promotion; release the earlier image when it has ended');
@@ -146,7 +147,7 @@ const abort = (look: EngineLook): ReturnType<Engine['steer']> => {
   ]);
 };
 
-const steer: Engine['steer'] = (look, command) => {
+const steer: ExternalController['steer'] = (look, command) => {
   const gate = gateOf(look);
   const closed = problem(`Flagger waits for ${gate}, which only the server behind that webhook can open`);
   if (command === 'abort') return abort(look);
@@ -161,7 +162,7 @@ const steer: Engine['steer'] = (look, command) => {
 };
 
 /** Without `spec.provider` it is not certain: a controller with the kubernetes provider ignores the weights. */
-const stallFindings: Engine['obstacles'] = (look) => {
+const stallFindings: ExternalController['obstacles'] = (look) => {
   const stall = stallOf(look.object);
   if (stall === null) return [];
   const message = `the release would never finish, because ${stall}`;
@@ -171,7 +172,7 @@ const stallFindings: Engine['obstacles'] = (look) => {
   return [{ ...obstacle(look, unless, advice), severity: 'warning' }];
 };
 
-const obstacles: Engine['obstacles'] = (look) => {
+const obstacles: ExternalController['obstacles'] = (look) => {
   const kind = textAt(look.object, '/spec/targetRef/kind');
   if (kind !== 'Deployment')
     return [
@@ -199,7 +200,7 @@ const obstacles: Engine['obstacles'] = (look) => {
   return isSkipped(look.object) ? [{ ...unjudged, severity: 'warning' }] : stallFindings(look);
 };
 
-export const flagger: Engine = {
+export const flagger: ExternalController = {
   title: 'Flagger',
   kind: { apiVersion: 'flagger.app/v1beta1', kind: 'Canary', plural: 'canaries' },
   permissions: [
@@ -240,7 +241,7 @@ export const flagger: Engine = {
   mayHaveMissed,
   markFor: (_look, _images, id) => id,
   read: (look, revision) => {
-    const standing = standingOf(look, revision);
+    const standing = statusOfRelease(look, revision);
     return isSet(look.object, '/spec/suspend') ? { ...standing, wait: 'paused' } : standing;
   },
   steer,

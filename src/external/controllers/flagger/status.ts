@@ -5,24 +5,26 @@ import { conditionOf } from '../../../kube/objects/conditions.ts';
 import { entriesOf, pathOf } from '../../../kube/objects/field-managers.ts';
 import { valueAt } from '../../../kube/objects/json-patch.ts';
 import { DEPLOYMENT, type ObjectRef, objectIn, objectRef } from '../../../kube/objects/objects.ts';
-import type { EngineLook } from '../../../ports/external-controller.ts';
+import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
 import type { Revision } from '../../../rollout/model/external-note.ts';
 import { canonical, fieldsOf, textOf } from '../../../util/shape.ts';
 import { textAt } from '../shared.ts';
 
-export const targetOf = ({ ref, object }: EngineLook, suffix = ''): ObjectRef =>
+export const targetOf = ({ ref, object }: ControllerSnapshot, suffix = ''): ObjectRef =>
   objectRef(DEPLOYMENT, ref.namespace, `${textAt(object, '/spec/targetRef/name')}${suffix}`);
-export const primaryOf = (look: EngineLook): ObjectRef => targetOf(look, '-primary');
-export const phaseOf = ({ object }: EngineLook): string => textAt(object, '/status/phase');
+export const primaryOf = (look: ControllerSnapshot): ObjectRef => targetOf(look, '-primary');
+export const phaseOf = ({ object }: ControllerSnapshot): string => textAt(object, '/status/phase');
 
-export const isPromoting = (look: EngineLook): boolean => ['Promoting', 'Finalising'].includes(phaseOf(look));
+export const isPromoting = (look: ControllerSnapshot): boolean => ['Promoting', 'Finalising'].includes(phaseOf(look));
 
 /** Flagger gives the primary's pods a new id at each promotion, and at no other time. */
-const promotionId = (look: EngineLook): string =>
+const promotionId = (look: ControllerSnapshot): string =>
   textOf(valueAt(objectIn(look.seen, primaryOf(look)) ?? {}, '/spec/template/metadata/annotations/flagger-id')) ?? '';
 
 /** The hash cannot be computed outside of Go, only compared. `tick` goes on while the phase is Failed; `turn` does not. */
-export const baseline = (look: EngineLook): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
+export const baseline = (
+  look: ControllerSnapshot,
+): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
   hash: textAt(look.object, '/status/lastAppliedSpec'),
   turn: textOf(conditionOf(look.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
   tick: textAt(look.object, '/status/lastTransitionTime'),
@@ -31,11 +33,11 @@ export const baseline = (look: EngineLook): Readonly<Record<'hash' | 'turn' | 't
 });
 
 /** The primary's images do not prove a promotion: a release that changes only configuration has the same ones. */
-export const hasPromoted = (look: EngineLook, { baseline: then }: Revision): boolean =>
+export const hasPromoted = (look: ControllerSnapshot, { baseline: then }: Revision): boolean =>
   promotionId(look) !== then['promotion'];
 
 /** The tick that finds a new revision after a failed one writes the new hash while the phase is still Failed. */
-export const hasFailed = (look: EngineLook, { baseline: then, wasThere }: Revision): boolean => {
+export const hasFailed = (look: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
   const now = baseline(look);
   const isNewHash = now.hash !== then['hash'];
   if (phaseOf(look) !== 'Failed') return false;
@@ -46,7 +48,7 @@ export const hasFailed = (look: EngineLook, { baseline: then, wasThere }: Revisi
  * The phase stays Failed when the template is reverted to the promoted one. A failed change of a tracked ConfigMap or
  * Secret leaves the same hashes, but there nobody has written the template since the failure.
  */
-export const isReverted = (look: EngineLook, { baseline: then, wasThere }: Revision): boolean => {
+export const isReverted = (look: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
   const { hash, turn } = baseline(look);
   if (hash !== textAt(look.object, '/status/lastPromotedSpec') || (wasThere && turn !== then['turn'])) return false;
   if (Object.keys(fieldsOf(valueAt(look.object, '/status/trackedConfigs'))).length === 0) return true;
@@ -59,7 +61,7 @@ export const isReverted = (look: EngineLook, { baseline: then, wasThere }: Revis
  * The primary's pod spec is a copy of the target's, with `-primary` after the names of ConfigMaps, Secrets and the app
  * (pkg/canary/deployment_controller.go). A webhook may change either, so a difference is only a reason to wait.
  */
-export const mayHaveMissed = (look: EngineLook): boolean => {
+export const mayHaveMissed = (look: ControllerSnapshot): boolean => {
   const [target, primary] = [targetOf(look), primaryOf(look)].map((ref) =>
     canonical(valueAt(objectIn(look.seen, ref) ?? {}, '/spec/template/spec') ?? null).replaceAll('-primary"', '"'),
   );

@@ -1,7 +1,7 @@
 import { isReady } from '../../../kube/objects/conditions.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { Cluster } from '../../../ports/cluster.ts';
-import type { MetricSource } from '../../../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../../ports/metrics-provider.ts';
 import type { Sample } from '../../../rollout/model/sample.ts';
 import type { Ms } from '../../../util/units.ts';
 import type { CounterQuery } from '../counters.ts';
@@ -12,7 +12,7 @@ import { countsReads } from './own-reads.ts';
 import { type Place, placesOf } from './places.ts';
 import { isTold } from './twins.ts';
 
-export interface AheadOptions {
+export interface DirectScrapeOptions {
   readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy' | 'can'>;
   readonly clock: Pick<Clock, 'now'>;
 }
@@ -21,7 +21,7 @@ export interface AheadOptions {
 export interface Choice {
   readonly metrics: readonly string[];
   readonly how: string;
-  readonly pods: MetricSource | null;
+  readonly pods: MetricsProvider | null;
 }
 
 /** A little less than the time between two looks at a canary that seems to fail. */
@@ -31,9 +31,9 @@ const none = (how: string): Choice => ({ metrics: [], how, pods: null });
 
 /** Tries it on stable, whose `queries` these are. Any doubt leaves a metric to the store. */
 export const choose = async (
-  store: MetricSource,
+  store: MetricsProvider,
   queries: readonly CounterQuery[],
-  options: AheadOptions,
+  options: DirectScrapeOptions,
   signal: AbortSignal,
 ): Promise<Choice> => {
   const { cluster, clock } = options;
@@ -63,7 +63,7 @@ const tryPlace = async (
   { where, by, endpoint }: Place,
   queries: readonly CounterQuery[],
   stored: readonly Sample[],
-  options: AheadOptions,
+  options: DirectScrapeOptions,
   signal: AbortSignal,
 ): Promise<Choice> => {
   // Unasked, nothing is sent to a pod's address: in the runner's network it may be somebody else's.

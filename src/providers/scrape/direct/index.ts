@@ -1,12 +1,12 @@
-import type { MetricSource } from '../../../ports/metrics-provider.ts';
+import type { MetricsProvider } from '../../../ports/metrics-provider.ts';
 import type { SourcesSpec } from '../../../rollout/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../../rollout/model/sample.ts';
 import type { Arm, Ms } from '../../../util/units.ts';
-import { heedingLabels } from '../../prometheus/lost-labels.ts';
-import { seldom } from '../../throttled.ts';
+import { checkingLabels } from '../../prometheus/lost-labels.ts';
+import { throttle } from '../../throttled.ts';
 import type { CounterQuery } from '../counters.ts';
 import { isOfCounters } from '../pod-source.ts';
-import { type AheadOptions, choose } from './choose.ts';
+import { choose, type DirectScrapeOptions } from './choose.ts';
 import { createJoining, type Joining } from './joining.ts';
 import { isTold } from './twins.ts';
 
@@ -26,17 +26,24 @@ const isOfPrometheus = (query: BoundQuery): query is CounterQuery =>
  * Where nobody said anything about `scrape`: the store's counters, continued by what their pods show now. The store is
  * asked all the same, so that whatever a pod does not tell (the time between two jobs, its own silence) comes from there.
  */
-export const readingAhead = (store: MetricSource, sources: SourcesSpec, options: AheadOptions): MetricSource => {
+export const withDirectScrape = (
+  store: MetricsProvider,
+  sources: SourcesSpec,
+  options: DirectScrapeOptions,
+): MetricsProvider => {
   const { prometheus, scrape, scrapeRouter, scrapeOff } = sources;
   if (prometheus === null || scrape !== null || scrapeRouter !== null || scrapeOff === true) return store;
   let isTried = false;
-  let chosen: { readonly metrics: readonly string[]; readonly source: MetricSource } = { metrics: [], source: store };
-  const readAhead: NonNullable<MetricSource['readAhead']> = async (queries, signal) => {
+  let chosen: { readonly metrics: readonly string[]; readonly source: MetricsProvider } = {
+    metrics: [],
+    source: store,
+  };
+  const readAhead: NonNullable<MetricsProvider['readAhead']> = async (queries, signal) => {
     const ofStable = queries.filter(isOfPrometheus).filter(({ arm }) => arm === 'stable');
     if (ofStable.length === 0) return null;
     isTried = true;
     const { metrics, how, pods } = await choose(store, ofStable, options, within(CHOOSE_MS, signal));
-    chosen = { metrics, source: pods === null ? store : heedingLabels(joined(store, pods, options)) };
+    chosen = { metrics, source: pods === null ? store : checkingLabels(joined(store, pods, options)) };
     return { metrics, how };
   };
   return {
@@ -61,8 +68,8 @@ export const readingAhead = (store: MetricSource, sources: SourcesSpec, options:
 const answerTo = ({ metric, arm }: Pick<Sample, 'metric' | 'arm'>, samples: readonly Sample[]): Sample | undefined =>
   samples.find((one) => one.metric === metric && one.arm === arm);
 
-const joined = (store: MetricSource, pods: MetricSource, { clock }: AheadOptions): MetricSource => {
-  const slow = seldom(store, clock);
+const joined = (store: MetricsProvider, pods: MetricsProvider, { clock }: DirectScrapeOptions): MetricsProvider => {
+  const slow = throttle(store, clock);
   const joinings = new Map<string, Joining>();
   const silent: Record<Arm, { looks: number; at: Ms }> = { stable: { looks: 0, at: 0 }, canary: { looks: 0, at: 0 } };
   const isAsked = ({ arm }: BoundQuery): boolean =>

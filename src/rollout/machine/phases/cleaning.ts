@@ -1,10 +1,10 @@
 import type { Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
-import { freshLook, notWritten, type StageRule, splitsRequests, stage, succeeds, unreached } from './rule.ts';
+import { freshObservation, notWritten, type StageRule, splitsRequests, stage, succeeds, unreached } from './rule.ts';
 
 const restored = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
-  if (freshLook(rollout)?.restored !== true) return 'the route to be as it was';
+  if (freshObservation(rollout)?.restored !== true) return 'the route to be as it was';
   // What is deployed and what splits it are one object, which is whole again when the router has taken it.
   return succeeds(rollout) ? unreached(rollout) : null;
 };
@@ -12,7 +12,7 @@ const restored = (rollout: Parameters<StageRule['applies']>[0]): string | null =
 const canaryLeft = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
-  const look = freshLook(rollout);
+  const look = freshObservation(rollout);
   return look !== null && look.canary === null ? null : 'the canary Deployment to be gone';
 };
 
@@ -25,7 +25,7 @@ const givenBack = ({ phase, undoes }: Rollout): WorkloadStage => ({
 const pairLeft = (rollout: Rollout): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
-  const progress = freshLook(rollout)?.progress ?? null;
+  const progress = freshObservation(rollout)?.progress ?? null;
   if (progress?.kind === 'done') return null;
   return progress?.kind === 'pending' ? progress.waitingFor : 'a look at the canary Deployment';
 };

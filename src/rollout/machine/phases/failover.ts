@@ -1,13 +1,13 @@
 // Past the point of no return, users never stay on a side without pods while the other side has some.
 
 import { ALL_TRAFFIC } from '../../../util/units.ts';
-import type { ArmSeen, Rollout, StageName } from '../../model/rollout.ts';
+import type { ArmStatus, Rollout, StageName } from '../../model/rollout.ts';
 import { isInPlace, servingPods } from './in-place.ts';
 import { type StageRule, stage, succeeds, trafficWith, unverified } from './rule.ts';
 
 export type Failover = 'without-canary' | 'without-stable';
 
-type Arms = Readonly<Record<'stable' | 'canary', ArmSeen | null>>;
+type Arms = Readonly<Record<'stable' | 'canary', ArmStatus | null>>;
 
 /** Which side has traffic and no pods while the other has some; null when users are served, or nothing can be done. */
 export const failoverFor = (rollout: Rollout, arms: Arms): Failover | null => {

@@ -1,7 +1,7 @@
 import { ALL_TRAFFIC, type BasisPoints } from '../../../util/units.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
-import type { ArmSeen, Rollout } from '../../model/rollout.ts';
+import type { ArmStatus, Rollout } from '../../model/rollout.ts';
 import { loadReplicas } from '../sizing.ts';
 
 /** `promote-at: last-step` with a router: stable is updated while both arms have users. */
@@ -16,7 +16,7 @@ export const isDeployedByUser = ({ plan, untilReached, skipsSteps }: Rollout): b
   plan.conduct.until?.kind === 'promotion' && untilReached && !skipsSteps;
 
 /** Stable has the pod template that it had at the start. A restart is not another version. */
-export const isOldVersion = ({ stableTemplate }: Plan, stable: ArmSeen | null | undefined): boolean =>
+export const isOldVersion = ({ stableTemplate }: Plan, stable: ArmStatus | null | undefined): boolean =>
   stable != null && [stable.template, stable.version].includes(stableTemplate);
 
 /** Enough canary pods for the whole load. */
@@ -24,7 +24,7 @@ export const fullReplicas = ({ plan, observation }: Rollout): number =>
   Math.max(loadReplicas(plan), observation?.stable?.ready ?? 0);
 
 /** Ready pods that a request can reach: without endpoints there are none. */
-export const servingPods = (arm: ArmSeen | null | undefined): number =>
+export const servingPods = (arm: ArmStatus | null | undefined): number =>
   arm == null || arm.endpoints === 0 ? 0 : arm.ready;
 
 const canaryReady = ({ observation }: Rollout): number => servingPods(observation?.canary);

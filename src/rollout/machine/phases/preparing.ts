@@ -1,9 +1,9 @@
-import { companionsOf } from '../../../kube/objects/managed.ts';
+import { copiedResourcesOf } from '../../../kube/objects/managed.ts';
 import { hasMatch } from '../../model/cohort.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { weightOnly } from '../../model/traffic.ts';
 import {
-  freshLook,
+  freshObservation,
   notWritten,
   podsMissing,
   type StageRule,
@@ -23,7 +23,7 @@ const firstReplicas = (rollout: Parameters<StageRule['applies']>[0]): number =>
 
 /** Scaled down in the moment between the check and the hold: its minimum brings it back. */
 const stableShrunk = (rollout: Rollout): string | null => {
-  const replicas = freshLook(rollout)?.stable?.replicas;
+  const replicas = freshObservation(rollout)?.stable?.replicas;
   if (replicas === undefined) return 'a look at stable';
   const { stableReplicas } = rollout.plan;
   return replicas < stableReplicas ? `stable to be scaled back from ${replicas} to ${stableReplicas} pods` : null;
@@ -32,7 +32,7 @@ const stableShrunk = (rollout: Rollout): string | null => {
 const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.own != null;
 
 const previewMissing = (rollout: Rollout): string | null => {
-  const progress = freshLook(rollout)?.progress ?? null;
+  const progress = freshObservation(rollout)?.progress ?? null;
   if (progress?.kind === 'done') return null;
   return progress?.kind === 'pending' ? progress.waitingFor : 'a look at the pod of the preview';
 };
@@ -53,12 +53,12 @@ export const preparing: readonly StageRule[] = [
   }),
   // Before the pods that they are for.
   stage('companions', 'refused-by-cluster', {
-    applies: ({ plan }) => companionsOf(plan.target, false).length > 0,
+    applies: ({ plan }) => copiedResourcesOf(plan.target, false).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: false } }),
   }),
   // A quota that could not be read may have had room for the canary's Service alone. Missing data is never a pass.
   stage('scraped-services', 'refused-by-cluster', {
-    applies: ({ plan }) => companionsOf(plan.target, true).length > 0,
+    applies: ({ plan }) => copiedResourcesOf(plan.target, true).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: true } }),
     onFailure: 'go-on',
   }),
@@ -101,7 +101,7 @@ export const preparing: readonly StageRule[] = [
     applies: (rollout) => splitsRequests(rollout) && rollout.plan.abilities.zeroWeightEntry,
     waitingFor: (rollout, now) => {
       const over = rollout.stage.since + rollout.plan.timings.standMs;
-      const look = freshLook(rollout);
+      const look = freshObservation(rollout);
       return now >= over && look !== null && look.at >= over ? null : 'the route entry to stand';
     },
     deadlineMs: ({ timings }) => timings.standMs + timings.verifyMs,

@@ -3,7 +3,7 @@ import { hasMatch } from '../../model/cohort.ts';
 import type { PlannedStep } from '../../model/plan.ts';
 import type { Intent, Rollout } from '../../model/rollout.ts';
 import { missesPods } from '../pods.ts';
-import { bakeWaits, clockStands, endUnseen, isSuspected, isUnmet, wasJudged } from '../step-gate.ts';
+import { bakeWaits, clockStands, endUnseen, isSuspected, isUnmet, wasAnalysed } from '../step-gate.ts';
 import { endCohort } from './cohort.ts';
 import { fullReplicas, isInPlace } from './in-place.ts';
 import {
@@ -95,7 +95,7 @@ export const progressing: readonly StageRule[] = [
   stage('bake', 'metric-no-data', {
     intent: capacityAhead,
     waitingFor: (rollout) => {
-      if (rollout.skipsSteps) return wasJudged(rollout) || isUnmet(rollout) ? null : 'a first look at the canary';
+      if (rollout.skipsSteps) return wasAnalysed(rollout) || isUnmet(rollout) ? null : 'a first look at the canary';
       const left = currentStep(rollout).intervalMs - rollout.stage.heldMs;
       if (left > 0) return 'the interval';
       const why = bakeWaits(rollout)[0]?.why ?? untested(rollout);

@@ -6,13 +6,13 @@ import type { Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
 import type { Traffic } from '../../model/traffic.ts';
 import { isDrained } from '../drain.ts';
 import { stableTooSmall } from '../sizing.ts';
-import { bakeWaits, uncountedStable, untoldByStore } from '../step-gate.ts';
+import { bakeWaits, uncountedStable, unreportedByProvider } from '../step-gate.ts';
 import { cleaning } from './cleaning.ts';
 import { failovers } from './failover.ts';
 import { canaryGone, fullReplicas, isDeployedByUser, isInPlace, keptWeight } from './in-place.ts';
 import {
   canaryScalesItself,
-  freshLook,
+  freshObservation,
   notWritten,
   podsMissing,
   type StageRule,
@@ -48,7 +48,7 @@ const revert = ({ plan }: Rollout): WorkloadStage => ({
 const rollingUpdateMs = ({ timings, stableReplicas }: Plan): Ms => timings.readyMs * Math.max(1, stableReplicas);
 
 const stableMissing = (rollout: Rollout): string | null => {
-  const look = freshLook(rollout);
+  const look = freshObservation(rollout);
   if (look === null) return 'a look at stable';
   return look.progress?.kind === 'pending' ? look.progress.waitingFor : look.progress === null ? 'stable' : null;
 };
@@ -56,7 +56,7 @@ const stableMissing = (rollout: Rollout): string | null => {
 /** A metric that says nothing about the updated stable, in words; null when all that decide have data. */
 export const silentMetric = (rollout: Rollout): string | null =>
   bakeWaits(rollout).find(({ kind, metric }) => kind === 'no-data' || isUnmeasured(rollout, metric))?.why ??
-  untoldByStore(rollout) ??
+  unreportedByProvider(rollout) ??
   uncountedStable(rollout);
 
 const isUnmeasured = ({ plan, metrics }: Rollout, name: string): boolean =>

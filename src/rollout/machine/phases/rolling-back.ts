@@ -5,7 +5,7 @@ import { weightOnly } from '../../model/traffic.ts';
 import { isDrained } from '../drain.ts';
 import { cleaning } from './cleaning.ts';
 import {
-  freshLook,
+  freshObservation,
   lingeringPods,
   type StageRule,
   splitsRequests,
@@ -47,7 +47,7 @@ export const outlastingPods = (rollout: Rollout): string | null => {
 const notReturned = (rollout: Rollout, now: number): string | null => {
   if (stillInFlight(rollout)) return 'a write that was under way';
   if (usesLastResort(rollout) && rollout.stage.write.kind === 'done') return null;
-  const look = freshLook(rollout);
+  const look = freshObservation(rollout);
   if (look?.asWanted !== true) return unverified(rollout, now) ?? 'the weights to be back';
   if (lingeringPods(rollout) > 0)
     return outlastingPods(rollout) === null ? unverified(rollout, now) : unreached(rollout);

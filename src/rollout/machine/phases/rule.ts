@@ -50,7 +50,7 @@ export const notWritten = (rollout: Rollout): string | null =>
     : `the write${rollout.stage.trouble === null ? '' : ` (${rollout.stage.trouble})`}`;
 
 /** The last look, if it can show this stage's write, and asked about the traffic that is wanted now. */
-export const freshLook = (rollout: Rollout): NonNullable<Rollout['observation']> | null => {
+export const freshObservation = (rollout: Rollout): NonNullable<Rollout['observation']> | null => {
   const { stage, traffic, observation } = rollout;
   return stage.isSeen && observation !== null && isSameTraffic(observation.asked, traffic.wanted) ? observation : null;
 };
@@ -73,7 +73,7 @@ export const trafficWith = (
 export const unreached = (rollout: Rollout): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
-  const look = freshLook(rollout);
+  const look = freshObservation(rollout);
   if (look === null) return 'a look at the route';
   const { verification } = look;
   if (verification === null || verification.kind === 'pending') return verification?.waitingFor ?? 'the router';
@@ -85,12 +85,12 @@ export const unreached = (rollout: Rollout): string | null => {
  * serving its open connections until it exits.
  */
 export const lingeringPods = (rollout: Rollout): number =>
-  rollout.stage.name === 'way-back' && !splitsRequests(rollout) ? (freshLook(rollout)?.canaryPods ?? 0) : 0;
+  rollout.stage.name === 'way-back' && !splitsRequests(rollout) ? (freshObservation(rollout)?.canaryPods ?? 0) : 0;
 
 /** Whether the traffic wanted is in force, on the highest rung that the router reaches without traffic, or settled. */
 export const unverified = (rollout: Rollout, now: Ms): string | null => {
   const open = unreached(rollout);
-  const verification = freshLook(rollout)?.verification;
+  const verification = freshObservation(rollout)?.verification;
   if (open !== null || verification?.kind !== 'reached') return open ?? 'the router';
   if (lingeringPods(rollout) > 0) return 'the canary pods to terminate';
   // A router that only shows what was written tells nothing about its proxies.
@@ -104,12 +104,12 @@ export const unverified = (rollout: Rollout, now: Ms): string | null => {
 /** What was wanted is written and as sure as the router can tell: only time has to pass. */
 export const isSettling = (rollout: Rollout, now: Ms): boolean =>
   unreached(rollout) === null &&
-  freshLook(rollout)?.verification?.kind === 'reached' &&
+  freshObservation(rollout)?.verification?.kind === 'reached' &&
   unverified(rollout, now) !== null;
 
 /** Pods ready and, where there is a Service, in its endpoints. */
 export const podsMissing = (rollout: Rollout, wanted: number): string | null => {
-  const look = freshLook(rollout);
+  const look = freshObservation(rollout);
   if (look === null) return 'a look at the pods';
   const { canary } = look;
   // Pods of the user's own canary Deployment may be those of the version before: only the adapter tells.
@@ -128,7 +128,7 @@ export const succeeds = ({ plan }: Rollout): boolean => plan.target.succeeds !==
 export const unfinished = (rollout: Rollout): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
-  const progress = freshLook(rollout)?.progress ?? null;
+  const progress = freshObservation(rollout)?.progress ?? null;
   if (progress?.kind === 'done') return null;
   return progress?.kind === 'pending' ? progress.waitingFor : 'a look at what is deployed';
 };

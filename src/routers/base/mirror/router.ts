@@ -1,5 +1,5 @@
 import type { Operation } from '../../../kube/objects/json-patch.ts';
-import { type KubeObject, type ObjectRef, objectIn, refText, type Seen } from '../../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
@@ -27,7 +27,7 @@ const refused = (ref: ObjectRef, why: string): Finding => ({
  * share, so that whoever has to end the copies later finds them there.
  */
 export const withMirror = (router: TrafficRouter, dialect: MirrorRules): TrafficRouter => {
-  const routes = (seen: Seen, target: Target): readonly Route[] => {
+  const routes = (seen: ObjectCache, target: Target): readonly Route[] => {
     const { service, canaryService } = target;
     if (target.mirrors !== true || service === null || canaryService === null) return [];
     return target.routes.flatMap((ref) => {

@@ -1,13 +1,13 @@
 import type { Operation } from '../../../kube/objects/json-patch.ts';
 import type { Made } from '../../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
-import type { PreviewAbility } from '../../../ports/traffic-router.ts';
+import type { PreviewCapability } from '../../../ports/traffic-router.ts';
 import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
 import type { Json, Result } from '../../../util/units.ts';
 import type { Main } from '../sibling/dialect.ts';
 
 /** Host and path by which users reach the Service through the object; null: it names no host. */
-export type Address = PreviewAbility['address'];
+export type Address = PreviewCapability['address'];
 
 /** A place of an object that names a Service: its JSON Pointer, the name that stands there, and what names another one there. */
 export type ServiceName = readonly [pointer: string, name: string, naming?: (service: string) => Json];

@@ -3,11 +3,11 @@ import { addAt, removeAt, valueAt } from '../../../kube/objects/json-patch.ts';
 import { isMade } from '../../../kube/objects/managed.ts';
 import {
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type Request,
   refText,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
@@ -34,7 +34,7 @@ const holds = (object: KubeObject | null, fields: readonly Held[]): boolean =>
 /** A router whose canary has a part of the route to itself, where one canary is all that a route can have. */
 export const withPreviewFields = (router: TrafficRouter, dialect: PreviewFields): TrafficRouter => {
   const parts = (
-    seen: Seen,
+    seen: ObjectCache,
     target: Target,
   ): readonly { readonly ref: ObjectRef; readonly made: KubeObject | null }[] =>
     target.preview === undefined
@@ -42,7 +42,7 @@ export const withPreviewFields = (router: TrafficRouter, dialect: PreviewFields)
       : (router.creates?.(target) ?? []).map((ref) => ({ ref, made: objectIn(seen, ref) }));
   const back = (
     requests: readonly Request[],
-    { seen, target, guard }: { readonly seen: Seen; readonly target: Target; readonly guard: Guard },
+    { seen, target, guard }: { readonly seen: ObjectCache; readonly target: Target; readonly guard: Guard },
     always: boolean,
   ): readonly Request[] =>
     parts(seen, target).reduce((all, { ref, made }) => {

@@ -1,4 +1,4 @@
-import { type Mark, markPath } from '../../../kube/objects/fencing-tokens.ts';
+import { type FencingToken, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import { jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, type ObjectRef, type Request, refKey } from '../../../kube/objects/objects.ts';
 
@@ -20,7 +20,7 @@ export const joined = (
     : [...requests, jsonPatch(ref, [...guards, ...operations])];
 };
 
-export const markTest = (ref: ObjectRef, mark: Mark): Operation => testOf(markPath(ref.kind, mark), mark.value);
+export const markTest = (ref: ObjectRef, mark: FencingToken): Operation => testOf(markPath(ref.kind, mark), mark.value);
 
 /** That nobody wrote the object's spec since it was read. */
 export const unchanged = ({ metadata: { uid, generation } }: KubeObject): readonly Operation[] => [

@@ -1,16 +1,16 @@
-import { fitName, type Guard, type Mark, markPath } from '../../../kube/objects/fencing-tokens.ts';
+import { type FencingToken, fitName, type Guard, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import { addAt, annotationPath, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
 import { isMade, MANAGED_BY, MANAGER, type Made, makeRequest, unmakeRequest } from '../../../kube/objects/managed.ts';
 import {
   groupOf,
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type Permission,
   type Request,
   refKey,
   refText,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import { copiedAnnotations } from '../../../kube/objects/tracking.ts';
 import type { RouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
@@ -46,7 +46,7 @@ const dialectOf = (dialects: readonly PreviewRoute[], ref: ObjectRef): PreviewRo
   dialects.find(({ isOf }) => isOf(ref)) ?? null;
 
 /** A preview that shares the canary's pods is not led there by a route of its own. */
-const pairsIn = (dialects: readonly PreviewRoute[], seen: Seen, target: Target): readonly Pair[] =>
+const pairsIn = (dialects: readonly PreviewRoute[], seen: ObjectCache, target: Target): readonly Pair[] =>
   cohortService(target) === null
     ? []
     : target.routes.flatMap((ref) => {
@@ -76,7 +76,7 @@ const pointed = (
   { dialect, madeRef }: Pair,
   copy: KubeObject,
   service: string,
-  mark: Mark,
+  mark: FencingToken,
   condition: readonly Operation[] | null = null,
 ): Request =>
   jsonPatch(madeRef, [
@@ -129,15 +129,15 @@ const permissionsOf = (kinds: readonly RouteKind[], dialects: readonly PreviewRo
 
 /** A router that leads those who ask for the new version there by a route of its own, beside the user's. */
 export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRoute[]): TrafficRouter => {
-  const pairs = (seen: Seen, target: Target): readonly Pair[] => pairsIn(dialects, seen, target);
+  const pairs = (seen: ObjectCache, target: Target): readonly Pair[] => pairsIn(dialects, seen, target);
   const creates = (target: Target): readonly ObjectRef[] =>
     cohortService(target) === null
       ? []
       : target.routes.filter((ref) => dialectOf(dialects, ref) !== null).map((ref) => madeRefOf(ref, target.service));
-  const removal = (seen: Seen, target: Target, guard: Guard): readonly Request[] =>
+  const removal = (seen: ObjectCache, target: Target, guard: Guard): readonly Request[] =>
     creates(target).flatMap((ref) => unmakeRequest(seen, ref, guard) ?? []);
   /** Back to stable, for whoever asks: guarded as the way back is. */
-  const closing = (seen: Seen, target: Target, guard: Guard, always: boolean): readonly Request[] => {
+  const closing = (seen: ObjectCache, target: Target, guard: Guard, always: boolean): readonly Request[] => {
     const { service } = target;
     if (service === null) return [];
     return pairs(seen, target).flatMap((pair) =>
@@ -222,7 +222,7 @@ export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRou
 
 const findingsOf = (
   dialects: readonly PreviewRoute[],
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
   cohort: Cohort,
 ): readonly Finding[] =>

@@ -2,12 +2,12 @@ import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
 import { applied, type Operation } from '../../../kube/objects/json-patch.ts';
 import {
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type Request,
   refKey,
   refText,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
@@ -27,7 +27,7 @@ interface Route {
 const rulesIn = (dialect: PreviewRules, object: KubeObject, target: Target): Route['rules'] =>
   dialect.rules(object, target.service ?? '', cohortService(target) ?? '', target.preview?.cohort);
 
-const routesIn = (dialect: PreviewRules, seen: Seen, target: Target): readonly Route[] => {
+const routesIn = (dialect: PreviewRules, seen: ObjectCache, target: Target): readonly Route[] => {
   if (cohortService(target) === null || target.service === null) return [];
   return target.routes.flatMap((ref) => {
     const object = objectIn(seen, ref);
@@ -57,10 +57,15 @@ const afterWrites = (requests: readonly Request[], { ref, object }: Route): Kube
  * user's own route, each before the one that it is a copy of.
  */
 export const withPreviewRules = (router: TrafficRouter, dialect: PreviewRules): TrafficRouter => {
-  const routes = (seen: Seen, target: Target): readonly Route[] => routesIn(dialect, seen, target);
+  const routes = (seen: ObjectCache, target: Target): readonly Route[] => routesIn(dialect, seen, target);
   const rulesAfter = (requests: readonly Request[], route: Route, target: Target): Route['rules'] =>
     rulesIn(dialect, afterWrites(requests, route), target);
-  const withRemoval = (requests: readonly Request[], seen: Seen, target: Target, guard: Guard): readonly Request[] =>
+  const withRemoval = (
+    requests: readonly Request[],
+    seen: ObjectCache,
+    target: Target,
+    guard: Guard,
+  ): readonly Request[] =>
     routes(seen, target).reduce((all, route) => {
       const removed = rulesAfter(all, route, target)
         .toReversed()
@@ -69,7 +74,7 @@ export const withPreviewRules = (router: TrafficRouter, dialect: PreviewRules): 
     }, requests);
   const back = (
     requests: readonly Request[],
-    { seen, target, guard }: { readonly seen: Seen; readonly target: Target; readonly guard: Guard },
+    { seen, target, guard }: { readonly seen: ObjectCache; readonly target: Target; readonly guard: Guard },
     always: boolean,
   ): readonly Request[] =>
     routes(seen, target).reduce((all, route) => {

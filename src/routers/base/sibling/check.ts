@@ -1,10 +1,10 @@
-import { refText, type Seen } from '../../../kube/objects/objects.ts';
+import { type ObjectCache, refText } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
 import type { Json } from '../../../util/units.ts';
 import { isClaimed, leadsElsewhere, objectFindings, routeFinding } from '../findings.ts';
 import { addedPlaces, mainOf, named, type Pair, pairsIn } from './copies.ts';
-import type { BesideDialect, Named } from './dialect.ts';
+import type { Named, SiblingDialect } from './dialect.ts';
 
 /** What would have refused the start and came since: the rollout lives with it, and whoever caused it is reported. */
 export const cameLater = (findings: readonly Finding[]): readonly Finding[] =>
@@ -21,7 +21,7 @@ const missing = (ref: Pair['ref']): Finding => ({
 const startFindings = (
   pair: Pair & { readonly main: NonNullable<Pair['main']> },
   target: Named,
-  dialect: BesideDialect,
+  dialect: SiblingDialect,
 ): readonly Finding[] => {
   const places = dialect.places(pair.main, target.namespace, target.service);
   if (!places.ok) return [routeFinding('error', 'route-unsupported', pair, `: ${places.problem}`)];
@@ -31,7 +31,7 @@ const startFindings = (
 const laterFindings = (
   pair: Pair,
   target: Named,
-  dialect: BesideDialect,
+  dialect: SiblingDialect,
   original: Json | undefined,
 ): readonly Finding[] =>
   (original === undefined ? [] : addedPlaces(pair, target, dialect, original)).map(({ text }) =>
@@ -45,9 +45,9 @@ const laterFindings = (
 
 /** Whether every route of the target can be worked with. */
 export const checkPairs = (
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
-  dialect: BesideDialect,
+  dialect: SiblingDialect,
   original: Json | undefined,
 ): readonly Finding[] => {
   const known = named(target);

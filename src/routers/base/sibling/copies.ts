@@ -6,16 +6,16 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   refKey,
   refText,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { canonical, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
-import type { BesideDialect, Main, Named, Place, Tie } from './dialect.ts';
+import type { Main, Named, Place, SiblingDialect, Tie } from './dialect.ts';
 
 /** A route of the target with its copy for the canary. */
 export interface Pair {
@@ -37,17 +37,17 @@ export const named = (target: Target): Named | null => {
  * `checkout-canary` for the object `checkout` of Service `checkout`, `shop-checkout-canary` for the object `shop`: one object
  * may lead to the Services of several rollouts.
  */
-const madeRefOf = (ref: ObjectRef, { service, canaryService }: Named, { nameLimit }: BesideDialect): ObjectRef => ({
+const madeRefOf = (ref: ObjectRef, { service, canaryService }: Named, { nameLimit }: SiblingDialect): ObjectRef => ({
   ...ref,
   name: fitName(ref.name === service ? canaryService : `${ref.name}-${canaryService}`, nameLimit),
 });
 
-export const madeRefsOf = (target: Target, dialect: BesideDialect): readonly ObjectRef[] => {
+export const madeRefsOf = (target: Target, dialect: SiblingDialect): readonly ObjectRef[] => {
   const known = named(target);
   return known === null ? [] : known.routes.map((ref) => madeRefOf(ref, known, dialect));
 };
 
-export const pairsIn = (seen: Seen, target: Target, dialect: BesideDialect): readonly Pair[] => {
+export const pairsIn = (seen: ObjectCache, target: Target, dialect: SiblingDialect): readonly Pair[] => {
   const refs = madeRefsOf(target, dialect);
   return target.routes.flatMap((ref, index) => {
     const madeRef = refs[index];
@@ -56,7 +56,7 @@ export const pairsIn = (seen: Seen, target: Target, dialect: BesideDialect): rea
 };
 
 /** Those with a copy of this rollout: what else has such a name is never written. */
-export const ownPairs = (seen: Seen, target: Target, dialect: BesideDialect, guard: Guard): readonly Copied[] =>
+export const ownPairs = (seen: ObjectCache, target: Target, dialect: SiblingDialect, guard: Guard): readonly Copied[] =>
   pairsIn(seen, target, dialect).flatMap(({ made, ...pair }) =>
     made !== null && isMade(made, guard) ? [{ ...pair, made }] : [],
   );
@@ -65,7 +65,7 @@ export type Copied = Pair & { readonly made: KubeObject };
 
 export const siblingsRef = (ref: ObjectRef): ListRef => listRef(ref, ref.namespace);
 
-export const mainOf = (seen: Seen, ref: ObjectRef, object: KubeObject): Main => ({
+export const mainOf = (seen: ObjectCache, ref: ObjectRef, object: KubeObject): Main => ({
   ref,
   object,
   siblings: listIn(seen, siblingsRef(ref)).filter(
@@ -88,7 +88,7 @@ const QUOTED_LIMIT = 80;
 const quoted = (value: unknown): string => (value == null ? 'absent' : canonical(value).slice(0, QUOTED_LIMIT));
 
 /** That another controller may read the copy than the one that reads the user's object; null: nothing says so. */
-export const otherReader = ({ ref, main, madeRef, made }: Pair, dialect: BesideDialect): string | null => {
+export const otherReader = ({ ref, main, madeRef, made }: Pair, dialect: SiblingDialect): string | null => {
   if (main === null || made === null) return null;
   const isUntied = ({ pointer, value }: Tie): boolean => canonical(valueAt(made, pointer) ?? null) !== canonical(value);
   const tie = dialect.ties(main).find(isUntied);
@@ -104,7 +104,7 @@ const lacking = (places: readonly Place[], wanted: readonly Place[]): Place | nu
 export const foreignEdit = (
   pair: Pair,
   target: Named,
-  dialect: BesideDialect,
+  dialect: SiblingDialect,
   original: Json | undefined,
 ): string | null => {
   const { ref, main, madeRef, made } = pair;
@@ -127,7 +127,7 @@ export const foreignEdit = (
 export const addedPlaces = (
   { ref, main }: Pair,
   target: Named,
-  dialect: BesideDialect,
+  dialect: SiblingDialect,
   original: Json,
 ): readonly Place[] => {
   const places = main === null ? null : dialect.places(main, target.namespace, target.service);
@@ -136,7 +136,7 @@ export const addedPlaces = (
 };
 
 /** The share that a copy gives the canary; 0 where there is none. */
-export const shareOf = ({ made, madeRef }: Pair, dialect: BesideDialect): Result<BasisPoints, string> => {
+export const shareOf = ({ made, madeRef }: Pair, dialect: SiblingDialect): Result<BasisPoints, string> => {
   const share = made === null ? 0 : dialect.read(made);
   return share !== null && share <= ALL_TRAFFIC
     ? ok(share)

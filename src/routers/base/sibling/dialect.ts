@@ -42,7 +42,7 @@ export interface Main {
  * How one kind of object splits traffic with a second object of its kind: the user's stays as it is, and a copy of it leads
  * to the canary and holds the weight. Pure.
  */
-export interface BesideDialect {
+export interface SiblingDialect {
   readonly kind: RouteKind;
   /** Into how many parts all traffic can be divided: 100 for whole percents, 1000 for tenths. */
   readonly parts: 100 | 1000;

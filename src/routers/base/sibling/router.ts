@@ -10,7 +10,7 @@ import {
 import { namesService } from '../../../kube/objects/service-host.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import { type Abilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
+import { type Capabilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, ok, problem, type Result } from '../../../util/units.ts';
 import { isOfKind, kindPermissions, refIn, type Unsplit } from '../kinds.ts';
@@ -27,20 +27,20 @@ import {
   shareOf,
   siblingsRef,
 } from './copies.ts';
-import type { BesideDialect } from './dialect.ts';
+import type { SiblingDialect } from './dialect.ts';
 import { backward, forward } from './write.ts';
 
 /** What is special about a router whose weight is in a second object of the route's kind. */
-export interface BesideRouter {
+export interface SiblingRouter {
   readonly name: string;
   readonly title: string;
-  readonly dialect: BesideDialect;
+  readonly dialect: SiblingDialect;
   readonly unsplit?: readonly Unsplit[];
-  readonly settleMs: Abilities['settleMs'];
+  readonly settleMs: Capabilities['settleMs'];
   readonly writes: TrafficRouter['writes'];
 }
 
-const permissionsOf = ({ kind, readsSiblings }: BesideDialect): readonly Permission[] => [
+const permissionsOf = ({ kind, readsSiblings }: SiblingDialect): readonly Permission[] => [
   ...kindPermissions([kind]),
   {
     group: groupOf(kind),
@@ -50,7 +50,7 @@ const permissionsOf = ({ kind, readsSiblings }: BesideDialect): readonly Permiss
   },
 ];
 
-const abilitiesOf = ({ dialect, settleMs }: BesideRouter): Abilities => ({
+const capabilitiesOf = ({ dialect, settleMs }: SiblingRouter): Capabilities => ({
   unit: 'requests',
   granularity: 10_000 / dialect.parts,
   // No status says that a data plane has taken a weight.
@@ -64,14 +64,14 @@ const abilitiesOf = ({ dialect, settleMs }: BesideRouter): Abilities => ({
 });
 
 const candidatesOf =
-  (dialect: BesideDialect): TrafficRouter['candidates'] =>
+  (dialect: SiblingDialect): TrafficRouter['candidates'] =>
   (objects, { namespace, name }) =>
     objects
       .filter((object) => isCandidate(object, dialect, namespace, name))
       .map((object) => refIn(object, dialect.kind, namespace));
 
 const leadsToOf =
-  (dialect: BesideDialect, unsplit: readonly Unsplit[]): TrafficRouter['leadsTo'] =>
+  (dialect: SiblingDialect, unsplit: readonly Unsplit[]): TrafficRouter['leadsTo'] =>
   (object, service) => {
     const other = unsplit.find(({ kind }) => isOfKind(object, kind));
     if (other !== undefined) return other.leads(object, service);
@@ -82,7 +82,7 @@ const leadsToOf =
     return places.ok ? places.value.length > 0 : namesService(object, service);
   };
 
-const isCandidate = (object: KubeObject, dialect: BesideDialect, namespace: string, service: string): boolean => {
+const isCandidate = (object: KubeObject, dialect: SiblingDialect, namespace: string, service: string): boolean => {
   if (
     !isOfKind(object, dialect.kind) ||
     object.metadata.labels?.[MANAGED_BY] === MANAGER ||
@@ -93,7 +93,7 @@ const isCandidate = (object: KubeObject, dialect: BesideDialect, namespace: stri
   return places.ok && places.value.length > 0;
 };
 
-const unsupported = ({ canary, cohort, mirror }: Traffic, { parts }: BesideDialect): string | null => {
+const unsupported = ({ canary, cohort, mirror }: Traffic, { parts }: SiblingDialect): string | null => {
   if (cohort !== null || mirror > 0) return 'headers, cookies and mirrors are not in this version';
   const isWhole = Number.isInteger((canary * parts) / 10_000) && canary >= 0 && canary <= 10_000;
   return isWhole ? null : `no weight can be ${canary / 100} %`;
@@ -102,7 +102,7 @@ const unsupported = ({ canary, cohort, mirror }: Traffic, { parts }: BesideDiale
 const NO_SERVICE = 'it needs a Service that selects the stable pods';
 
 /** What all copies give the canary; the problem names two that disagree. */
-const shareIn = (pairs: readonly Pair[], dialect: BesideDialect): Result<BasisPoints, string> => {
+const shareIn = (pairs: readonly Pair[], dialect: SiblingDialect): Result<BasisPoints, string> => {
   let first: { readonly share: BasisPoints; readonly where: string } | null = null;
   for (const pair of pairs) {
     const share = shareOf(pair, dialect);
@@ -118,7 +118,7 @@ const shareIn = (pairs: readonly Pair[], dialect: BesideDialect): Result<BasisPo
 };
 
 const currentOf =
-  (dialect: BesideDialect): TrafficRouter['current'] =>
+  (dialect: SiblingDialect): TrafficRouter['current'] =>
   (seen, target, original) => {
     const known = named(target);
     if (known === null) return problem(NO_SERVICE);
@@ -132,7 +132,7 @@ const currentOf =
   };
 
 const planOf =
-  (dialect: BesideDialect): TrafficRouter['plan'] =>
+  (dialect: SiblingDialect): TrafficRouter['plan'] =>
   (seen, target, want, guard, original) => {
     const known = named(target);
     const wrong = known === null ? NO_SERVICE : unsupported(want, dialect);
@@ -150,7 +150,7 @@ const planOf =
   };
 
 const verifyOf =
-  (dialect: BesideDialect): TrafficRouter['verify'] =>
+  (dialect: SiblingDialect): TrafficRouter['verify'] =>
   (seen, target, want) => {
     const pairs = pairsIn(seen, target, dialect);
     const share = shareIn(pairs, dialect);
@@ -166,7 +166,7 @@ const verifyOf =
   };
 
 const originalOf =
-  (dialect: BesideDialect): TrafficRouter['original'] =>
+  (dialect: SiblingDialect): TrafficRouter['original'] =>
   (seen, target) =>
     Object.fromEntries(
       pairsIn(seen, target, dialect).map(({ ref, main }) => {
@@ -179,7 +179,7 @@ const originalOf =
  * A router that leaves the user's object as it is, and makes a copy of it that leads to the canary and holds the weight. The
  * copy is removed at the end.
  */
-export const besideRouter = (definition: BesideRouter): TrafficRouter => {
+export const siblingRouter = (definition: SiblingRouter): TrafficRouter => {
   const { name, title, dialect, unsplit = [], writes } = definition;
   const creates = (target: Target): readonly ObjectRef[] => madeRefsOf(target, dialect);
   return {
@@ -188,7 +188,7 @@ export const besideRouter = (definition: BesideRouter): TrafficRouter => {
     kinds: [dialect.kind],
     unsplit: unsplit.map(({ kind }) => kind),
     writes,
-    abilities: abilitiesOf(definition),
+    abilities: capabilitiesOf(definition),
     permissions: permissionsOf(dialect),
     creates,
     candidates: candidatesOf(dialect),

@@ -1,4 +1,4 @@
-import { type Guard, type Mark, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
+import { type FencingToken, type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import {
   addAt,
   applied,
@@ -14,9 +14,9 @@ import { type KubeObject, type ObjectRef, type Request, refText } from '../../..
 import { canonical } from '../../../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
 import type { Copied, Pair } from './copies.ts';
-import type { BesideDialect, Held, Named } from './dialect.ts';
+import type { Held, Named, SiblingDialect } from './dialect.ts';
 
-const markTest = (ref: ObjectRef, mark: Mark): Operation => testOf(markPath(ref.kind, mark), mark.value);
+const markTest = (ref: ObjectRef, mark: FencingToken): Operation => testOf(markPath(ref.kind, mark), mark.value);
 
 /** What the object holds now, tested, or that it holds nothing. */
 const oldTest = (made: KubeObject, pointer: string): Operation => {
@@ -25,14 +25,14 @@ const oldTest = (made: KubeObject, pointer: string): Operation => {
 };
 
 /** Where the copy is not tied to the user's object any more, nobody knows who would split by its weight. */
-const tieTests = (main: KubeObject | null, dialect: BesideDialect, share: BasisPoints): readonly Operation[] =>
+const tieTests = (main: KubeObject | null, dialect: SiblingDialect, share: BasisPoints): readonly Operation[] =>
   main === null || share === 0 ? [] : dialect.ties(main).map(({ pointer, value }) => testOf(pointer, value));
 
 /**
  * Creates the copy with weight 0, always: a creation cannot test who holds the rollout, so that one which was long on its way
  * must not move traffic. After the point of no return the user's object has no way-back mark, and its copy gets none.
  */
-const creation = (pair: Pair, main: KubeObject, target: Named, dialect: BesideDialect, guard: Guard): Request => {
+const creation = (pair: Pair, main: KubeObject, target: Named, dialect: SiblingDialect, guard: Guard): Request => {
   const request = makeRequest(pair.madeRef, dialect.copy(main, target), target, guard);
   const isOpen = markOn(main, guard.wayBack) === guard.wayBack.value;
   const body = applied(request.body, [
@@ -52,7 +52,7 @@ const setting = (changes: readonly Held[]): readonly Operation[] =>
 export const forward = (
   pair: Pair,
   target: Named,
-  dialect: BesideDialect,
+  dialect: SiblingDialect,
   share: BasisPoints,
   guard: Guard,
 ): Result<readonly Request[], string> => {
@@ -81,5 +81,5 @@ export const forward = (
 };
 
 /** Weight 0, whatever it is when the patch arrives, and whoever holds the rollout. */
-export const backward = ({ madeRef }: Copied, dialect: BesideDialect, { wayBack }: Guard): Request =>
+export const backward = ({ madeRef }: Copied, dialect: SiblingDialect, { wayBack }: Guard): Request =>
   jsonPatch(madeRef, [markTest(madeRef, wayBack), addAt(dialect.weightAt, dialect.none)]);

@@ -1,4 +1,4 @@
-import { refText, type Seen } from '../../../kube/objects/objects.ts';
+import { type ObjectCache, refText } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
 import { someOf } from '../../../util/nearest.ts';
@@ -116,7 +116,12 @@ const laterFindings = (route: Route, target: Target, original: Json | undefined)
 const isNotFound = ({ severity, code }: Finding): boolean => severity === 'error' && code === 'route-not-found';
 
 /** Whether every route of the target can be worked with. */
-export const checkRoutes = (dialectOf: DialectOf, seen: Seen, target: Target, original?: Json): readonly Finding[] =>
+export const checkRoutes = (
+  dialectOf: DialectOf,
+  seen: ObjectCache,
+  target: Target,
+  original?: Json,
+): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const dialect = dialectOf(ref);
     const route = readRoute(seen, ref, dialect, target);

@@ -1,4 +1,4 @@
-import type { Mark } from '../../../kube/objects/fencing-tokens.ts';
+import type { FencingToken } from '../../../kube/objects/fencing-tokens.ts';
 import { applied, type Operation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import type { BasisPoints } from '../../../util/units.ts';
@@ -14,7 +14,7 @@ const SOME: BasisPoints = 100;
  * The route as its first weight will leave it, where none stands in it before: whoever has to return the traffic later is
  * told how beforehand. As it is where the canary has an entry, or can have none.
  */
-export const entered = (route: Route, dialect: Dialect, sides: Sides, holder: Mark): Route => {
+export const entered = (route: Route, dialect: Dialect, sides: Sides, holder: FencingToken): Route => {
   if (sides.canaryService === null || route.rules.some((rule) => ofRole(rule, 'canary').length > 0)) return route;
   const limits = limitsFor(dialect, route.object);
   const changes = route.rules

@@ -1,4 +1,4 @@
-import { type Mark, markPath } from '../../../kube/objects/fencing-tokens.ts';
+import { type FencingToken, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import { addAt, applied, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
 import type { Request } from '../../../kube/objects/objects.ts';
 import { type BasisPoints, ok, problem, type Result } from '../../../util/units.ts';
@@ -33,7 +33,7 @@ export const fixWeight: SetWeight = ({ weightAt }, weight) => [addAt(weightAt, w
 export const setWeight: SetWeight = (backend, weight) =>
   backend.weight === weight && (backend.written ?? weight) === weight ? [] : fixWeight(backend, weight);
 
-const markTest = (route: Route, mark: Mark): Operation => testOf(markPath(route.ref.kind, mark), mark.value);
+const markTest = (route: Route, mark: FencingToken): Operation => testOf(markPath(route.ref.kind, mark), mark.value);
 
 const touched = (changes: readonly RuleChange[]): readonly RuleChange[] =>
   changes.filter(({ operations }) => operations.length > 0);
@@ -69,7 +69,7 @@ export const forwardPatch = (
   route: Route,
   dialect: Dialect,
   sides: Sides,
-  holder: Mark,
+  holder: FencingToken,
   changes: readonly RuleChange[],
 ): readonly Request[] => {
   const { uid } = route.object.metadata;
@@ -84,7 +84,7 @@ export const forwardPatch = (
 export const backwardPatch = (
   route: Route,
   dialect: Dialect,
-  wayBack: Mark,
+  wayBack: FencingToken,
   changes: readonly RuleChange[],
   exact: boolean,
 ): readonly Request[] => requestOf(route, dialect, [markTest(route, wayBack)], operationsOf(changes), exact);

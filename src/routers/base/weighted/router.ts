@@ -1,17 +1,17 @@
 import {
   groupOf,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type Permission,
   type ReadRef,
   refKey,
   refText,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
-import { type Abilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
+import { type Capabilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
 import { kindPermissions, refIn, type Unsplit } from '../kinds.ts';
@@ -34,8 +34,8 @@ export interface WeightedRouter {
   /** One a kind. */
   readonly dialects: readonly Dialect[];
   readonly unsplit?: readonly Unsplit[];
-  readonly rung: Abilities['rung'];
-  readonly settleMs: Abilities['settleMs'];
+  readonly rung: Capabilities['rung'];
+  readonly settleMs: Capabilities['settleMs'];
   readonly settleOf?: (routes: readonly Route[]) => number;
   readonly writes: TrafficRouter['writes'];
   /** Rights beside those on its kinds. */
@@ -43,10 +43,10 @@ export interface WeightedRouter {
   /** Objects beside the routes that `checkSeen` needs. Each look reads them too, so they are few. */
   readonly reads?: (target: Target) => readonly ReadRef[];
   /** Findings that need more than the route itself: before the first write, and during the rollout. */
-  readonly checkSeen?: (seen: Seen, target: Target) => readonly Finding[];
+  readonly checkSeen?: (seen: ObjectCache, target: Target) => readonly Finding[];
 }
 
-const abilitiesOf = ({ dialects, rung, settleMs }: WeightedRouter): Abilities => ({
+const capabilitiesOf = ({ dialects, rung, settleMs }: WeightedRouter): Capabilities => ({
   unit: 'requests',
   granularity: Math.max(...dialects.map(({ limits }) => 10_000 / partsOf(limits))),
   rung,
@@ -63,7 +63,7 @@ interface Opened {
   readonly route: Route;
 }
 
-const openAll = (dialectOf: DialectOf, seen: Seen, target: Target): Result<readonly Opened[], string> => {
+const openAll = (dialectOf: DialectOf, seen: ObjectCache, target: Target): Result<readonly Opened[], string> => {
   const opened: Opened[] = [];
   for (const ref of target.routes) {
     const dialect = dialectOf(ref);
@@ -75,7 +75,7 @@ const openAll = (dialectOf: DialectOf, seen: Seen, target: Target): Result<reado
 };
 
 /** The routes that can be read: the way back and the restoring do what they can for each. */
-const readable = (dialectOf: DialectOf, seen: Seen, target: Target): readonly Opened[] =>
+const readable = (dialectOf: DialectOf, seen: ObjectCache, target: Target): readonly Opened[] =>
   target.routes.flatMap((ref) => {
     const dialect = dialectOf(ref);
     const route = readRoute(seen, ref, dialect, target);
@@ -180,7 +180,7 @@ export const weightedRouter = (definition: WeightedRouter): TrafficRouter => {
     kinds,
     unsplit: unsplit.map(({ kind }) => kind),
     writes,
-    abilities: abilitiesOf(definition),
+    abilities: capabilitiesOf(definition),
     permissions: [...kindPermissions(kinds), ...(definition.permissions ?? [])],
     candidates: candidatesOf(dialectOf),
     leadsTo: leadsToWith(dialectOf, unsplit),

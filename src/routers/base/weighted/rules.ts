@@ -1,5 +1,5 @@
 import { MARK_PREFIX } from '../../../kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, objectIn, refText, type Seen } from '../../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../../kube/objects/objects.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import type { Backend, Dialect, Role, Route, Rule, Sides } from './dialect.ts';
 
@@ -10,7 +10,7 @@ export interface Unreadable {
 
 /** The route as its dialect understands it. Each problem names the object. */
 export const readRoute = (
-  seen: Seen,
+  seen: ObjectCache,
   ref: ObjectRef,
   dialect: Dialect | null,
   sides: Sides,

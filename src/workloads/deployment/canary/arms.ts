@@ -5,6 +5,7 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   objectRef,
@@ -13,7 +14,6 @@ import {
   type ReadRef,
   refKey,
   SERVICE,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import { previewObjects } from '../../../kube/objects/preview-objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
@@ -24,7 +24,7 @@ import { CANARY_DEPLOYMENT_LIMIT } from '../read/labels.ts';
 import { type Deployment, deploymentOf } from '../read/shape.ts';
 import { isNewVersion, isSameTemplate, templateOf } from '../read/template.ts';
 import { autoscalerReads } from '../scaling/autoscaler.ts';
-import { companionReads } from './companions.ts';
+import { copiedResourceReads } from './companions.ts';
 
 const SERVICE_NAME = 'kubernetes.io/service-name';
 
@@ -76,25 +76,25 @@ export const reads = (target: Target, pods: boolean): readonly ReadRef[] => [
   ...[target.service, target.canaryService].filter((name) => name !== null).map((name) => serviceRef(target, name)),
   ...(target.service === null ? [] : [sliceList(target)]),
   replicaSetList(target),
-  ...companionReads(target),
+  ...copiedResourceReads(target),
   ...previewObjects(target),
   ...autoscalerReads(target),
   ...(pods || podNamesMayBeCut(target) ? [podList(target)] : []),
 ];
 
-export const deploymentIn = (seen: Seen, target: Target, arm: Arm): Deployment | null => {
+export const deploymentIn = (seen: ObjectCache, target: Target, arm: Arm): Deployment | null => {
   const object = objectIn(seen, deploymentRef(target, arm));
   return object === null ? null : deploymentOf(object);
 };
 
 /** EndpointSlices of a Service; null when they were not read. */
-export const slicesIn = (seen: Seen, target: Target, service: string): readonly KubeObject[] | null => {
+export const slicesIn = (seen: ObjectCache, target: Target, service: string): readonly KubeObject[] | null => {
   const list = seen.lists.get(refKey(sliceList(target)));
   return list === undefined ? null : list.filter(({ metadata }) => metadata.labels?.[SERVICE_NAME] === service);
 };
 
 /** Of the user's own canary Deployment those of the new version: what it ran before is neither arm's. */
-export const replicaSetsIn = (seen: Seen, target: Target, arm: Arm): readonly KubeObject[] => {
+export const replicaSetsIn = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
   const deployment = deploymentIn(seen, target, arm);
   const all = deployment === null ? [] : ownedBy(deployment, listIn(seen, replicaSetList(target)));
   if (deployment === null || arm === 'stable' || target.pair === null) return all;
@@ -104,13 +104,13 @@ export const replicaSetsIn = (seen: Seen, target: Target, arm: Arm): readonly Ku
 };
 
 /** All pods that were read, of whomever. */
-export const allPods = (seen: Seen, target: Target): readonly KubeObject[] => listIn(seen, podList(target));
+export const allPods = (seen: ObjectCache, target: Target): readonly KubeObject[] => listIn(seen, podList(target));
 
 /** Whether this look read pods: without them nothing is known of any. */
-export const podsWereRead = (seen: Seen, target: Target): boolean => seen.lists.has(refKey(podList(target)));
+export const podsWereRead = (seen: ObjectCache, target: Target): boolean => seen.lists.has(refKey(podList(target)));
 
 /** Pods of an arm that were read, newest first. */
-export const podsIn = (seen: Seen, target: Target, arm: Arm): readonly KubeObject[] => {
+export const podsIn = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
   const deployment = deploymentIn(seen, target, arm);
   if (deployment === null) return [];
   const born = (pod: KubeObject): string => pod.metadata.creationTimestamp ?? '';

@@ -2,15 +2,15 @@ import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
 import { isHeld, makeRequest } from '../../../kube/objects/managed.ts';
 import {
   HORIZONTAL_POD_AUTOSCALER,
+  type ObjectCache,
   objectIn,
   type ReadRef,
   type Request,
   refText,
   SERVICE,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import { ofScraping, untracked } from '../../../kube/objects/tracking.ts';
-import type { Companion, Target } from '../../../rollout/model/plan.ts';
+import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
@@ -22,14 +22,14 @@ import { notOurs, planRemoval, type Requests } from './ours.ts';
 export const LARGEST_COMPANIONS_BYTES = 128 * 1024;
 
 /** Of the copies, what the course of the rollout hangs on: the others are read by the writes that are about them, and stop nothing else. */
-export const companionReads = (target: Target): readonly ReadRef[] =>
+export const copiedResourceReads = (target: Target): readonly ReadRef[] =>
   target.companions.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
 
 /**
  * The bodies come back from the saved state, which others may have written: of their metadata only labels and annotations are
  * taken, and no Service can be reached from outside.
  */
-const creation = ({ ref, body }: Companion, target: Target, guard: Guard): Request => {
+const creation = ({ ref, body }: CopiedResource, target: Target, guard: Guard): Request => {
   const metadata = fieldsOf(fieldsOf(body)['metadata']);
   const content = Object.entries(without(fieldsOf(body), new Set(['status'])));
   const made = {
@@ -43,7 +43,7 @@ const creation = ({ ref, body }: Companion, target: Target, guard: Guard): Reque
   return makeRequest(ref, { labels: made.labels, annotations: ofScraping(made.annotations), fields }, target, guard);
 };
 
-const planOne = (companion: Companion, seen: Seen, target: Target, guard: Guard): Requests => {
+const planOne = (companion: CopiedResource, seen: ObjectCache, target: Target, guard: Guard): Requests => {
   const { ref } = companion;
   if (ref.namespace !== target.namespace) return problem(`${refText(ref)} is not in the namespace of the rollout.`);
   const existing = objectIn(seen, ref);
@@ -53,21 +53,25 @@ const planOne = (companion: Companion, seen: Seen, target: Target, guard: Guard)
 };
 
 /** Creates the copies that are not there yet, with both marks. */
-export const planCompanions = (seen: Seen, target: Target, guard: Guard): Requests => {
+export const planCopiedResources = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
   const planned = target.companions.map((one) => planOne(one, seen, target, guard));
   const failed = planned.find((one) => !one.ok);
   return failed ?? ok(planned.flatMap((one) => (one.ok ? one.value : [])));
 };
 
 /** Removes those that carry this run's mark. One that does not is reported when nothing else is left to remove. */
-export const removeCompanions = (seen: Seen, target: Target, guard: Guard): Requests => {
+export const removeCopiedResources = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
   const planned = target.companions.map(({ ref }) => planRemoval(seen, ref, guard, 'Background'));
   const requests = planned.flatMap((one) => (one.ok ? one.value : []));
   const failed = planned.find((one) => !one.ok);
   return failed === undefined || requests.length > 0 ? ok(requests) : failed;
 };
 
-export const companionsProgress = (seen: Seen, target: Target, stage: 'companions' | 'remove-companions'): Progress => {
+export const copiedResourcesProgress = (
+  seen: ObjectCache,
+  target: Target,
+  stage: 'companions' | 'remove-companions',
+): Progress => {
   const waits = target.companions.find(({ ref }) => (objectIn(seen, ref) === null) === (stage === 'companions'));
   if (waits === undefined) return { kind: 'done' };
   const wanted = stage === 'companions' ? 'created' : 'removed';

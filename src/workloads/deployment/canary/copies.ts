@@ -4,14 +4,14 @@ import {
   type KubeObject,
   listIn,
   listRef,
+  type ObjectCache,
   type ObjectRef,
   refKey,
   refText,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import { copiedAnnotations, copiedLabels } from '../../../kube/objects/tracking.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
-import type { Companion, Target } from '../../../rollout/model/plan.ts';
+import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
 import { type Fields, fieldsOf, listOf } from '../../../util/shape.ts';
@@ -27,7 +27,7 @@ import { specForCanaryHost } from './destination-rules.ts';
 import { specForCanary, specOfPeers } from './network-policies.ts';
 
 export interface Copies {
-  readonly companions: readonly Companion[];
+  readonly companions: readonly CopiedResource[];
   readonly findings: readonly Finding[];
 }
 
@@ -38,7 +38,7 @@ type Named = Omit<Target, 'router' | 'routes'>;
 
 /** What copies are made from. `canary`: a user's own Deployment that is the canary; null: it is made. */
 export interface CopySources {
-  readonly seen: Seen;
+  readonly seen: ObjectCache;
   readonly request: WorkloadRequest;
   readonly target: Named;
   readonly stable: Deployment;
@@ -63,7 +63,7 @@ const coveredOf = ({ target, stable, canary, service }: CopySources): Covered =>
 });
 
 /** `content`: what there is beside its metadata. */
-export const companion = (ref: ObjectRef, of: KubeObject, content: Fields): Companion => ({
+export const companion = (ref: ObjectRef, of: KubeObject, content: Fields): CopiedResource => ({
   ref,
   body: toJson({
     apiVersion: ref.apiVersion,
@@ -138,7 +138,7 @@ const copiedSpec = (
   }
 };
 
-const copiesOf = (kind: CopiedKind, sources: CopySources, covered: Covered): readonly Companion[] => {
+const copiesOf = (kind: CopiedKind, sources: CopySources, covered: Covered): readonly CopiedResource[] => {
   const { namespace } = covered;
   const objects = listIn(sources.seen, listRef(COPIED[kind], namespace));
   const isWanted = ({ metadata }: KubeObject): boolean =>
@@ -165,7 +165,7 @@ export const previewCopyRef = (ref: ObjectRef): ObjectRef => ({
 });
 
 /** A login or TLS that the canary gets a copy of has to hold for the pod and Service of a preview too. */
-const previewCopies = (sources: CopySources, ofCanary: readonly Companion[]): readonly Companion[] => {
+const previewCopies = (sources: CopySources, ofCanary: readonly CopiedResource[]): readonly CopiedResource[] => {
   const own = sources.target.preview?.own ?? null;
   if (own === null) return [];
   const ofPreview = { ...sources, target: asCanary(sources.target, own) };
@@ -176,12 +176,12 @@ const previewCopies = (sources: CopySources, ofCanary: readonly Companion[]): re
     .map(({ ref, body }) => ({ ref: previewCopyRef(ref), body }));
 };
 
-const bytesOf = (companions: readonly Companion[]): number => Buffer.byteLength(JSON.stringify(companions));
+const bytesOf = (companions: readonly CopiedResource[]): number => Buffer.byteLength(JSON.stringify(companions));
 
-export const fitsTheState = (companions: readonly Companion[]): boolean =>
+export const fitsTheState = (companions: readonly CopiedResource[]): boolean =>
   companions.length <= MOST_COPIES && bytesOf(companions) <= LARGEST_COMPANIONS_BYTES;
 
-const tooLarge = (companions: readonly Companion[], namespace: string): readonly Finding[] => {
+const tooLarge = (companions: readonly CopiedResource[], namespace: string): readonly Finding[] => {
   if (fitsTheState(companions)) return [];
   const bytes = bytesOf(companions);
   const message = `The copies for the canary would be ${companions.length} objects of ${Math.ceil(bytes / 1024)} KiB; ${MOST_COPIES} objects and ${LARGEST_COMPANIONS_BYTES / 1024} KiB can be kept in the state.`;
@@ -190,7 +190,7 @@ const tooLarge = (companions: readonly Companion[], namespace: string): readonly
 };
 
 /** A budget of nothing is copied as it is: the user said so, and should hear what it means. */
-const strictBudgets = (companions: readonly Companion[]): readonly Finding[] =>
+const strictBudgets = (companions: readonly CopiedResource[]): readonly Finding[] =>
   companions
     .filter(({ ref, body }) => ref.kind === 'PodDisruptionBudget' && isZero(body))
     .map(({ ref }) => ({
@@ -201,7 +201,7 @@ const strictBudgets = (companions: readonly Companion[]): readonly Finding[] =>
       advice: null,
     }));
 
-const isZero = (body: Companion['body']): boolean =>
+const isZero = (body: CopiedResource['body']): boolean =>
   ['0', '0%'].includes(String(fieldsOf(fieldsOf(body)['spec'])['maxUnavailable']));
 
 /** Copies of what covers stable and not the canary, of the kinds that were asked for. */
@@ -217,7 +217,7 @@ export const copiesFor = (sources: CopySources): Copies => {
 /** Objects that have the name of a copy and are not this rollout's. */
 export const namesTaken = (
   { seen, request }: Pick<CopySources, 'seen' | 'request'>,
-  companions: readonly Companion[],
+  companions: readonly CopiedResource[],
 ): readonly KubeObject[] =>
   companions.flatMap(({ ref }) =>
     listIn(seen, listRef(ref, ref.namespace)).filter(

@@ -1,4 +1,4 @@
-import type { Seen } from '../../../kube/objects/objects.ts';
+import type { ObjectCache } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { withNewTemplate } from '../read/template.ts';
 import { deploymentIn } from './arms.ts';
@@ -21,7 +21,7 @@ export const coverageOf = (selects: (labels: Labels) => boolean, { stable, canar
 };
 
 /** Labels of stable's pods as they are, and of the canary's as they will be; null while there is no stable. */
-export const podLabels = (seen: Seen, target: Target): ArmLabels | null => {
+export const podLabels = (seen: ObjectCache, target: Target): ArmLabels | null => {
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null) return null;
   const pair = target.pair === null ? null : deploymentIn(seen, target, 'canary');

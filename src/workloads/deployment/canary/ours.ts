@@ -1,6 +1,6 @@
 import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
 import { deleteRequest, isHeld } from '../../../kube/objects/managed.ts';
-import { type ObjectRef, objectIn, type Request, refText, type Seen } from '../../../kube/objects/objects.ts';
+import { type ObjectCache, type ObjectRef, objectIn, type Request, refText } from '../../../kube/objects/objects.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 
 export type Requests = Result<readonly Request[], string>;
@@ -10,7 +10,7 @@ export const notOurs = (ref: ObjectRef): Requests =>
 
 /** With preconditions from the read that showed our mark. */
 export const planRemoval = (
-  seen: Seen,
+  seen: ObjectCache,
   ref: ObjectRef,
   guard: Guard,
   propagationPolicy: 'Foreground' | 'Background',

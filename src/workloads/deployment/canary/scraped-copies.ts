@@ -4,17 +4,17 @@ import {
   type KubeObject,
   listIn,
   listRef,
+  type ObjectCache,
   type ObjectRef,
   objectRef,
   SERVICE,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import { copiedLabels, ofScraping } from '../../../kube/objects/tracking.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
-import type { Companion, Target } from '../../../rollout/model/plan.ts';
+import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
 import { canonical, fieldsOf } from '../../../util/shape.ts';
 import { pairServiceSelector } from '../pair/pair-plan.ts';
-import { surveyOf } from '../read/discovery.ts';
+import { discoveryOf } from '../read/discovery.ts';
 import { canaryServiceName } from '../read/labels.ts';
 import { matches } from '../read/selectors.ts';
 import { selectorOf, toJson, without } from '../read/shape.ts';
@@ -28,10 +28,10 @@ type Strings = Readonly<Record<string, string>>;
 export const scrapedCopyRef = ({ metadata }: KubeObject, namespace: string): ObjectRef =>
   objectRef(SERVICE, namespace, canaryServiceName(metadata.name));
 
-export const isTaken = (seen: Seen, ref: ObjectRef): boolean =>
+export const isTaken = (seen: ObjectCache, ref: ObjectRef): boolean =>
   listIn(seen, listRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
 
-const serviceCopy = (service: KubeObject, namespace: string, selector: Strings): Companion => ({
+const serviceCopy = (service: KubeObject, namespace: string, selector: Strings): CopiedResource => ({
   ref: scrapedCopyRef(service, namespace),
   body: toJson({
     apiVersion: SERVICE.apiVersion,
@@ -42,7 +42,7 @@ const serviceCopy = (service: KubeObject, namespace: string, selector: Strings):
 });
 
 /** Its name is another than that of the monitor's copy for the route's Service, which may be made too. */
-const monitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: string): Companion => {
+const monitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: string): CopiedResource => {
   const spec = fieldsOf(object['spec']);
   const matchLabels = copiedLabels(service);
   const matchExpressions = selectorOf(spec['selector']).matchExpressions.filter((expression) =>
@@ -57,7 +57,7 @@ const monitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: 
   });
 };
 
-const monitorsAmong = (companions: readonly Companion[]): readonly Monitor[] =>
+const monitorsAmong = (companions: readonly CopiedResource[]): readonly Monitor[] =>
   companions.flatMap(({ ref, body }) => {
     const kind = copiedKindOf(ref);
     const object = { ...ref, metadata: { name: ref.name }, spec: fieldsOf(body)['spec'] };
@@ -68,7 +68,7 @@ const monitorsAmong = (companions: readonly Companion[]): readonly Monitor[] =>
 export const monitorsLacking = (
   { service, monitors }: Scraped,
   namespace: string,
-  planned: readonly Companion[],
+  planned: readonly CopiedResource[],
 ): readonly Monitor[] => {
   const endpoints = (one: Monitor): string => canonical(fieldsOf(one.object['spec'])['endpoints']);
   const copies = monitorsAmong(planned).filter((copy) => monitors.some((one) => endpoints(one) === endpoints(copy)));
@@ -79,9 +79,13 @@ export const monitorsLacking = (
  * A copy of each Service through which alone stable is scraped, and of its monitors where they select by labels that no copy
  * carries. All or none: with a part of them the versions would not be counted alike.
  */
-export const scrapedCopies = (seen: Seen, request: WorkloadRequest, target: Target): readonly Companion[] => {
+export const scrapedCopies = (
+  seen: ObjectCache,
+  request: WorkloadRequest,
+  target: Target,
+): readonly CopiedResource[] => {
   const { namespace, relabel } = target;
-  const { stable, deployments } = surveyOf(seen, request);
+  const { stable, deployments } = discoveryOf(seen, request);
   if (stable === null) return [];
   const pair = target.pair === null ? null : (deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
   // Not the Service's own selector: that may have the pods of other Deployments, or a label that the new version lacks.
@@ -92,7 +96,7 @@ export const scrapedCopies = (seen: Seen, request: WorkloadRequest, target: Targ
   if (matches({ matchLabels: selector, matchExpressions: [] }, stable.labels)) return [];
   const mayCopy = ({ kind, object }: Monitor): boolean =>
     request.copy.includes(kind) && !request.left.includes(`${object.kind}/${object.metadata.name}`);
-  const copies: Companion[] = [];
+  const copies: CopiedResource[] = [];
   for (const scraped of scrapedBeside(seen, target, stable, pair)) {
     const lacking = monitorsLacking(scraped, namespace, [...target.companions, ...copies]);
     if (!lacking.every(mayCopy)) return [];

@@ -1,6 +1,6 @@
 import { COPIED, MONITOR_KINDS } from '../../../kube/objects/copied-kinds.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
-import { type KubeObject, listIn, listRef, SERVICE, type Seen } from '../../../kube/objects/objects.ts';
+import { type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
 import { type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
@@ -66,7 +66,7 @@ const canaryOf = (
  * monitor finds stable: a Prometheus of the operator does not read them. `pair`: the user's own canary Deployment.
  */
 export const scrapedBeside = (
-  seen: Seen,
+  seen: ObjectCache,
   target: Target,
   stable: Deployment,
   pair: Deployment | null,

@@ -5,12 +5,12 @@ import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
 import type { Finding, ReasonCode } from '../../../rollout/model/reason.ts';
 import { nearest } from '../../../util/nearest.ts';
 import { fieldsOf } from '../../../util/shape.ts';
-import type { Survey } from '../read/discovery.ts';
+import type { Discovery } from '../read/discovery.ts';
 import { type Deployment, isRolledOut, plain, without } from '../read/shape.ts';
 import type { Version } from '../version/version.ts';
 
 /** How messages name the user's own canary Deployment. */
-export const pairWhere = ({ request }: Survey): string =>
+export const pairWhere = ({ request }: Discovery): string =>
   `Deployment ${request.namespace}/${request.canaryDeployment ?? request.deployment}`;
 
 export const error = (code: ReasonCode, where: string, message: string, advice: string | null): Finding => ({
@@ -33,7 +33,7 @@ export const warning = (where: string, message: string, advice: string | null): 
 export const some = (names: readonly string[]): string =>
   names.length <= 10 ? [...names].sort().join(', ') : `${[...names].sort().slice(0, 10).join(', ')}, …`;
 
-export const missingPair = (survey: Survey, name: string): Finding => {
+export const missingPair = (survey: Discovery, name: string): Finding => {
   const names = survey.deployments.map((one) => one.name).filter((one) => one !== survey.request.deployment);
   const near = nearest(name, names);
   const advice =
@@ -44,14 +44,14 @@ export const missingPair = (survey: Survey, name: string): Finding => {
 };
 
 /** Another rollout's marks: it writes this Deployment, as its canary or as its stable. */
-const foreignMarks = (survey: Survey, pair: Deployment): readonly string[] => {
+const foreignMarks = (survey: Discovery, pair: Deployment): readonly string[] => {
   const { holder, wayBack } = guardOf(survey.request.namespace, survey.request.deployment, '', '');
   return Object.keys(pair.object.metadata.labels ?? {}).filter(
     (key) => /^(holder|way-back)-/.test(key.slice(MARK_PREFIX.length)) && ![holder.key, wayBack.key].includes(key),
   );
 };
 
-const ownershipFindings = (survey: Survey, pair: Deployment): readonly Finding[] => {
+const ownershipFindings = (survey: Discovery, pair: Deployment): readonly Finding[] => {
   const where = pairWhere(survey);
   const { metadata } = pair.object;
   const marks = foreignMarks(survey, pair);
@@ -88,7 +88,7 @@ const ownershipFindings = (survey: Survey, pair: Deployment): readonly Finding[]
   ];
 };
 
-const healthFindings = (survey: Survey, pair: Deployment): readonly Finding[] => {
+const healthFindings = (survey: Discovery, pair: Deployment): readonly Finding[] => {
   const where = pairWhere(survey);
   const refuse = (text: string, advice: string): readonly Finding[] => [
     error('canary-not-ready', where, `${where} ${text}.`, advice),
@@ -106,7 +106,7 @@ const healthFindings = (survey: Survey, pair: Deployment): readonly Finding[] =>
   return [warning(where, text, null)];
 };
 
-const imageFindings = (survey: Survey, pair: Deployment, version: Version): readonly Finding[] =>
+const imageFindings = (survey: Discovery, pair: Deployment, version: Version): readonly Finding[] =>
   version.images
     .filter(({ container }) => !pair.containers.some(({ name }) => name === container))
     .map(({ container }) => {
@@ -136,7 +136,7 @@ const versionFindings = (version: Version, stable: Deployment): readonly Finding
 };
 
 /** What it is judged with and stable will not have, or the other way round. */
-const differences = (survey: Survey, stable: Deployment, pair: Deployment, version: Version): readonly Finding[] => {
+const differences = (survey: Discovery, stable: Deployment, pair: Deployment, version: Version): readonly Finding[] => {
   const isReleased = (path: string): boolean =>
     version.images.some(
       ({ container }) =>
@@ -154,7 +154,7 @@ const differences = (survey: Survey, stable: Deployment, pair: Deployment, versi
 };
 
 /** Traffic on the new version before anything was judged. */
-const earlyFindings = (survey: Survey, pair: Deployment, version: Version): readonly Finding[] => {
+const earlyFindings = (survey: Discovery, pair: Deployment, version: Version): readonly Finding[] => {
   if (survey.request.unit === 'requests' || pair.replicas === 0) return [];
   const isReleased = version.images.every(({ container, image }) =>
     pair.containers.some((one) => one.name === container && isSameImage(one.image, image)),
@@ -167,7 +167,7 @@ const earlyFindings = (survey: Survey, pair: Deployment, version: Version): read
 
 /** Every reason why this Deployment cannot be the canary, by what it is and runs. */
 export const pairFindings = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   pair: Deployment,
   version: Version,

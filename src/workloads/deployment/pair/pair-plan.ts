@@ -1,7 +1,7 @@
 import { type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../../kube/objects/image-name.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
-import { type ObjectRef, type Request, refText, type Seen } from '../../../kube/objects/objects.ts';
+import { type ObjectCache, type ObjectRef, type Request, refText } from '../../../kube/objects/objects.ts';
 import type { ContainerImage, Pair, Target } from '../../../rollout/model/plan.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
@@ -63,7 +63,7 @@ const adoptImage = (canary: Deployment, ref: ObjectRef, pair: Pair, wanted: Cont
  * The new images, and as many pods as the stage needs, in one patch. With none at all, as where pods are the weight, the
  * pods that were there go: the new version begins with no traffic. Otherwise it only grows.
  */
-export const adoptPair = (seen: Seen, target: Target, pair: Pair, replicas: number, guard: Guard): Requests => {
+export const adoptPair = (seen: ObjectCache, target: Target, pair: Pair, replicas: number, guard: Guard): Requests => {
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(seen, target, 'canary');
   if (canary === null) return problem(`${refText(ref)} does not exist any more.`);
@@ -88,7 +88,7 @@ const stillReleased = (canary: Deployment, target: Target, pair: Pair): readonly
   });
 
 /** Replicas as they were found and, unless the new version was promoted, images too; one that somebody else has set stays. */
-export const giveBack = (seen: Seen, target: Target, images: 'found' | 'released', guard: Guard): Requests => {
+export const giveBack = (seen: ObjectCache, target: Target, images: 'found' | 'released', guard: Guard): Requests => {
   const { pair } = target;
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(seen, target, 'canary');
@@ -101,7 +101,7 @@ export const giveBack = (seen: Seen, target: Target, images: 'found' | 'released
   return operations.length > 0 && !isHeld(canary, guard) ? notOurs(ref) : ok(guarded(canary, ref, guard, operations));
 };
 
-export const giveBackProgress = (seen: Seen, target: Target, images: 'found' | 'released'): Progress => {
+export const giveBackProgress = (seen: ObjectCache, target: Target, images: 'found' | 'released'): Progress => {
   const { pair } = target;
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(seen, target, 'canary');

@@ -3,7 +3,7 @@ import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import type { Pair } from '../../../rollout/model/plan.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
-import { isLeaving, isOfRollout, podsOf, type Survey } from '../read/discovery.ts';
+import { type Discovery, isLeaving, isOfRollout, podsOf } from '../read/discovery.ts';
 import { canaryServiceName, LABEL_LIMIT } from '../read/labels.ts';
 import { matches, selects } from '../read/selectors.ts';
 import type { Deployment } from '../read/shape.ts';
@@ -50,7 +50,7 @@ const armsSelector = (stable: Deployment, pair: Deployment): string =>
     .join(',');
 
 /** Their selectors may match each other's pods, which owners keep apart; lists of pods need a label that tells them. */
-const likenessFindings = (survey: Survey, stable: Deployment, pair: Deployment): readonly Finding[] => {
+const likenessFindings = (survey: Discovery, stable: Deployment, pair: Deployment): readonly Finding[] => {
   if (Object.keys(ownLabels(stable, pair)).length > 0) return [];
   const label = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
   return [
@@ -67,7 +67,7 @@ const namesOf = (services: readonly KubeObject[]): string => some(services.map((
 
 /** Where requests are split, none may reach the pair but by the canary's own Service; where pods are, all come by the shared one. */
 const serviceFindings = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   pair: Deployment,
   service: KubeObject | null,
@@ -108,7 +108,7 @@ const serviceFindings = (
 };
 
 /** The canary Service would lead to pods that are neither's. */
-const strangerFindings = (survey: Survey, pair: Deployment, relabel: Labels): readonly Finding[] => {
+const strangerFindings = (survey: Discovery, pair: Deployment, relabel: Labels): readonly Finding[] => {
   if (survey.request.unit === 'pods') return [];
   const selector = { matchLabels: pairServiceSelector(pair, relabel), matchExpressions: [] };
   const own = podsOf(pair, survey.replicaSets, survey.pods);
@@ -120,7 +120,7 @@ const strangerFindings = (survey: Survey, pair: Deployment, relabel: Labels): re
 };
 
 /** A Service of ours, also where the user has one of the usual name: that one is left alone. */
-const canaryServiceOf = (survey: Survey, service: KubeObject | null): string | null => {
+const canaryServiceOf = (survey: Discovery, service: KubeObject | null): string | null => {
   if (service === null || survey.request.unit === 'pods') return null;
   const usual = canaryServiceName(service.metadata.name);
   const isTaken = survey.services.some(
@@ -131,7 +131,7 @@ const canaryServiceOf = (survey: Survey, service: KubeObject | null): string | n
 };
 
 const adopt = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   pair: Deployment,
   version: Version,
@@ -150,7 +150,7 @@ const adopt = (
 
 /** The Deployment that the user names as the canary, and every reason why it cannot be; null: the canary is to be made. */
 export const adoptPair = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   version: Version | null,
   service: KubeObject | null,

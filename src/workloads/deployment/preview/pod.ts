@@ -3,11 +3,11 @@ import { isHeld } from '../../../kube/objects/managed.ts';
 import {
   DEPLOYMENT,
   type KubeObject,
+  type ObjectCache,
   objectIn,
   objectRef,
   refText,
   SERVICE,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import { previewObjects } from '../../../kube/objects/preview-objects.ts';
 import type { PreviewPod, Target } from '../../../rollout/model/plan.ts';
@@ -18,7 +18,7 @@ import { deploymentIn, serviceRef } from '../canary/arms.ts';
 import { canaryLabels, canaryServiceSelector, createCanaryDeployment, createCanaryService } from '../canary/copy.ts';
 import { notOurs, planRemoval, type Requests } from '../canary/ours.ts';
 import { observeArm } from '../observe.ts';
-import { isOfRollout, type Survey } from '../read/discovery.ts';
+import { type Discovery, isOfRollout } from '../read/discovery.ts';
 import { CANARY_DEPLOYMENT_LIMIT, LABEL_LIMIT } from '../read/labels.ts';
 import { matches, serviceSelector } from '../read/selectors.ts';
 import type { Deployment } from '../read/shape.ts';
@@ -49,7 +49,7 @@ export const asCanary = <Named extends Partial<Target>>(target: Named, own: Prev
 });
 
 /** What keeps the preview's pod from being made, or from being told from others. */
-export const previewFindings = (survey: Survey, next: Deployment, own: PreviewPod): readonly Finding[] => {
+export const previewFindings = (survey: Discovery, next: Deployment, own: PreviewPod): readonly Finding[] => {
   const { request } = survey;
   const labels = canaryLabels(next.labels, own.relabel);
   const taken = [
@@ -97,7 +97,7 @@ export const previewFindings = (survey: Survey, next: Deployment, own: PreviewPo
 };
 
 /** One pod, and a Service for it. */
-export const planPreview = (seen: Seen, target: Target, guard: Guard): Requests => {
+export const planPreview = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
   const own = target.preview?.own ?? null;
   if (own === null || target.service === null) return ok([]);
   const strange = previewObjects(target).find((ref) => {
@@ -120,13 +120,13 @@ export const planPreview = (seen: Seen, target: Target, guard: Guard): Requests 
   return ok(requests.filter(({ ref }) => objectIn(seen, ref) === null));
 };
 
-export const removePreview = (seen: Seen, target: Target, guard: Guard): Requests => {
+export const removePreview = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
   const planned = previewObjects(target).map((ref) => planRemoval(seen, ref, guard, 'Background'));
   const failed = planned.find((one) => !one.ok);
   return failed ?? ok(planned.flatMap((one) => (one.ok ? one.value : [])));
 };
 
-export const previewProgress = (seen: Seen, target: Target): Progress => {
+export const previewProgress = (seen: ObjectCache, target: Target): Progress => {
   const own = target.preview?.own ?? null;
   if (own === null) return { kind: 'done' };
   const arm = observeArm(seen, asCanary(target, own), 'canary');

@@ -8,6 +8,7 @@ import {
   type ListRef,
   listIn,
   listRef,
+  type ObjectCache,
   objectIn,
   objectRef,
   POD,
@@ -16,14 +17,13 @@ import {
   type ResourceKind,
   SCALED_OBJECT,
   SERVICE,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import { canaryDeploymentName } from './labels.ts';
 import { type Deployment, deploymentOf } from './shape.ts';
 
 /** The namespace as `resolve` sees it. */
-export interface Survey {
+export interface Discovery {
   readonly request: WorkloadRequest;
   readonly stable: Deployment | null;
   readonly canaryDeployment: string;
@@ -44,7 +44,7 @@ export const surveys = (request: WorkloadRequest): readonly ReadRef[] => [
   ...request.copy.map((kind) => everyOne(COPIED[kind], request)),
 ];
 
-export const surveyOf = (seen: Seen, request: WorkloadRequest): Survey => {
+export const discoveryOf = (seen: ObjectCache, request: WorkloadRequest): Discovery => {
   const list = (type: ResourceKind): readonly KubeObject[] => listIn(seen, everyOne(type, request));
   const stable = objectIn(seen, objectRef(DEPLOYMENT, request.namespace, request.deployment));
   return {
@@ -89,7 +89,7 @@ export const podsOf = (
  * On its way out: it is ending, or the garbage collector will end it, since its Deployment is gone. The canary of a release
  * that has just ended leaves such pods, with the labels that the next one gives its own.
  */
-export const isLeaving = (pod: KubeObject, { deployments, replicaSets }: Survey): boolean => {
+export const isLeaving = (pod: KubeObject, { deployments, replicaSets }: Discovery): boolean => {
   if (pod.metadata.deletionTimestamp !== undefined) return true;
   const owner = pod.metadata.ownerReferences?.find(({ controller }) => controller === true);
   if (owner?.kind !== 'ReplicaSet') return false;

@@ -3,12 +3,12 @@ import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../../../kub
 import {
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   objectIn,
   type ReadRef,
   type Request,
   refText,
-  type Seen,
 } from '../../../kube/objects/objects.ts';
 import { MIN_REPLICAS } from '../../../rollout/machine/sizing.ts';
 import type { Autoscaler, Target } from '../../../rollout/model/plan.ts';
@@ -70,7 +70,7 @@ const mapFor = (object: KubeObject, fields: readonly Now[]): readonly Operation[
     : [];
 
 /** Sets the held fields, testing what they were. One that was deleted meanwhile scales nothing any more. */
-export const holdAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Guard): Requests => {
+export const holdAutoscaler = (seen: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   if (autoscaler === null) return ok([]);
   const object = objectIn(seen, autoscaler.ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
@@ -88,7 +88,7 @@ export const holdAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Guard)
 };
 
 /** Raises the held minimum. An autoscaler that needed no hold at the start gets the fencing token with the same patch. */
-export const raiseAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Guard): Requests => {
+export const raiseAutoscaler = (seen: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const [field] = fieldsNow(object, autoscaler).filter((one) => !isHeld(one));
@@ -102,7 +102,7 @@ export const raiseAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Guard
 };
 
 /** Puts the fields back that are still as they were held; what somebody changed since is left to them. */
-export const releaseAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Guard): Requests => {
+export const releaseAutoscaler = (seen: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   if (autoscaler === null) return ok([]);
   const { ref } = autoscaler;
   const object = objectIn(seen, ref);
@@ -119,7 +119,7 @@ export const releaseAutoscaler = (seen: Seen, { autoscaler }: Target, guard: Gua
 };
 
 /** What the release leaves as somebody else set it, in words. */
-export const releaseNotes = (seen: Seen, { autoscaler }: Target): readonly string[] => {
+export const releaseNotes = (seen: ObjectCache, { autoscaler }: Target): readonly string[] => {
   const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
   return fieldsNow(object, autoscaler)
@@ -131,7 +131,7 @@ export const releaseNotes = (seen: Seen, { autoscaler }: Target): readonly strin
 };
 
 export const autoscalerProgress = (
-  seen: Seen,
+  seen: ObjectCache,
   { autoscaler }: Target,
   stage: 'hold-autoscaler' | 'release-autoscaler',
 ): Progress => {
@@ -148,7 +148,7 @@ export const autoscalerProgress = (
  * back down. [] when the canary has none, or it is high enough.
  */
 export const raiseCanaryMinimum = (
-  seen: Seen,
+  seen: ObjectCache,
   { companions }: Target,
   replicas: number,
   guard: Guard,

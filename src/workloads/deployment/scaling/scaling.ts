@@ -1,17 +1,17 @@
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, objectRef, SCALED_OBJECT } from '../../../kube/objects/objects.ts';
 import { copiedAnnotations, copiedLabels } from '../../../kube/objects/tracking.ts';
 import { MIN_REPLICAS } from '../../../rollout/machine/sizing.ts';
-import type { Autoscaler, Companion, Target } from '../../../rollout/model/plan.ts';
+import type { Autoscaler, CopiedResource, Target } from '../../../rollout/model/plan.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
 import { countOf, fieldsOf, textOf } from '../../../util/shape.ts';
-import { isOfRollout, type Survey } from '../read/discovery.ts';
+import { type Discovery, isOfRollout } from '../read/discovery.ts';
 import { type Deployment, plain, toJson, without } from '../read/shape.ts';
 import { MAX_REPLICAS } from './autoscaler.ts';
 
 export interface Scaling extends Pick<Target, 'hpa'> {
   readonly autoscaler: Autoscaler | null;
   /** The canary's own copy of stable's HorizontalPodAutoscaler. */
-  readonly companions: readonly Companion[];
+  readonly companions: readonly CopiedResource[];
   readonly findings: readonly Finding[];
 }
 
@@ -47,7 +47,7 @@ const targets = (autoscaler: KubeObject, deployment: string): boolean => {
 export type Scaler = { readonly kind: 'ScaledObject' | 'HorizontalPodAutoscaler'; readonly object: KubeObject };
 
 /** What scales a Deployment. */
-export const scalersOf = (survey: Survey, deployment: string): readonly Scaler[] => {
+export const scalersOf = (survey: Discovery, deployment: string): readonly Scaler[] => {
   const isOfKeda = ({ metadata }: KubeObject): boolean =>
     survey.scaledObjects.some(({ metadata: { name } }) =>
       metadata.ownerReferences?.some((owner) => owner.kind === 'ScaledObject' && owner.name === name),
@@ -61,7 +61,7 @@ export const scalersOf = (survey: Survey, deployment: string): readonly Scaler[]
   ].filter(({ object }) => targets(object, deployment));
 };
 
-const whereOf = ({ request }: Survey, { kind, object }: Scaler): string =>
+const whereOf = ({ request }: Discovery, { kind, object }: Scaler): string =>
   `${kind} ${request.namespace}/${object.metadata.name}`;
 
 /** As `makePlan` counts the start: what is wanted, or more that is ready. */
@@ -70,7 +70,7 @@ const startOf = ({ replicas, status }: Deployment): number => Math.max(replicas,
 const heldBounds = (
   bounds: { readonly minimum: number | null; readonly maximum: number },
   start: number,
-  unit: Survey['request']['unit'],
+  unit: Discovery['request']['unit'],
 ): Autoscaler['fields'] => [
   ...((bounds.minimum ?? 1) < start ? [{ path: MIN_REPLICAS, was: bounds.minimum, held: start }] : []),
   // Where pods are the weight, one more pod of stable is another weight.
@@ -79,7 +79,7 @@ const heldBounds = (
 
 /** What the rollout could not hold: bounds that move stable whatever it does, or a controller that puts them back. */
 const boundFindings = (
-  survey: Survey,
+  survey: Discovery,
   scaler: Scaler,
   { minimum, maximum, start }: { readonly minimum: number | null; readonly maximum: number; readonly start: number },
 ): readonly Finding[] => {
@@ -121,7 +121,7 @@ const boundFindings = (
 };
 
 /** The copy starts at one pod: its minimum is raised with the canary, before the canary. */
-const copyOf = (survey: Survey, hpa: KubeObject, maximum: number): Companion => {
+const copyOf = (survey: Discovery, hpa: KubeObject, maximum: number): CopiedResource => {
   const { request, canaryDeployment: name } = survey;
   const own = new Set(['scaleTargetRef', 'minReplicas', 'maxReplicas']);
   const annotations = Object.entries(copiedAnnotations(hpa)).filter(([key]) => !key.startsWith(OF_V1));
@@ -146,7 +146,7 @@ const copyOf = (survey: Survey, hpa: KubeObject, maximum: number): Companion => 
   };
 };
 
-const besideHpa = (survey: Survey, stable: Deployment, scaler: Scaler): Scaling => {
+const scalingWithHpa = (survey: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
   const { request } = survey;
   const spec = fieldsOf(scaler.object['spec']);
   const minimum = countOf(spec['minReplicas']);
@@ -166,7 +166,7 @@ const besideHpa = (survey: Survey, stable: Deployment, scaler: Scaler): Scaling 
 
 const isTrue = (value: string | undefined): boolean => /^(1|t|true)$/i.test(value ?? '');
 
-const besideKeda = (survey: Survey, stable: Deployment, scaler: Scaler): Scaling => {
+const scalingWithKeda = (survey: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
   const { name, annotations = {} } = scaler.object.metadata;
   const where = whereOf(survey, scaler);
   const wanted = annotations[PAUSED_REPLICAS];
@@ -187,7 +187,7 @@ const besideKeda = (survey: Survey, stable: Deployment, scaler: Scaler): Scaling
 };
 
 /** Nobody but the rollout sizes the canary, and nothing of its copy's name is there. */
-const canaryFindings = (survey: Survey, companions: readonly Companion[]): readonly Finding[] => {
+const canaryFindings = (survey: Discovery, companions: readonly CopiedResource[]): readonly Finding[] => {
   const { namespace } = survey.request;
   const foreign = scalersOf(survey, survey.canaryDeployment).filter(
     ({ object }) => !isOfRollout(object, survey.request),
@@ -219,7 +219,7 @@ const canaryFindings = (survey: Survey, companions: readonly Companion[]): reado
 };
 
 /** What scales stable, how it is held, and every reason why it cannot be. */
-export const scalingOf = (survey: Survey, stable: Deployment): Scaling => {
+export const scalingOf = (survey: Discovery, stable: Deployment): Scaling => {
   const scalers = scalersOf(survey, stable.name);
   const [only] = scalers;
   if (only === undefined) return { ...NOTHING, findings: canaryFindings(survey, []) };
@@ -228,6 +228,7 @@ export const scalingOf = (survey: Survey, stable: Deployment): Scaling => {
     const message = `Several autoscalers scale Deployment ${survey.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller works with one only, and the rollout cannot hold what is in dispute.`;
     return { ...NOTHING, findings: [refused(names[0] ?? '', message, 'Keep one of them.')] };
   }
-  const scaling = only.kind === 'ScaledObject' ? besideKeda(survey, stable, only) : besideHpa(survey, stable, only);
+  const scaling =
+    only.kind === 'ScaledObject' ? scalingWithKeda(survey, stable, only) : scalingWithHpa(survey, stable, only);
   return { ...scaling, findings: [...scaling.findings, ...canaryFindings(survey, scaling.companions)] };
 };

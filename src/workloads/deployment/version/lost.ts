@@ -2,7 +2,7 @@ import type { KubeObject } from '../../../kube/objects/objects.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
 import { someOf } from '../../../util/nearest.ts';
 import { type Fields, fieldsOf } from '../../../util/shape.ts';
-import type { Survey } from '../read/discovery.ts';
+import type { Discovery } from '../read/discovery.ts';
 import { getsTraffic, portsLost } from '../read/ports.ts';
 import { selects } from '../read/selectors.ts';
 import { type Deployment, items, plain } from '../read/shape.ts';
@@ -11,7 +11,7 @@ const podSpecOf = ({ template }: Deployment): Fields => fieldsOf(template['spec'
 
 /** What stable's pods have and a whole new template lacks. `routed`: the Service whose traffic is split. */
 export const lostFindings = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   next: Deployment,
   routed: KubeObject | null,
@@ -49,7 +49,7 @@ const withValues = (env: unknown): Fields => byName(items(env).filter(({ value, 
  * `kubectl apply` keeps what others have put into a template, and a manifest that is released replaces it. Only names are told:
  * values may be secrets.
  */
-const droppedFindings = ({ request: { version } }: Survey, now: Fields, next: Fields): readonly Finding[] => {
+const droppedFindings = ({ request: { version } }: Discovery, now: Fields, next: Fields): readonly Finding[] => {
   // Until the API server has completed the template, every default is missing.
   if (version.kind !== 'manifest' || version.template === null) return [];
   const containers = byName(next['containers']);

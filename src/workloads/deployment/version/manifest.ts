@@ -1,6 +1,6 @@
 import { addAt, jsonPatch, testOf } from '../../../kube/objects/json-patch.ts';
 import { writtenTemplate } from '../../../kube/objects/manifest.ts';
-import { DEPLOYMENT, objectRef, type Request, type Seen } from '../../../kube/objects/objects.ts';
+import { DEPLOYMENT, type ObjectCache, objectRef, type Request } from '../../../kube/objects/objects.ts';
 import { HOMES } from '../../../kube/objects/pod-fields.ts';
 import { withRestartMarkersOf } from '../../../kube/objects/restarts.ts';
 import { writtenPaths } from '../../../kube/objects/written-paths.ts';
@@ -9,7 +9,7 @@ import type { Finding } from '../../../rollout/model/reason.ts';
 import type { FilePlace, Manifest } from '../../../rollout/model/spec.ts';
 import { canonical, type Fields, fieldsOf } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
-import { surveyOf } from '../read/discovery.ts';
+import { discoveryOf } from '../read/discovery.ts';
 import { type Deployment, texts, toJson, without } from '../read/shape.ts';
 
 type Offer = ReturnType<Workload['offer']>;
@@ -142,11 +142,11 @@ const noReplicas = (manifest: Manifest): readonly Finding[] =>
  * What gives stable the manifest's pod template, as a patch of this template alone; where there is no such Deployment, the
  * creation of it. With it, what the file says that the cluster cannot take, or that is not released.
  */
-export const offer = (seen: Seen, request: WorkloadRequest): Offer => {
+export const offer = (seen: ObjectCache, request: WorkloadRequest): Offer => {
   const { version } = request;
   if (version.kind !== 'manifest') return { write: null, findings: [] };
   const { manifest } = version;
-  const { stable } = surveyOf(seen, request);
+  const { stable } = discoveryOf(seen, request);
   const place = namespaceFindings(manifest, request);
   if (stable === null) return { write: creation(manifest, request), findings: [...place, ...noReplicas(manifest)] };
   const findings = manifestFindings(manifest, stable, request.namespace);

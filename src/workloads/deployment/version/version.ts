@@ -9,7 +9,7 @@ import { fieldsOf } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { revisionOf } from '../canary/arms.ts';
 import { labelText, lacking } from '../find-service.ts';
-import { ownedBy, type Survey } from '../read/discovery.ts';
+import { type Discovery, ownedBy } from '../read/discovery.ts';
 import { matches, selects } from '../read/selectors.ts';
 import { type Deployment, toJson } from '../read/shape.ts';
 import { isSameVersion, templateOf, withTemplate } from '../read/template.ts';
@@ -32,9 +32,9 @@ interface Chosen {
   readonly findings: readonly Finding[];
 }
 
-const whereOf = ({ request }: Survey): string => `Deployment ${request.namespace}/${request.deployment}`;
+const whereOf = ({ request }: Discovery): string => `Deployment ${request.namespace}/${request.deployment}`;
 
-const nothing = (survey: Survey, stable: Deployment): Finding => {
+const nothing = (survey: Discovery, stable: Deployment): Finding => {
   const where = whereOf(survey);
   const keepsNone = fieldsOf(stable.object['spec'])['revisionHistoryLimit'] === 0;
   const again = 'Release the earlier image with `command: run`';
@@ -50,7 +50,7 @@ const nothing = (survey: Survey, stable: Deployment): Finding => {
 };
 
 /** The newest ReplicaSet of stable's that is neither of its current version nor of a promotion that was undone. */
-const previousOf = (survey: Survey, stable: Deployment): KubeObject | null => {
+const previousOf = (survey: Discovery, stable: Deployment): KubeObject | null => {
   const { abandoned = [] } = lastReleaseOf(stable.object);
   const [newest] = ownedBy(stable, survey.replicaSets)
     .filter(({ metadata }) => !abandoned.includes(metadata.name))
@@ -60,10 +60,10 @@ const previousOf = (survey: Survey, stable: Deployment): KubeObject | null => {
 };
 
 /** What the new template is called in messages. */
-const nameOf = ({ request }: Survey): string =>
+const nameOf = ({ request }: Discovery): string =>
   request.version.kind === 'manifest' ? 'the manifest' : 'the version before';
 
-const unsafe = (survey: Survey, message: string): Finding => ({
+const unsafe = (survey: Discovery, message: string): Finding => ({
   severity: 'error',
   code: 'unsafe-labels',
   where: whereOf(survey),
@@ -75,7 +75,7 @@ const unsafe = (survey: Survey, message: string): Finding => ({
 });
 
 /** The old labels once kept its pods in these selectors; who has changed a selector since would lose them by a promotion. */
-const labelFindings = (survey: Survey, stable: Deployment, next: Deployment): readonly Finding[] => {
+const labelFindings = (survey: Discovery, stable: Deployment, next: Deployment): readonly Finding[] => {
   const lost = survey.services.filter((service) => selects(service, stable.labels) && !selects(service, next.labels));
   return [
     ...(matches(stable.selector, next.labels)
@@ -93,7 +93,12 @@ const labelFindings = (survey: Survey, stable: Deployment, next: Deployment): re
 const LISTED = 10;
 
 /** A rollback takes configuration back with the image, which whoever asks for it may not have in mind. */
-const moreThanImages = (survey: Survey, stable: Deployment, next: Deployment, revision: number): readonly Finding[] => {
+const moreThanImages = (
+  survey: Discovery,
+  stable: Deployment,
+  next: Deployment,
+  revision: number,
+): readonly Finding[] => {
   const [now, before] = [withoutRestartMarkers(stable.template), withoutRestartMarkers(next.template)];
   const paths = changedPaths(now, before, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
@@ -118,7 +123,7 @@ const imagesOf = (stable: Deployment, next: Deployment): readonly ContainerImage
   return changed.length > 0 ? changed : named(next.containers.filter(({ list }) => list === 'containers'));
 };
 
-const previousVersion = (survey: Survey, stable: Deployment): Chosen => {
+const previousVersion = (survey: Discovery, stable: Deployment): Chosen => {
   const replicaSet = previousOf(survey, stable);
   if (replicaSet === null) return { version: null, findings: [nothing(survey, stable)] };
   const template = templateOf(replicaSet);
@@ -129,7 +134,7 @@ const previousVersion = (survey: Survey, stable: Deployment): Chosen => {
   };
 };
 
-const manifestVersion = (survey: Survey, stable: Deployment, asked: ManifestVersion): Chosen => {
+const manifestVersion = (survey: Discovery, stable: Deployment, asked: ManifestVersion): Chosen => {
   const template = templateOfManifest(asked);
   const next = withTemplate(stable, template);
   return {
@@ -144,7 +149,7 @@ const manifestVersion = (survey: Survey, stable: Deployment, asked: ManifestVers
 };
 
 /** What the request wants to release, from what the namespace holds. */
-export const chooseVersion = (survey: Survey, stable: Deployment): Chosen => {
+export const chooseVersion = (survey: Discovery, stable: Deployment): Chosen => {
   const { version } = survey.request;
   if (version.kind === 'previous') return previousVersion(survey, stable);
   if (version.kind === 'manifest') return manifestVersion(survey, stable, version);
@@ -158,7 +163,7 @@ export const chooseVersion = (survey: Survey, stable: Deployment): Chosen => {
  * for by it while stable is updated.
  */
 export const movingLabels = (
-  survey: Survey,
+  survey: Discovery,
   stable: Deployment,
   next: Deployment,
   relabel: Readonly<Record<string, string>>,

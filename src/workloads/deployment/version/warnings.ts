@@ -3,7 +3,7 @@ import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import type { Finding } from '../../../rollout/model/reason.ts';
 import { someOf } from '../../../util/nearest.ts';
 import { fieldsOf } from '../../../util/shape.ts';
-import type { Survey } from '../read/discovery.ts';
+import type { Discovery } from '../read/discovery.ts';
 import { selects } from '../read/selectors.ts';
 import { type Container, type Deployment, items } from '../read/shape.ts';
 
@@ -66,7 +66,7 @@ const withImages = ({ containers }: Deployment, images: readonly ContainerImage[
  * Without a port, or a Service, nobody calls it, although it may have a port for metrics: what else serves users, such as
  * another tenant's, is released by itself.
  */
-const isWorker = ({ services }: Survey, { template, labels }: Deployment): boolean =>
+const isWorker = ({ services }: Discovery, { template, labels }: Deployment): boolean =>
   items(fieldsOf(template['spec'])['containers']).every(({ ports }) => items(ports).length === 0) ||
   services.every((service) => !selects(service, labels));
 
@@ -77,7 +77,7 @@ const imageOfStable = (namespace: string, { name, containers }: Deployment, cont
 };
 
 /** Workers of the same build as stable: jobs of the new version would be done by the old one. */
-const workers = (survey: Survey, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
+const workers = (survey: Discovery, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
   const { namespace } = survey.request;
   const left = survey.deployments
     .filter(
@@ -144,7 +144,11 @@ const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readon
   });
 
 /** What is released as it was asked for, and may not be what was meant. */
-export const doubtful = (survey: Survey, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => [
+export const doubtful = (
+  survey: Discovery,
+  stable: Deployment,
+  images: readonly ContainerImage[],
+): readonly Finding[] => [
   ...leftBehind(stable, withImages(stable, images)),
   ...workers(survey, stable, images),
   ...unpushed(stable, images),

@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { COPIED } from '../../../../src/kube/objects/copied-kinds.ts';
 import { guardOf } from '../../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, objectRef, type Request } from '../../../../src/kube/objects/objects.ts';
-import type { Companion, Target } from '../../../../src/rollout/model/plan.ts';
+import type { CopiedResource, Target } from '../../../../src/rollout/model/plan.ts';
 import type { WorkloadStage } from '../../../../src/rollout/model/rollout.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { deployment, guard, NAMESPACE, see, service, targetIn } from '../world.ts';
 
 const WORLD = [deployment(), service('checkout', { app: 'checkout' })];
 const BODY = { metadata: { labels: { team: 'a' }, annotations: { why: 'audit' } }, spec: { podSelector: {} } };
-const companion = (name: string, namespace = NAMESPACE): Companion => ({
+const companion = (name: string, namespace = NAMESPACE): CopiedResource => ({
   ref: objectRef(COPIED.NetworkPolicy, namespace, name),
   body: BODY,
 });

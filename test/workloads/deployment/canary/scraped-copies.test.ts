@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED, MONITOR_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
 import { type KubeObject, listRef, objectRef, SERVICE } from '../../../../src/kube/objects/objects.ts';
-import type { Companion } from '../../../../src/rollout/model/plan.ts';
+import type { CopiedResource } from '../../../../src/rollout/model/plan.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { CHECKOUT, policy, selecting } from '../policies.ts';
 import { deployment, guard, NAMESPACE, request, resolveIn, see, seeFor, service, targetIn } from '../world.ts';
@@ -25,7 +25,7 @@ const monitor = (labels: Strings = OF_METRICS, endpoint: object = { port: 'metri
 
 const APP_AND_ROUTED = [deployment(), routed()];
 
-const copiesIn = (objects: readonly KubeObject[], changes: Changes = {}): readonly Companion[] => {
+const copiesIn = (objects: readonly KubeObject[], changes: Changes = {}): readonly CopiedResource[] => {
   const given = { service: 'checkout', ...changes };
   const asked = request(given);
   const refs = [...deploymentWorkload.surveys(asked), ...MONITOR_KINDS.map((kind) => listRef(COPIED[kind], NAMESPACE))];
