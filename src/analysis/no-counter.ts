@@ -1,4 +1,4 @@
-import type { Finding } from '../rollout/model/reason.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 
 /** Stores of one pod whose points may alternate in a series, each with a clock of its own. */

@@ -1,5 +1,5 @@
+import type { Finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 import type { Tally } from '../rollout/model/tally.ts';
 import { formatCount, formatRatio } from '../util/format.ts';

@@ -1,4 +1,4 @@
-import type { Finding } from '../rollout/model/reason.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../util/format.ts';

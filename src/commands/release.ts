@@ -1,4 +1,5 @@
 import { problemFinding, warningText } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { isMoving } from '../kube/objects/image-name.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
@@ -15,7 +16,7 @@ import { isTerminal } from '../rollout/machine/stage.ts';
 import { startRollout } from '../rollout/machine/start.ts';
 import type { Doubt, Outcome, Subject } from '../rollout/model/outcome.ts';
 import type { Run } from '../rollout/model/plan.ts';
-import type { Finding, Reason, ReasonCode } from '../rollout/model/reason.ts';
+import type { Reason, ReasonCode } from '../rollout/model/reason.ts';
 import { refused, rejection } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Spec } from '../rollout/model/spec.ts';

@@ -1,5 +1,6 @@
 import { allowing } from '../findings/allow.ts';
 import { errorFinding, hasErrors, problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { type Permission, refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
@@ -9,7 +10,6 @@ import { checkRbac } from '../preflight/rbac.ts';
 import { checkTemplate } from '../preflight/validate-template.ts';
 import { NOTE, type Note, REVISION } from '../rollout/model/external-note.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { deploymentOf, toJson } from '../workloads/deployment/read/shape.ts';
 import { isSameVersion } from '../workloads/deployment/read/template.ts';

@@ -1,11 +1,11 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { DEPLOYMENT, type Permission, refText } from '../kube/objects/objects.ts';
 import { checkMetrics } from '../preflight/validate-metrics.ts';
 import { makePlan } from '../rollout/machine/make-plan.ts';
 import type { Note } from '../rollout/model/external-note.ts';
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { MetricSpec, Spec } from '../rollout/model/spec.ts';
 import { formatWeight } from '../util/format.ts';
 import { asWorkload, namedByEngine } from './arms.ts';

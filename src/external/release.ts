@@ -1,9 +1,10 @@
 import { unchanged } from '../commands/release.ts';
+import type { Finding } from '../findings/finding.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { checkRbac } from '../preflight/rbac.ts';
 import type { Issue, Outcome, Subject } from '../rollout/model/outcome.ts';
-import type { Finding, ReasonCode } from '../rollout/model/reason.ts';
+import type { ReasonCode } from '../rollout/model/reason.ts';
 import { misconfigured, refused, rejection } from '../rollout/model/rejection.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';

@@ -1,10 +1,10 @@
 // The order of workflow runs, for releases that a controller carries out.
 
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { type LastRelease, lastReleaseOf } from '../kube/objects/last-release.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { isOver } from '../rollout/model/external.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { arrivalOf, isOfAnotherRun, isRerun, isSameRun, runText } from '../rollout/model/run-order.ts';
 import type { Until } from '../rollout/model/spec.ts';
 import type { Following, PollResult, Track } from './context.ts';

@@ -1,9 +1,9 @@
 import { errorFinding, problemFinding, warningText } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { isOver, isUnderWay, UNNOTICED } from '../rollout/model/external.ts';
 import { isSameRelease, memosOf, type Note, type Revision } from '../rollout/model/external-note.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { ownerIn } from './arms.ts';

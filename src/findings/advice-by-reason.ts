@@ -1,6 +1,7 @@
-import type { Finding, Reason, ReasonCode } from '../rollout/model/reason.ts';
+import type { Reason, ReasonCode } from '../rollout/model/reason.ts';
 import type { Cause } from '../rollout/model/signals.ts';
 import { type Advice, adviceParts } from '../util/advice.ts';
+import type { Finding } from './finding.ts';
 
 /**
  * What leads on from each reason, for messages that do not say it themselves. null: there is nothing to do, or the message

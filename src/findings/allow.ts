@@ -1,4 +1,4 @@
-import type { Finding } from '../rollout/model/reason.ts';
+import type { Finding } from './finding.ts';
 import { METRIC_ALLOWANCES } from './metric-allowances.ts';
 
 const same = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();

@@ -1,6 +1,7 @@
 import type { CallProblem } from '../ports/cluster.ts';
-import type { Finding, ReasonCode } from '../rollout/model/reason.ts';
+import type { ReasonCode } from '../rollout/model/reason.ts';
 import { adviceParts } from '../util/advice.ts';
+import type { Finding } from './finding.ts';
 
 export const errorFinding = (
   code: ReasonCode,

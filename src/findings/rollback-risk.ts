@@ -1,4 +1,4 @@
-import type { Finding } from '../rollout/model/reason.ts';
+import type { Finding } from './finding.ts';
 
 /** Why a warning expects a rollback. The first line of a plan names it. */
 export type RollbackCause =

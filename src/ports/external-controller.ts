@@ -1,3 +1,4 @@
+import type { Finding } from '../findings/finding.ts';
 import type {
   KubeObject,
   ListRef,
@@ -11,7 +12,6 @@ import type {
 import type { CommandName } from '../rollout/model/command.ts';
 import type { ControllerStatus, ControllerStep } from '../rollout/model/external.ts';
 import type { Revision } from '../rollout/model/external-note.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Arm, Ms, Result } from '../util/units.ts';
 
 /** The engine's object, and what was read after it. */

@@ -1,5 +1,5 @@
+import type { Finding } from '../findings/finding.ts';
 import type { DirectScrape } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 import type { CredentialEnd } from './auth.ts';

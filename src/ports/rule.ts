@@ -1,7 +1,8 @@
+import type { Finding } from '../findings/finding.ts';
 import type { KubeObject, ListRef, ObjectCache, Permission, ResourceKind } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
-import type { Finding, ReasonCode } from '../rollout/model/reason.ts';
+import type { ReasonCode } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { TrafficRouter } from './traffic-router.ts';
 

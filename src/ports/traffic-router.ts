@@ -1,3 +1,4 @@
+import type { Finding } from '../findings/finding.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import type {
   KubeObject,
@@ -9,7 +10,6 @@ import type {
   ResourceKind,
 } from '../kube/objects/objects.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Capabilities, Traffic, Verification } from '../rollout/model/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';
 

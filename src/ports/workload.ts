@@ -1,3 +1,4 @@
+import type { Finding } from '../findings/finding.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import type {
   KubeObject,
@@ -10,7 +11,6 @@ import type {
 } from '../kube/objects/objects.ts';
 import type { Peak } from '../rollout/model/outcome.ts';
 import type { CopiedResource, Plan, Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { ArmStatus, Progress, WorkloadStage } from '../rollout/model/rollout.ts';
 import type { CopiedKind, ImageChange, Manifest } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';

@@ -1,9 +1,9 @@
+import type { Finding } from '../findings/finding.ts';
 import type { ObjectCache } from '../kube/objects/objects.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Entry } from '../rollout/model/journal.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Ms } from '../util/units.ts';
 
 export interface Waiting {

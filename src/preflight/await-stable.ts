@@ -1,10 +1,10 @@
+import type { Finding } from '../findings/finding.ts';
 import type { ObjectCache } from '../kube/objects/objects.ts';
 import { readAll } from '../kube/objects/read.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { Entry } from '../rollout/model/journal.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Ms } from '../util/units.ts';
 
 interface Asking {

@@ -1,11 +1,11 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { groupOf, listRef, type ObjectCache, type ObjectRef, objectRef, refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { RouteChoice, Spec } from '../rollout/model/spec.ts';
 import type { Routing } from '../rollout/reconciler/context.ts';
 import { nearest, someOf } from '../util/nearest.ts';

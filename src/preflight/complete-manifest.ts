@@ -1,9 +1,9 @@
 import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { ObjectCache, Request } from '../kube/objects/objects.ts';
 import { refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { fieldsOf } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
 

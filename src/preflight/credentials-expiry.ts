@@ -1,9 +1,9 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import { shortestDuration } from '../rollout/machine/make-plan.ts';
 import type { Plan } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { formatDuration } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 

@@ -1,4 +1,5 @@
 import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { changedPaths } from '../kube/objects/changed-paths.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import { addAt } from '../kube/objects/json-patch.ts';
@@ -9,7 +10,6 @@ import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Plan } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { WorkloadStage } from '../rollout/model/rollout.ts';
 import { weightOnly } from '../rollout/model/traffic.ts';
 import { claimRequest, withoutMarkTests } from '../rollout/reconciler/fencing.ts';

@@ -1,4 +1,5 @@
 import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import {
   groupOf,
   type KubeObject,
@@ -13,7 +14,6 @@ import {
 import { namesService } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Routing } from '../rollout/reconciler/context.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { type NamedService, refusedIn } from './refused-routes.ts';

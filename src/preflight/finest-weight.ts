@@ -1,11 +1,11 @@
 import { isAllowed } from '../findings/allow.ts';
+import type { Finding } from '../findings/finding.ts';
 import { type ObjectCache, type ObjectRef, refKey } from '../kube/objects/objects.ts';
 import { mergeCaches } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Coarser, TrafficRouter } from '../ports/traffic-router.ts';
 import { writableWeight } from '../rollout/machine/make-plan.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Capabilities } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';

@@ -1,4 +1,5 @@
 import { allowing } from '../findings/allow.ts';
+import type { Finding } from '../findings/finding.ts';
 import { MANAGED_BY, MANAGER } from '../kube/objects/managed.ts';
 import { DEPLOYMENT, type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../kube/objects/objects.ts';
 import { mergeCaches, readAll } from '../kube/objects/read.ts';
@@ -8,7 +9,6 @@ import type { ClusterRule, Situation } from '../ports/rule.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import { fittingWeights, tooCoarse } from '../rollout/model/pod-share.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { countOf, fieldsOf, textOf } from '../util/shape.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';

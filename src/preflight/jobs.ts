@@ -1,9 +1,9 @@
 import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { checkJobCreation } from '../kube/objects/check-job.ts';
 import { DEPLOYMENT, objectIn, objectRef, POD, type Request, SERVICE } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { JobCheck, PlannedWorkflow } from '../rollout/model/checks.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { jobValues } from '../rollout/reconciler/jobs.ts';
 import { type Fields, fieldsOf } from '../util/shape.ts';

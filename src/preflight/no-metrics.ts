@@ -1,4 +1,4 @@
-import type { Finding } from '../rollout/model/reason.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 
 /** Said in every plan and rollout that nothing but readiness judges. */

@@ -1,9 +1,9 @@
+import type { Finding } from '../findings/finding.ts';
 import { writtenTemplate } from '../kube/objects/manifest.ts';
 import { CONFIG_MAP, objectRef, SERVICE } from '../kube/objects/objects.ts';
 import { referencesOf } from '../kube/objects/references.ts';
 import { writtenPaths } from '../kube/objects/written-paths.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
 
 const TYPES = { ConfigMap: CONFIG_MAP, Service: SERVICE } as const;

@@ -1,4 +1,5 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import { isListRef, type ObjectCache, type ObjectRef, objectIn, refKey } from '../kube/objects/objects.ts';
 import { routeOwners, standingTime } from '../kube/objects/owner.ts';
@@ -6,7 +7,6 @@ import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload } from '../ports/workload.ts';
 import { makePlan, type Planned } from '../rollout/machine/make-plan.ts';
 import type { Plan, Run, Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { refsOf } from '../rollout/reconciler/observe.ts';
 import { DRY_TOKEN } from './dry-run.ts';

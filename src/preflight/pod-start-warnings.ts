@@ -1,6 +1,6 @@
+import type { Finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import { writtenTemplate } from '../kube/objects/manifest.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Manifest } from '../rollout/model/spec.ts';
 import { type Fields, fieldsOf, listOf } from '../util/shape.ts';
 

@@ -1,6 +1,7 @@
 import type { FirstReady } from '../commands/first-release/create.ts';
 import { allowing, unusedAllowances } from '../findings/allow.ts';
 import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { copyPermissions } from '../kube/objects/copied-kinds.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
@@ -15,7 +16,6 @@ import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { Plan, Run, Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies, Routing } from '../rollout/reconciler/context.ts';
 import { madeRefs, occupiedNames } from '../rollout/reconciler/router-objects.ts';

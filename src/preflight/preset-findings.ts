@@ -1,6 +1,6 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 
 export interface ResolvedPresets {

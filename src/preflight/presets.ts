@@ -1,8 +1,8 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { AskedMetric, MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 import { type Browse, ownCounters } from './app-counters.ts';
 import { asOtherLabels, byOtherLabels } from './pod-labels.ts';

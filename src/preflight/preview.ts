@@ -1,9 +1,9 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { type ObjectCache, objectIn, type Permission } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { cohortText, PLAIN_ADDRESS } from '../rollout/model/cohort-text.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
 import { mirrorFor } from './mirror.ts';

@@ -1,10 +1,10 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { copiedKindOf, copyPermissions } from '../kube/objects/copied-kinds.ts';
 import { groupOf, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
 import { grantYaml, mergePermissions } from '../kube/objects/rbac.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Chosen } from './find-route.ts';
 import { previewPermissions } from './preview.ts';

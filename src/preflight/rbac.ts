@@ -1,8 +1,8 @@
 import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { DEPLOYMENT, groupOf, type Permission } from '../kube/objects/objects.ts';
 import { grantYaml, mergePermissions } from '../kube/objects/rbac.ts';
 import type { AccessQuestion, Cluster } from '../ports/cluster.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { nearest } from '../util/nearest.ts';
 import { actorOf, NOBODY } from './self-subject-review.ts';
 import { missingNamespace } from './validate-namespace.ts';

@@ -1,10 +1,10 @@
 import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { groupOf, type KubeObject, listRef, type ObjectRef, refText } from '../kube/objects/objects.ts';
 import { namesService } from '../kube/objects/service-host.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 
 /** Objects whose name and namespace lead to the pods. */
 export interface NamedService extends Pick<Target, 'subsets'> {

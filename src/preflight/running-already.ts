@@ -1,6 +1,6 @@
+import type { Finding } from '../findings/finding.ts';
 import { repositoryOf } from '../kube/objects/image-name.ts';
 import { DEPLOYMENT, listRef } from '../kube/objects/objects.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { fieldsOf, listOf, textOf } from '../util/shape.ts';
 import type { TemplateInput } from './validate-template.ts';
 

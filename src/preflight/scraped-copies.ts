@@ -1,4 +1,5 @@
 import { problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { COPIED, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import {
@@ -15,7 +16,6 @@ import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { CopiedResource, Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { fieldsOf } from '../util/shape.ts';
 import { DRY_TOKEN } from './dry-run.ts';

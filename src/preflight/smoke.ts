@@ -1,4 +1,5 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import { CHECK_JOB_PERMISSION } from '../kube/objects/check-job.ts';
 import {
@@ -14,7 +15,6 @@ import type { Cluster } from '../ports/cluster.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { SmokeCheck } from '../rollout/model/checks.ts';
 import type { Plan, PlannedCheck, Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { askPods } from '../rollout/reconciler/smoke.ts';
 import { systemClock } from '../util/clock.ts';

@@ -1,5 +1,5 @@
+import type { Finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { MeasuredSpec, MetricSpec, StableCheck } from '../rollout/model/spec.ts';
 import { whereOf } from './preset-findings.ts';

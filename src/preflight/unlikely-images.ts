@@ -1,7 +1,7 @@
+import type { Finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import { writtenTemplate } from '../kube/objects/manifest.ts';
 import { unlikelyImage } from '../kube/objects/unlikely-image.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { fieldsOf, listOf, textOf } from '../util/shape.ts';
 

@@ -1,7 +1,7 @@
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { listRef, NAMESPACE, type ObjectCache, objectRef } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { suggestion } from '../util/nearest.ts';
 
 /** Said of a namespace that is not there, with those that are, where they may be listed; null: it is there, or nobody may tell. */

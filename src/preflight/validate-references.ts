@@ -1,9 +1,9 @@
 import { distance } from 'fastest-levenshtein';
 import { errorFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { CONFIG_MAP, type KubeObject, listRef, objectRef, SECRET } from '../kube/objects/objects.ts';
 import { type Reference, referencesOf } from '../kube/objects/references.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
 import { fieldsOf, listOf } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';

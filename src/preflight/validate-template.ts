@@ -1,6 +1,6 @@
+import type { Finding } from '../findings/finding.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Json } from '../util/units.ts';
 import { checkOthers } from './other-resources.ts';

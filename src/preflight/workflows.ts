@@ -1,7 +1,7 @@
 import { errorFinding, hasErrors } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
 import { INPUT_NAMES, type PlannedWorkflow, type WorkflowCheck, type WorkflowFile } from '../rollout/model/checks.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { nearest, someOf } from '../util/nearest.ts';
 import type { Preflight } from './preflight.ts';

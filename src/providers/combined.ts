@@ -1,6 +1,6 @@
+import type { Finding } from '../findings/finding.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MetricsProvider, SourceCheck } from '../ports/metrics-provider.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 import type { Surveyed } from './scrape/check.ts';

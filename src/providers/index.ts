@@ -1,7 +1,7 @@
+import type { Finding } from '../findings/finding.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import { serviceProxyPermission } from '../kube/objects/rbac.ts';
 import type { PrometheusSpec, SourcesSpec } from '../rollout/model/providers-spec.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { LIST_BINDINGS } from './vendors/target-groups.ts';
 
 export { createSources } from './select.ts';

@@ -1,7 +1,7 @@
 import { markdownTable } from 'markdown-table';
 import { adviceOf } from '../findings/advice-by-reason.ts';
+import type { Finding } from '../findings/finding.ts';
 import type { Issue, Outcome } from '../rollout/model/outcome.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
 import { code, prose, say, toMarkdown } from './inline.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../findings/finding.ts';
 import { conditionOf } from '../kube/objects/conditions.ts';
 import { addAt } from '../kube/objects/json-patch.ts';
 import {
@@ -10,7 +11,6 @@ import {
 } from '../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
 import { routeFinding, splitsConnections } from './base/findings.ts';

@@ -1,7 +1,7 @@
+import type { Finding } from '../findings/finding.ts';
 import { conditionOf } from '../kube/objects/conditions.ts';
 import { type KubeObject, refText } from '../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import type { Verification } from '../rollout/model/traffic.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';

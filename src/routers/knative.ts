@@ -1,3 +1,4 @@
+import type { Finding } from '../findings/finding.ts';
 import { isTrue } from '../kube/objects/conditions.ts';
 import { type FencingToken, type Guard, markOn, markPath } from '../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../kube/objects/json-patch.ts';
@@ -24,7 +25,6 @@ import {
 } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { type Verification, weightOnly } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import { canonical, fieldsOf, listOf, textOf } from '../util/shape.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../findings/finding.ts';
 import { type FencingToken, markPath } from '../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../kube/objects/json-patch.ts';
 import {
@@ -19,7 +20,6 @@ import { isUntouched } from '../kube/objects/pair.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import { podShare, podsFor } from '../rollout/model/pod-share.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { type Traffic, type Verification, weightOnly } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import { countOf, fieldsOf, listOf, textOf } from '../util/shape.ts';

@@ -1,5 +1,5 @@
+import type { Finding } from '../findings/finding.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import type { Finding } from '../rollout/model/reason.ts';
 import { canonical, type Fields, fieldsOf, textOf } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
 import { routeFinding } from './base/findings.ts';

@@ -3,12 +3,12 @@ import type { Hit } from '../../sandbox/stores/counting.ts';
 import { answerOf, bindingOf, type Call, type Reply, type Trouble } from '../../sandbox/stores/index.ts';
 import { AWS_KEYS, storeInputs, usageOf } from '../../sandbox/stores/usages.ts';
 import { type ConfigRead, readSpec } from '../../src/config/read.ts';
+import type { Finding } from '../../src/findings/finding.ts';
 import { listRef, POD } from '../../src/kube/objects/objects.ts';
 import type { Http, HttpOptions } from '../../src/ports/http.ts';
 import { createAuthenticators } from '../../src/providers/auth/index.ts';
 import { createSources, type SourcesOptions } from '../../src/providers/select.ts';
 import { VENDORS } from '../../src/providers/vendors/index.ts';
-import type { Finding } from '../../src/rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Finding } from '../../src/findings/finding.ts';
 import { whenScraped } from '../../src/preflight/await-scrapes.ts';
-import type { Finding } from '../../src/rollout/model/reason.ts';
 
 const missing = (passes?: 'soon' | 'perhaps'): Finding => ({
   severity: 'error',

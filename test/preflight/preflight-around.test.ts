@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import type { Finding } from '../../src/findings/finding.ts';
 import { type KubeObject, listRef, objectIn, objectRef, POD, refKey } from '../../src/kube/objects/objects.ts';
 import type { ClusterRule } from '../../src/ports/rule.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import { preflight } from '../../src/preflight/preflight.ts';
-import type { Finding } from '../../src/rollout/model/reason.ts';
 import { type FakeCluster, fakeCluster, type Interference } from '../fakes/cluster.ts';
 import { aRoute, aService } from '../rollout/reconciler/adapters.ts';
 import { anInput, healthy } from './input.ts';

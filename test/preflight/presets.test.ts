@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import type { Finding } from '../../src/findings/finding.ts';
 import { objectRef } from '../../src/kube/objects/objects.ts';
 import type { Preset } from '../../src/ports/preset.ts';
 import { type Probe, resolvePresets, whyNotSeparate } from '../../src/preflight/presets.ts';
 import { PRESETS } from '../../src/providers/presets/index.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
-import type { Finding } from '../../src/rollout/model/reason.ts';
 import type { CountedSpec, MetricSpec, PresetSpec } from '../../src/rollout/model/spec.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 

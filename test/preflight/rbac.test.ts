@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import type { Finding } from '../../src/findings/finding.ts';
 import { NAMESPACE, type Permission } from '../../src/kube/objects/objects.ts';
 import type { AccessQuestion, Cluster } from '../../src/ports/cluster.ts';
 import { checkRbac } from '../../src/preflight/rbac.ts';
-import type { Finding } from '../../src/rollout/model/reason.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 
 const PERMISSIONS: readonly Permission[] = [

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import type { Finding } from '../../src/findings/finding.ts';
 import { predictingRollback } from '../../src/findings/rollback-risk.ts';
 import { toMarkdown } from '../../src/report/inline.ts';
 import { plannedLine } from '../../src/report/plan-headline.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
-import type { Finding } from '../../src/rollout/model/reason.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 
 const warning = (code: Finding['code']): Finding => ({

@@ -1,3 +1,4 @@
+import type { Finding } from '../../src/findings/finding.ts';
 import {
   groupOf,
   type KubeObject,
@@ -10,7 +11,6 @@ import { mergeCaches } from '../../src/kube/objects/read.ts';
 import type { ClusterRule } from '../../src/ports/rule.ts';
 import { pathsIn } from '../../src/preflight/path-kinds.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
-import type { Finding } from '../../src/rollout/model/reason.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 import { routers } from '../../src/routers/index.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';

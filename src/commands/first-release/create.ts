@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import { isWrittenByUs } from '../../kube/objects/field-managers.ts';
 import {
   type KubeObject,
@@ -17,7 +18,7 @@ import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
 import type { FirstRelease, Subject } from '../../rollout/model/outcome.ts';
-import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { rejection } from '../../rollout/model/rejection.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 import type { Dependencies } from '../../rollout/reconciler/context.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { addAt, jsonPatch, valueAt } from '../../kube/objects/json-patch.ts';
 import { type KubeObject, type Request, refText } from '../../kube/objects/objects.ts';
@@ -5,7 +6,7 @@ import type { ControllerSnapshot } from '../../ports/external-controller.ts';
 import { type ControllerStatus, UNNOTICED } from '../../rollout/model/external.ts';
 import { REVISION, type Revision } from '../../rollout/model/external-note.ts';
 import type { ContainerImage } from '../../rollout/model/plan.ts';
-import type { Finding, Reason, ReasonCode } from '../../rollout/model/reason.ts';
+import type { Reason, ReasonCode } from '../../rollout/model/reason.ts';
 import { countOf, textOf } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { deploymentOf, plain, texts } from '../../workloads/deployment/read/shape.ts';

@@ -1,5 +1,5 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { Selector } from '../../promql/selectors.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { wrongMatcher } from '../../rules/metrics/wrong-matcher.ts';
 import { nearest } from '../../util/nearest.ts';

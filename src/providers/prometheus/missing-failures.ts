@@ -1,9 +1,9 @@
 import { parser } from '@prometheus-io/lezer-promql';
+import type { Finding } from '../../findings/finding.ts';
 import { type Selector as Readable, readSelector } from '../../promql/scrape-selector.ts';
 import { type Selector, selectorsIn } from '../../promql/selectors.ts';
 import { FIXED } from '../../promql/status-matchers.ts';
 import { withoutFailures } from '../../promql/zero-fill.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { emptyFailures, isError, joined, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
 import { codeOf } from '../../rules/metrics/shown.ts';

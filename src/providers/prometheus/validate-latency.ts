@@ -1,5 +1,5 @@
+import type { Finding } from '../../findings/finding.ts';
 import { rangeOf, type Selector, selectorsIn } from '../../promql/selectors.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { type Checked, explain, failed, type Missing, notFound, RAW_RANGE, whereOf } from './findings.ts';
 import type { Ask, LabelledSeries } from './response.ts';

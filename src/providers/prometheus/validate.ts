@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { SourceCheck } from '../../ports/metrics-provider.ts';
 import { rangeOf, scalarsIn, selectorsIn, shortestRange } from '../../promql/selectors.ts';
 import { withoutFailures } from '../../promql/zero-fill.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { recordedRatesIn } from '../../rules/metrics/gauges.ts';
 import { nothingLeftOut, successesLeftIn } from '../../rules/metrics/ineffective-matcher.ts';

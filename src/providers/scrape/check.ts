@@ -1,7 +1,7 @@
 import { closest } from 'fastest-levenshtein';
+import type { Finding } from '../../findings/finding.ts';
 import type { Selector } from '../../promql/scrape-selector.ts';
 import { selectorsIn } from '../../promql/selectors.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { emptyFailures, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
 import { gaugesIn } from '../../rules/metrics/gauges.ts';
 import { catalogueOf } from './catalogue.ts';

@@ -1,9 +1,9 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
 import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import { createBudget } from './budget.ts';

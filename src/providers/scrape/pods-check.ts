@@ -1,4 +1,4 @@
-import type { Finding } from '../../rollout/model/reason.ts';
+import type { Finding } from '../../findings/finding.ts';
 import type { Ms } from '../../util/units.ts';
 import { PODS_PER_ROUND, type Round } from './rounds.ts';
 

@@ -1,4 +1,4 @@
-import type { Finding } from '../../rollout/model/reason.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Polled, Sides, Span } from './poll.ts';

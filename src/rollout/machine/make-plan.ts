@@ -2,6 +2,7 @@ import { partsOf } from '../../analysis/calibration.ts';
 import { bucketSlack } from '../../analysis/providers/planned-buckets.ts';
 import { heldAtLeast } from '../../analysis/query-windows.ts';
 import { MIN_FAILURES, ODDS } from '../../analysis/verdict.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type {
@@ -15,7 +16,6 @@ import type {
   Timings,
 } from '../model/plan.ts';
 import { expressibleSteps, POD_WEIGHTS } from '../model/pod-share.ts';
-import type { Finding } from '../model/reason.ts';
 import type { AnalysisSpec, MetricSpec, Spec, Step } from '../model/spec.ts';
 import type { Capabilities } from '../model/traffic.ts';
 

@@ -1,9 +1,10 @@
 import type { Forecast } from '../../analysis/forecast.ts';
+import type { Finding } from '../../findings/finding.ts';
 import type { Issue } from '../../findings/issue.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Plan } from './plan.ts';
 import type { PodDiagnostics } from './pod-diagnostics.ts';
-import type { Finding, Reason } from './reason.ts';
+import type { Reason } from './reason.ts';
 import type { Rollout } from './rollout.ts';
 
 export type Status =

@@ -1,5 +1,6 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { Issue, Outcome, Subject } from './outcome.ts';
-import type { Finding, ReasonCode } from './reason.ts';
+import type { ReasonCode } from './reason.ts';
 
 /** Nothing was touched, and why in one sentence. */
 export const rejection = (code: ReasonCode, text: string, subject: Subject | null = null): Outcome => ({

@@ -1,11 +1,11 @@
 import { errorFinding } from '../../findings/cluster-errors.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { type Guard, markField } from '../../kube/objects/fencing-tokens.ts';
 import { isHeld, isMade, MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import { type ObjectCache, type ObjectRef, objectIn, type Request, refText } from '../../kube/objects/objects.ts';
 import { fieldsOf, isFields } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
-import type { Finding } from '../model/reason.ts';
 
 type Makes = Pick<Target, 'made'>;
 

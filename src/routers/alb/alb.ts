@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import { addAt, type Operation, removeAt } from '../../kube/objects/json-patch.ts';
 import {
   type KubeObject,
@@ -10,7 +11,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isClaimed } from '../base/findings.ts';

@@ -1,5 +1,5 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
 import { decodedFrom } from '../base/weighted/annotation.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import {
   type KubeObject,
   type ObjectRef,
@@ -9,7 +10,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
 import { routeFinding } from '../base/findings.ts';

@@ -1,7 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { guardOf, MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, refText } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { someOf } from '../../util/nearest.ts';
 
 interface Found {

@@ -1,5 +1,5 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { ObjectRef } from '../../kube/objects/objects.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { routeFinding } from './findings.ts';
 
 /** `what` chooses a pod for each user, and the weights choose the Service before that. */

@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { conditionOf } from '../../kube/objects/conditions.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
 import { cohortService } from '../../rollout/model/cohort.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';

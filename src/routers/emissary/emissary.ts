@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
 import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { canonical, countOf, type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
 import { routeFinding } from '../base/findings.ts';

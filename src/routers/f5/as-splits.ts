@@ -1,4 +1,4 @@
-import type { Finding } from '../../rollout/model/reason.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
 import type { Route, Rule } from '../base/weighted/dialect.ts';

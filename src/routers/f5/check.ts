@@ -1,5 +1,5 @@
+import type { Finding } from '../../findings/finding.ts';
 import { refText } from '../../kube/objects/objects.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { someOf } from '../../util/nearest.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';

@@ -1,6 +1,6 @@
+import type { Finding } from '../../findings/finding.ts';
 import { conditionOf } from '../../kube/objects/conditions.ts';
 import { refText } from '../../kube/objects/objects.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding, splitsConnections } from '../base/findings.ts';
 import { complaint } from '../base/status.ts';

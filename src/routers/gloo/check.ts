@@ -1,5 +1,5 @@
+import type { Finding } from '../../findings/finding.ts';
 import { refText } from '../../kube/objects/objects.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';

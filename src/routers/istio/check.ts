@@ -1,4 +1,4 @@
-import type { Finding } from '../../rollout/model/reason.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { someOf } from '../../util/nearest.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';

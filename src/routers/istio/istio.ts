@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import {
   DEPLOYMENT,
   type KubeObject,
@@ -8,7 +9,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
 import { withMirror } from '../base/mirror/router.ts';
 import { withPreviewRules } from '../base/preview/within.ts';

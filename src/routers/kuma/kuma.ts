@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { addAt } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { canonical, countOf, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { routeFinding, splitsConnections } from '../base/findings.ts';

@@ -1,6 +1,6 @@
+import type { Finding } from '../../findings/finding.ts';
 import { annotationsOf, classOf, isCanary, isOn, PREFIX } from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { routeFinding } from '../base/findings.ts';
 import { cameLater } from '../base/sibling/check.ts';
 import type { Main, Named, SiblingDialect } from '../base/sibling/dialect.ts';

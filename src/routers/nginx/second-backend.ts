@@ -1,6 +1,6 @@
+import type { Finding } from '../../findings/finding.ts';
 import { classOf, isCanary, isOn, nginxValue } from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { canonical } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
 import type { Main, Named } from '../base/sibling/dialect.ts';

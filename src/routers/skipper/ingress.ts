@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { addAt, type Operation, pointerPart, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { RouteKind } from '../../ports/traffic-router.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { countOf, fieldsOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { routeFinding } from '../base/findings.ts';

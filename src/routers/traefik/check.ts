@@ -1,5 +1,5 @@
+import type { Finding } from '../../findings/finding.ts';
 import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
 import { routeFinding, splitsConnections } from '../base/findings.ts';
 import type { Backend, Dialect, Route, Rule } from '../base/weighted/dialect.ts';

@@ -1,9 +1,9 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { FieldPath } from '../../kube/objects/field-managers.ts';
 import { type ObjectCache, type ObjectRef, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { formatDuration } from '../../util/format.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { findKeel, findTriggers, KEEL_ROW, TRIGGERS_ROW } from './image-triggers.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import {
   groupOf,
   type KubeObject,
@@ -7,7 +8,6 @@ import {
   refText,
 } from '../../kube/objects/objects.ts';
 import type { CheckRow, Situation } from '../../ports/rule.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
 

@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { Matcher, Selector } from '../../promql/scrape-selector.ts';
 import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { codeOf, listed, MOST_SHOWN, shown } from './shown.ts';
 
 export type ObjectCache = 'now' | 'past' | 'never' | 'unknown';

@@ -1,6 +1,6 @@
+import type { Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { selectorsIn } from '../../promql/selectors.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 
 /** As in `rate5m`, `sum_irate` and `ratio_rate1h`. */

@@ -1,9 +1,9 @@
+import type { Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { type Matcher, readSelector } from '../../promql/scrape-selector.ts';
 import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
 import { patternInstead } from '../../promql/statuses.ts';
 import type { LabelledSeries } from '../../providers/prometheus/response.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { codeOf, listed, shown } from './shown.ts';
 
 /**

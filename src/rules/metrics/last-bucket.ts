@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { quantileFactor } from '../../promql/selectors.ts';
 import { whereOf } from '../../providers/prometheus/findings.ts';
 import type { LabelledSeries } from '../../providers/prometheus/response.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 
 /**

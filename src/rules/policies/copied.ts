@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { COPIED, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../../kube/objects/objects.ts';
 import type { CheckRow, ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { CopiedKind } from '../../rollout/model/spec.ts';
 import {
   type Covered,

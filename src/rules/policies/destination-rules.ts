@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { hasService, subsetsLeft } from '../../workloads/deployment/canary/destination-rules.ts';

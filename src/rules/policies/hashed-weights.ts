@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { groupOf, type KubeObject, type ObjectCache, type ObjectRef, objectIn } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
 import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import {
   type KubeObject,
   type ListRef,
@@ -8,7 +9,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
 import { texts } from '../../workloads/deployment/read/shape.ts';

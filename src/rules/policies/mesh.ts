@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, isFields } from '../../util/shape.ts';
 import { selectedLabels } from '../../workloads/deployment/canary/attached-policies.ts';
 import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';

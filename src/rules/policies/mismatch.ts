@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import { copiedKindOf } from '../../kube/objects/copied-kinds.ts';
 import {
   type KubeObject,
@@ -10,7 +11,6 @@ import {
 import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { COPIED_KINDS } from '../../rollout/model/spec.ts';
 import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
 import { type Covered, copyRef, isCounterpart } from '../../workloads/deployment/canary/copied-policies.ts';

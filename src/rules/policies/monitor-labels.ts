@@ -1,10 +1,10 @@
+import type { Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import type { AskedMetric } from '../../rollout/model/spec.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { coverageIn } from '../../workloads/deployment/canary/copied-policies.ts';

@@ -1,4 +1,6 @@
 // A preview is a second way to the app, which anybody can take who sends a header: what guards the first has to guard it too.
+
+import type { Finding } from '../../findings/finding.ts';
 import {
   groupOf,
   type KubeObject,
@@ -14,7 +16,6 @@ import {
 import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
 import { previewCopyRef } from '../../workloads/deployment/canary/copies.ts';
 import { asCanary } from '../../workloads/deployment/preview/pod.ts';

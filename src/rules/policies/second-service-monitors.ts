@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { SCRAPE, type Scraped, scrapedBeside } from '../../workloads/deployment/canary/scraped.ts';
 import { isTaken, monitorsLacking, scrapedCopyRef } from '../../workloads/deployment/canary/scraped-copies.ts';

@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { COPIED, copiedKindOf } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { targetServices } from '../../workloads/deployment/canary/attached-policies.ts';
 import { findUpstreams, UPSTREAM_ROW, upstreamReads } from './gloo-upstreams.ts';
 import { findHashed, HASHED_ROW } from './hashed-weights.ts';

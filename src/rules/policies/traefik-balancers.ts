@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import {
   type KubeObject,
   listIn,
@@ -9,7 +10,6 @@ import {
 import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { refuse } from './mismatch.ts';
 

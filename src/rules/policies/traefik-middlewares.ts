@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import {
   type KubeObject,
   type ListRef,
@@ -9,7 +10,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 
 export const MIDDLEWARE: ResourceKind = {

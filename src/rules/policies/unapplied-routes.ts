@@ -1,9 +1,10 @@
 // Where a mesh does not apply a route to stable's Service as its weights say.
+
+import type { Finding } from '../../findings/finding.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, objectIn, SERVICE } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { selects, serviceSelector } from '../../workloads/deployment/read/selectors.ts';

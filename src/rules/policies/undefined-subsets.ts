@@ -1,9 +1,9 @@
+import type { Finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { listRef, type ObjectCache, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { someOf } from '../../util/nearest.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { hasService } from '../../workloads/deployment/canary/destination-rules.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import { isCanary } from '../../kube/objects/nginx-ingress.ts';
 import {
@@ -13,7 +14,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { podLabels } from '../../workloads/deployment/canary/coverage.ts';

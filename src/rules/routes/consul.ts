@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { type KubeObject, type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef, podsIn } from '../../workloads/deployment/canary/arms.ts';
 import { items, texts } from '../../workloads/deployment/read/shape.ts';

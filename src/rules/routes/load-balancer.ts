@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { AUTONEG } from '../../kube/objects/tracking.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf } from '../../util/shape.ts';
 
 export const LOAD_BALANCER_ROW: CheckRow = {

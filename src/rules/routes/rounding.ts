@@ -1,6 +1,6 @@
+import type { Finding } from '../../findings/finding.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fittingWeights, tooCoarse } from '../../rollout/model/pod-share.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 
 const findings = ({ spec, plan }: Situation): readonly Finding[] => {
   const first = spec.steps[0];

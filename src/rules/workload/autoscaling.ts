@@ -1,6 +1,6 @@
+import type { Finding } from '../../findings/finding.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
 

@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import { classOf, isCanary } from '../../kube/objects/nginx-ingress.ts';
 import {
   type KubeObject,
@@ -10,7 +11,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items, plain } from '../../workloads/deployment/read/shape.ts';
 

@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import {
   type KubeObject,
@@ -11,7 +12,6 @@ import {
 import { quantityOf } from '../../kube/objects/quantity.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Plan, Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { formatAmount } from '../../util/format.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';

@@ -1,8 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { listIn, type ObjectCache, refKey, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { canaryLabels } from '../../workloads/deployment/canary/copy.ts';

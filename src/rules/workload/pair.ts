@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import {
   DEPLOYMENT,
   type KubeObject,
@@ -11,7 +12,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
 import { selects } from '../../workloads/deployment/read/selectors.ts';
 import { deploymentOf } from '../../workloads/deployment/read/shape.ts';

@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { listIn, listRef, type ObjectCache, POD, REPLICA_SET, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { newPodSpec } from '../../workloads/deployment/capacity.ts';

@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, isFields } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef, serviceRef } from '../../workloads/deployment/canary/arms.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';

@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { changedPaths } from '../../kube/objects/changed-paths.ts';
 import { type KubeObject, type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
 import { currentReplicaSet, deploymentIn, podsIn, replicaSetsIn } from '../../workloads/deployment/canary/arms.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';

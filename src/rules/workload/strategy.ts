@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { formatDuration } from '../../util/format.ts';
 import { countOf, fieldsOf } from '../../util/shape.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';

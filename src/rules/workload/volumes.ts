@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import {
   type ListRef,
   listIn,
@@ -8,7 +9,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { items, plain } from '../../workloads/deployment/read/shape.ts';

@@ -1,7 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Workload } from '../../ports/workload.ts';
-import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { suggestion } from '../../util/nearest.ts';
 import { canonical, fieldsOf } from '../../util/shape.ts';
 import { type Discovery, discoveryOf, isOfRollout, podsOf } from './read/discovery.ts';

@@ -1,7 +1,8 @@
+import type { Finding } from '../../findings/finding.ts';
 import { type ObjectCache, type ObjectRef, objectIn, objectRef } from '../../kube/objects/objects.ts';
 import { KNATIVE_SERVICE, OTHER_WORKLOADS, onlyDeployments } from '../../kube/objects/other-workloads.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
-import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { suggestion } from '../../util/nearest.ts';
 import type { Discovery } from './read/discovery.ts';
 import type { Deployment } from './read/shape.ts';

@@ -1,10 +1,10 @@
+import type { Finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { copiesFor, namesTaken } from './canary/copies.ts';
 import { findService } from './find-service.ts';
 import { missingDeployment, ownerFindings } from './ownership.ts';

@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { isOfOriginal, untracked } from '../../kube/objects/tracking.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { canaryDeploymentSelector, canaryServiceSelector } from './canary/copy.ts';
 import { type Discovery, isLeaving, podsOf } from './read/discovery.ts';
 import { CANARY_LABEL, canaryServiceName, findRelabel, type LabelRules, type Relabelling } from './read/labels.ts';

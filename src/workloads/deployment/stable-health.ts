@@ -1,4 +1,4 @@
-import type { Finding } from '../../rollout/model/reason.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { fieldsOf } from '../../util/shape.ts';
 import { type Discovery, podsOf } from './read/discovery.ts';
 import { areStarting, worstPod } from './read/pod-problem.ts';

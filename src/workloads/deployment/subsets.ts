@@ -1,7 +1,7 @@
+import type { Finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { Subsets } from '../../rollout/model/plan.ts';
-import type { Finding } from '../../rollout/model/reason.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { carries, hasService } from './canary/destination-rules.ts';
 import { othersBehind, sharedServiceFindings } from './find-service.ts';

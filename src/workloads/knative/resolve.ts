@@ -1,3 +1,4 @@
+import type { Finding } from '../../findings/finding.ts';
 import { isTrue } from '../../kube/objects/conditions.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { conditionNow, KNATIVE, latestCreated, latestReady, REVISION, templateOf } from '../../kube/objects/knative.ts';
@@ -11,7 +12,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
-import type { Finding, ReasonCode } from '../../rollout/model/reason.ts';
+import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { containersOf, items, texts, toJson } from '../deployment/read/shape.ts';
 import { chooseImages } from '../deployment/version/images.ts';

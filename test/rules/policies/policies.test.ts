@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { allowing } from '../../../src/findings/allow.ts';
+import type { Finding } from '../../../src/findings/finding.ts';
 import {
   type KubeObject,
   type ObjectCache,
@@ -8,7 +9,6 @@ import {
   refKey,
 } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
-import type { Finding } from '../../../src/rollout/model/reason.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../src/rollout/model/spec.ts';
 import { calicoSelector } from '../../../src/rules/policies/calico-selector.ts';
 import { disruptionBudgets, monitors, networkPolicies } from '../../../src/rules/policies/copied.ts';

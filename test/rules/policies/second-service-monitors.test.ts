@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Finding } from '../../../src/findings/finding.ts';
 import { type KubeObject, objectRef, SERVICE } from '../../../src/kube/objects/objects.ts';
-import type { Finding } from '../../../src/rollout/model/reason.ts';
 import { monitors } from '../../../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { aSpec } from '../../fakes/spec.ts';

@@ -1,8 +1,8 @@
+import type { Finding } from '../../../findings/finding.ts';
 import type { Operation } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { ok } from '../../../util/units.ts';
 import { joined, markTest, unchanged } from '../preview/joined.ts';

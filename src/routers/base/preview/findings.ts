@@ -1,6 +1,6 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { type ObjectRef, refText } from '../../../kube/objects/objects.ts';
 import { cohortText } from '../../../rollout/model/cohort-text.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import type { Cohort } from '../../../rollout/model/traffic.ts';
 
 /** `why` is a clause about the route. */

@@ -1,3 +1,4 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { type FencingToken, fitName, type Guard, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import { addAt, annotationPath, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
 import { isMade, MANAGED_BY, MANAGER, type Made, makeRequest, unmakeRequest } from '../../../kube/objects/managed.ts';
@@ -16,7 +17,6 @@ import { copiedAnnotations } from '../../../kube/objects/tracking.ts';
 import type { RouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
 import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import { isClaimed } from '../findings.ts';

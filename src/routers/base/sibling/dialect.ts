@@ -1,9 +1,9 @@
+import type { Finding } from '../../../findings/finding.ts';
 import type { Made } from '../../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../../kube/objects/service-host.ts';
 import type { RouteKind } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import type { BasisPoints, Json, Result } from '../../../util/units.ts';
 
 /** A target whose Services are known. */

@@ -1,6 +1,6 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { type ObjectCache, refText } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import { someOf } from '../../../util/nearest.ts';
 import type { Json } from '../../../util/units.ts';
 import { isClaimed, isShared, leadsElsewhere, objectFindings, routeFinding } from '../findings.ts';

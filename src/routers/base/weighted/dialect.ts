@@ -1,8 +1,8 @@
+import type { Finding } from '../../../findings/finding.ts';
 import type { Operation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
 import type { RouteKind } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import type { Verification } from '../../../rollout/model/traffic.ts';
 import type { Fields } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../../../findings/finding.ts';
 import {
   groupOf,
   type ObjectCache,
@@ -10,7 +11,6 @@ import {
 } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import { type Capabilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';

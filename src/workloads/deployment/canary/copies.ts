@@ -1,3 +1,4 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { COPIED } from '../../../kube/objects/copied-kinds.ts';
 import { fitName } from '../../../kube/objects/fencing-tokens.ts';
 import {
@@ -12,7 +13,6 @@ import {
 import { copiedAnnotations, copiedLabels } from '../../../kube/objects/tracking.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
 import { type Fields, fieldsOf, listOf } from '../../../util/shape.ts';
 import { asCanary } from '../preview/pod.ts';

@@ -1,8 +1,9 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { changedPaths } from '../../../kube/objects/changed-paths.ts';
 import { guardOf, MARK_PREFIX } from '../../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../../kube/objects/image-name.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
-import type { Finding, ReasonCode } from '../../../rollout/model/reason.ts';
+import type { ReasonCode } from '../../../rollout/model/reason.ts';
 import { nearest } from '../../../util/nearest.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 import type { Discovery } from '../read/discovery.ts';

@@ -1,8 +1,8 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { fitName } from '../../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import type { Pair } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import { type Discovery, isLeaving, isOfRollout, podsOf } from '../read/discovery.ts';
 import { canaryServiceName, LABEL_LIMIT } from '../read/labels.ts';
 import { matches, selects } from '../read/selectors.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { fitName, type Guard } from '../../../kube/objects/fencing-tokens.ts';
 import { isHeld } from '../../../kube/objects/managed.ts';
 import {
@@ -11,7 +12,6 @@ import {
 } from '../../../kube/objects/objects.ts';
 import { previewObjects } from '../../../kube/objects/preview-objects.ts';
 import type { PreviewPod, Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { deploymentIn, serviceRef } from '../canary/arms.ts';

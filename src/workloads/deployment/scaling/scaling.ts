@@ -1,8 +1,8 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, objectRef, SCALED_OBJECT } from '../../../kube/objects/objects.ts';
 import { copiedAnnotations, copiedLabels } from '../../../kube/objects/tracking.ts';
 import { MIN_REPLICAS } from '../../../rollout/machine/sizing.ts';
 import type { Autoscaler, CopiedResource, Target } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import { countOf, fieldsOf, textOf } from '../../../util/shape.ts';
 import { type Discovery, isOfRollout } from '../read/discovery.ts';
 import { type Deployment, plain, toJson, without } from '../read/shape.ts';

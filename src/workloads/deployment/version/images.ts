@@ -1,6 +1,6 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { repositoryOf } from '../../../kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import type { ImageChange } from '../../../rollout/model/spec.ts';
 import { nearest } from '../../../util/nearest.ts';
 import type { Container, Deployment } from '../read/shape.ts';

@@ -1,5 +1,5 @@
+import type { Finding } from '../../../findings/finding.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import { someOf } from '../../../util/nearest.ts';
 import { type Fields, fieldsOf } from '../../../util/shape.ts';
 import type { Discovery } from '../read/discovery.ts';

@@ -1,3 +1,4 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { addAt, jsonPatch, testOf } from '../../../kube/objects/json-patch.ts';
 import { writtenTemplate } from '../../../kube/objects/manifest.ts';
 import { DEPLOYMENT, type ObjectCache, objectRef, type Request } from '../../../kube/objects/objects.ts';
@@ -5,7 +6,6 @@ import { HOMES } from '../../../kube/objects/pod-fields.ts';
 import { withRestartMarkersOf } from '../../../kube/objects/restarts.ts';
 import { writtenPaths } from '../../../kube/objects/written-paths.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../../../ports/workload.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import type { FilePlace, Manifest } from '../../../rollout/model/spec.ts';
 import { canonical, type Fields, fieldsOf } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';

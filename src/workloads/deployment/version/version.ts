@@ -1,10 +1,10 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { changedPaths } from '../../../kube/objects/changed-paths.ts';
 import { lastReleaseOf } from '../../../kube/objects/last-release.ts';
 import { manifestHash } from '../../../kube/objects/manifest.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { revisionOf } from '../canary/arms.ts';

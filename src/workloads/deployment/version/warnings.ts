@@ -1,6 +1,6 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { isMoving, isSameImage, repositoryOf } from '../../../kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
-import type { Finding } from '../../../rollout/model/reason.ts';
 import { someOf } from '../../../util/nearest.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 import type { Discovery } from '../read/discovery.ts';

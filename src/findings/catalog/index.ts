@@ -1,0 +1,21 @@
+// Every rule, by id. docs/rules.md is generated from it.
+import { CLUSTER_CATALOG } from './cluster.ts';
+import { CONFIG_CATALOG } from './config.ts';
+import { EXTERNAL_CATALOG } from './external.ts';
+import { METRICS_CATALOG } from './metrics.ts';
+import { POLICIES_CATALOG } from './policies.ts';
+import { ROUTES_CATALOG } from './routes.ts';
+import type { Rule } from './rule.ts';
+import { WORKLOAD_CATALOG } from './workload.ts';
+
+export const RULES = {
+  ...CONFIG_CATALOG,
+  ...CLUSTER_CATALOG,
+  ...WORKLOAD_CATALOG,
+  ...ROUTES_CATALOG,
+  ...POLICIES_CATALOG,
+  ...METRICS_CATALOG,
+  ...EXTERNAL_CATALOG,
+} satisfies Record<string, Rule>;
+
+export type RuleId = keyof typeof RULES;

@@ -1,0 +1,35 @@
+import type { ReasonCode } from '../rollout/model/reason.ts';
+import { RULES, type RuleId } from './catalog/index.ts';
+import type { Rule } from './catalog/rule.ts';
+
+/** What a rule found before the first write. An error refuses the rollout; a warning is reported. */
+export interface Finding {
+  readonly rule?: RuleId;
+  readonly severity: 'error' | 'warning';
+  readonly code: ReasonCode;
+  readonly message: string;
+  /** The object or input it is about: `Deployment shop/checkout`, `metrics[1]`. */
+  readonly where: string;
+  /** What to do, or what to paste (a Role, a snippet). */
+  readonly advice: string | null;
+  /** What `allow` names to turn this error into a warning: `NetworkPolicy/deny-all`, `drift`. Absent: it cannot be allowed. */
+  readonly allow?: string;
+  /** A warning by which the rollout is expected to be rolled back, whatever the new version does. */
+  readonly cannotSucceed?: true;
+  /** Time may mend it: `soon` surely, `perhaps` where pods are new. */
+  readonly passes?: 'soon' | 'perhaps';
+  /** Objects that lead to stable's pods past the route: with them nobody can say that the canary has all traffic. */
+  readonly beside?: readonly string[];
+}
+
+/** Severity and reason code are the rule's, unless `more` has others. */
+export const finding = (
+  rule: RuleId,
+  where: string,
+  message: string,
+  advice: string | null = null,
+  more: Partial<Omit<Finding, 'rule' | 'where' | 'message' | 'advice'>> = {},
+): Finding => {
+  const { severity, code }: Rule = RULES[rule];
+  return { rule, severity, code, where, message, advice, ...more };
+};

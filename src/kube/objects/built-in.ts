@@ -1,0 +1,62 @@
+// Built-in kinds with the types of @kubernetes/client-node, so that a misspelt field does not compile. Custom resources, and
+// manifests that the API server has not validated yet, are read with `fieldsOf`.
+import type * as k8s from '@kubernetes/client-node';
+import type { KubeObject } from './objects.ts';
+
+/**
+ * A model of the client as it is on the wire, read-only. The client's deserialiser, which we do not use, makes a `Date` of a
+ * timestamp and renames `from` to `_from` (@kubernetes/client-node 2.0.1, src/gen/models/ObjectSerializer.ts).
+ */
+export type Wire<Model> = Model extends Date
+  ? string
+  : Model extends readonly (infer Item)[]
+    ? readonly Wire<Item>[]
+    : Model extends object
+      ? { readonly [Key in keyof Model as Key extends `_${infer Name}` ? Name : Key]: Wire<Model[Key]> }
+      : Model;
+
+interface Models {
+  readonly ConfigMap: k8s.V1ConfigMap;
+  readonly CronJob: k8s.V1CronJob;
+  readonly DaemonSet: k8s.V1DaemonSet;
+  readonly Deployment: k8s.V1Deployment;
+  readonly EndpointSlice: k8s.V1EndpointSlice;
+  readonly Event: k8s.CoreV1Event;
+  readonly HorizontalPodAutoscaler: k8s.V2HorizontalPodAutoscaler;
+  readonly Ingress: k8s.V1Ingress;
+  readonly IngressClass: k8s.V1IngressClass;
+  readonly Job: k8s.V1Job;
+  readonly Lease: k8s.V1Lease;
+  readonly LimitRange: k8s.V1LimitRange;
+  readonly Namespace: k8s.V1Namespace;
+  readonly NetworkPolicy: k8s.V1NetworkPolicy;
+  readonly Node: k8s.V1Node;
+  readonly PersistentVolume: k8s.V1PersistentVolume;
+  readonly PersistentVolumeClaim: k8s.V1PersistentVolumeClaim;
+  readonly Pod: k8s.V1Pod;
+  readonly PodDisruptionBudget: k8s.V1PodDisruptionBudget;
+  readonly ReplicaSet: k8s.V1ReplicaSet;
+  readonly ResourceQuota: k8s.V1ResourceQuota;
+  readonly Service: k8s.V1Service;
+  readonly ServiceAccount: k8s.V1ServiceAccount;
+  readonly StatefulSet: k8s.V1StatefulSet;
+}
+
+export type BuiltIn<Kind extends keyof Models> = Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'> &
+  Omit<Wire<Models[Kind]>, 'apiVersion' | 'kind' | 'metadata'>;
+
+/** An object that the API server has answered with, and so has validated against the schema of its kind. */
+export const asKind = <Kind extends keyof Models>(_kind: Kind, object: KubeObject): BuiltIn<Kind> =>
+  object as unknown as BuiltIn<Kind>;
+
+export type PodTemplate = Wire<k8s.V1PodTemplateSpec>;
+export type PodSpec = Wire<k8s.V1PodSpec>;
+export type Container = Wire<k8s.V1Container>;
+export type ContainerStatus = Wire<k8s.V1ContainerStatus>;
+export type Probe = Wire<k8s.V1Probe>;
+export type Volume = Wire<k8s.V1Volume>;
+export type ServicePort = Wire<k8s.V1ServicePort>;
+export type Selector = Wire<k8s.V1LabelSelector>;
+export type IngressBackend = Wire<k8s.V1IngressBackend>;
+export type IngressRule = Wire<k8s.V1IngressRule>;
+export type IngressPath = Wire<k8s.V1HTTPIngressPath>;
