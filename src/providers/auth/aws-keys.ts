@@ -7,14 +7,14 @@ const keysBy = (read: (name: string) => string | null): AwsKeys | null => {
 };
 
 /** Only one that the job names: a runner's own default profile is not the job's. */
-const ofProfile = (means: AuthDependencies): AwsKeys | null => {
-  const profile = variable(means, 'AWS_PROFILE');
+const ofProfile = (deps: AuthDependencies): AwsKeys | null => {
+  const profile = variable(deps, 'AWS_PROFILE');
   if (profile === null) return null;
-  const text = means.readFile(variable(means, 'AWS_SHARED_CREDENTIALS_FILE') ?? `${homeOf(means)}/.aws/credentials`);
+  const text = deps.readFile(variable(deps, 'AWS_SHARED_CREDENTIALS_FILE') ?? `${homeOf(deps)}/.aws/credentials`);
   const section = text?.split(/^[ \t]*\[/m).find((one) => one.startsWith(`${profile}]`)) ?? '';
   return keysBy((name) => new RegExp(`^[ \\t]*${name}[ \\t]*=[ \\t]*(\\S+)`, 'im').exec(section)?.[1] ?? null);
 };
 
 /** What aws-actions/configure-aws-credentials leaves (at bcd4089: src/helpers.ts, and src/index.ts for a profile). */
-export const keysOfJob = (means: AuthDependencies): AwsKeys | null =>
-  keysBy((name) => variable(means, name)) ?? ofProfile(means);
+export const keysOfJob = (deps: AuthDependencies): AwsKeys | null =>
+  keysBy((name) => variable(deps, name)) ?? ofProfile(deps);

@@ -3,7 +3,7 @@ import { claimsOf } from '../../util/jwt.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { type AuthDependencies, bearer, homeOf, type Obtained, variable } from './credentials.ts';
-import { askToken, fileToken, formTo, jobToken, jsonIn, trustAdvice } from './exchange.ts';
+import { fetchToken, fileToken, formTo, jobToken, jsonIn, trustAdvice } from './exchange.ts';
 
 // The request and the variables are those of azure-identity 1.27.1 for Python: _internal/aad_client_base.py, _constants.py.
 
@@ -23,11 +23,11 @@ interface Proof {
  * azure/login leaves no variable, only the files of the CLI (azure-cli-core 2.91.0: _profile.py, auth/identity.py). The CLI
  * is not asked: it keeps the one OIDC token that it was given, which ends after minutes.
  */
-const ofCli = (means: AuthDependencies, name: string): unknown =>
-  jsonIn(means.readFile(`${variable(means, 'AZURE_CONFIG_DIR') ?? `${homeOf(means)}/.azure`}/${name}.json`));
+const ofCli = (deps: AuthDependencies, name: string): unknown =>
+  jsonIn(deps.readFile(`${variable(deps, 'AZURE_CONFIG_DIR') ?? `${homeOf(deps)}/.azure`}/${name}.json`));
 
-const accountOf = (means: AuthDependencies): Fields =>
-  listOf(fieldsOf(ofCli(means, 'azureProfile'))['subscriptions'])
+const accountOf = (deps: AuthDependencies): Fields =>
+  listOf(fieldsOf(ofCli(deps, 'azureProfile'))['subscriptions'])
     .map(fieldsOf)
     .find(({ isDefault, user }) => {
       const { type, assignedIdentityInfo } = fieldsOf(user);
@@ -35,34 +35,34 @@ const accountOf = (means: AuthDependencies): Fields =>
     }) ?? {};
 
 /** A login of the job comes before the variables, which a runner's pod has for an identity of its own. */
-const identityOf = (login: AzureAuth, means: AuthDependencies): Identity | null => {
-  const account = accountOf(means);
-  const clientId = login.clientId ?? textOf(fieldsOf(account['user'])['name']) ?? variable(means, 'AZURE_CLIENT_ID');
-  const tenantId = login.tenantId ?? textOf(account['tenantId']) ?? variable(means, 'AZURE_TENANT_ID');
+const identityOf = (auth: AzureAuth, deps: AuthDependencies): Identity | null => {
+  const account = accountOf(deps);
+  const clientId = auth.clientId ?? textOf(fieldsOf(account['user'])['name']) ?? variable(deps, 'AZURE_CLIENT_ID');
+  const tenantId = auth.tenantId ?? textOf(account['tenantId']) ?? variable(deps, 'AZURE_TENANT_ID');
   return clientId === null || tenantId === null ? null : { clientId, tenantId };
 };
 
 const proofOf = async (
-  login: AzureAuth,
-  means: AuthDependencies,
+  auth: AzureAuth,
+  deps: AuthDependencies,
   { clientId }: Identity,
   usualAudience: string,
 ): Promise<Result<Proof, string>> => {
-  const isOfVariables = (variable(means, 'AZURE_CLIENT_ID') ?? clientId) === clientId;
-  const own = (name: string): string | null => (isOfVariables ? variable(means, name) : null);
-  const entries = listOf(ofCli(means, 'service_principal_entries')).map(fieldsOf);
+  const isOfVariables = (variable(deps, 'AZURE_CLIENT_ID') ?? clientId) === clientId;
+  const own = (name: string): string | null => (isOfVariables ? variable(deps, name) : null);
+  const entries = listOf(ofCli(deps, 'service_principal_entries')).map(fieldsOf);
   const entry = entries.find((one) => one['client_id'] === clientId) ?? {};
   const secret = own('AZURE_CLIENT_SECRET') ?? textOf(entry['client_secret']);
   if (secret !== null) {
-    means.mask([secret]);
+    deps.mask([secret]);
     return ok({ fields: { client_secret: secret }, advice: 'see that the client secret has not ended' });
   }
   const file = own('AZURE_FEDERATED_TOKEN_FILE');
   const earlier = textOf(claimsOf(textOf(entry['client_assertion']) ?? '')['aud']);
   const token =
     file === null
-      ? await jobToken(means, login.audience ?? earlier ?? usualAudience)
-      : fileToken(means, file, 'AZURE_FEDERATED_TOKEN_FILE');
+      ? await jobToken(deps, auth.audience ?? earlier ?? usualAudience)
+      : fileToken(deps, file, 'AZURE_FEDERATED_TOKEN_FILE');
   if (!token.ok) return token;
   return ok({
     fields: {
@@ -70,12 +70,12 @@ const proofOf = async (
       client_assertion: token.value,
     },
     advice: trustAdvice('a federated credential of the client', token.value),
-    isDefaultAudience: file === null && (login.audience ?? earlier) === null,
+    isDefaultAudience: file === null && (auth.audience ?? earlier) === null,
   });
 };
 
-const authorityOf = ({ endpoint, resource }: AzureAuth, means: AuthDependencies): string => {
-  const named = endpoint ?? variable(means, 'AZURE_AUTHORITY_HOST');
+const authorityOf = ({ endpoint, resource }: AzureAuth, deps: AuthDependencies): string => {
+  const named = endpoint ?? variable(deps, 'AZURE_AUTHORITY_HOST');
   if (named !== null) return `${named.includes('://') ? '' : 'https://'}${named.replace(/\/+$/, '')}`;
   if (resource.endsWith('.cn')) return 'https://login.chinacloudapi.cn';
   return `https://login.microsoftonline.${resource.endsWith('.us') ? 'us' : 'com'}`;
@@ -84,41 +84,41 @@ const authorityOf = ({ endpoint, resource }: AzureAuth, means: AuthDependencies)
 const PUBLIC_AUDIENCE = 'api://AzureADTokenExchange';
 
 /** Each cloud has its own default: README of Azure/login at 833e823. */
-const audienceOf = (login: AzureAuth, means: AuthDependencies): string => {
-  const hosts = [URL.parse(authorityOf(login, means))?.hostname ?? '', URL.parse(login.resource)?.hostname ?? ''];
+const audienceOf = (auth: AzureAuth, deps: AuthDependencies): string => {
+  const hosts = [URL.parse(authorityOf(auth, deps))?.hostname ?? '', URL.parse(auth.resource)?.hostname ?? ''];
   if (hosts.some((host) => host.endsWith('.cn'))) return `${PUBLIC_AUDIENCE}China`;
   return hosts.some((host) => host.endsWith('.us')) ? `${PUBLIC_AUDIENCE}USGov` : PUBLIC_AUDIENCE;
 };
 
-export const azureAuth = async (login: AzureAuth, means: AuthDependencies): Promise<Obtained> => {
-  const identity = identityOf(login, means);
+export const azureAuth = async (auth: AzureAuth, deps: AuthDependencies): Promise<Obtained> => {
+  const identity = identityOf(auth, deps);
   if (identity === null)
     return problem(
       'the job names no client and tenant, and the identity of its machine is never asked for; add `client-id=ID tenant-id=ID`, or run azure/login before',
     );
-  const audience = audienceOf(login, means);
-  const proof = await proofOf(login, means, identity, audience);
+  const audience = audienceOf(auth, deps);
+  const proof = await proofOf(auth, deps, identity, audience);
   if (!proof.ok) return proof;
-  const got = await exchange(login, means, identity, proof.value);
+  const got = await exchange(auth, deps, identity, proof.value);
   if (got.ok || audience === PUBLIC_AUDIENCE || proof.value.isDefaultAudience !== true) return got;
   // A federated credential may trust any audience, and azure/login asks for the public one in every cloud.
-  const other = await proofOf(login, means, identity, PUBLIC_AUDIENCE);
-  const again = other.ok ? await exchange(login, means, identity, other.value) : other;
+  const other = await proofOf(auth, deps, identity, PUBLIC_AUDIENCE);
+  const again = other.ok ? await exchange(auth, deps, identity, other.value) : other;
   return again.ok ? again : got;
 };
 
 const exchange = async (
-  login: AzureAuth,
-  means: AuthDependencies,
+  auth: AzureAuth,
+  deps: AuthDependencies,
   identity: Identity,
   proof: Proof,
 ): Promise<Obtained> => {
-  const request = formTo(`${authorityOf(login, means)}/${encodeURIComponent(identity.tenantId)}/oauth2/v2.0/token`, {
+  const request = formTo(`${authorityOf(auth, deps)}/${encodeURIComponent(identity.tenantId)}/oauth2/v2.0/token`, {
     grant_type: 'client_credentials',
     client_id: identity.clientId,
-    scope: `${login.resource.replace(/\/(?:\.default)?$/, '')}/.default`,
+    scope: `${auth.resource.replace(/\/(?:\.default)?$/, '')}/.default`,
     ...proof.fields,
   });
-  const got = await askToken(means, request, proof.advice);
+  const got = await fetchToken(deps, request, proof.advice);
   return got.ok ? ok(bearer(got.value)) : got;
 };

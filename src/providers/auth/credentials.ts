@@ -10,7 +10,7 @@ export interface AuthDependencies {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** null: it cannot be read. */
   readonly readFile: (path: string) => string | null;
-  /** Each secret is told before it is used. */
+  /** Each secret is masked before it is used. */
   readonly mask: (secrets: readonly string[]) => void;
 }
 
@@ -39,8 +39,7 @@ export const HOUR_MS: Ms = 3_600_000;
 export const variable = ({ environment }: AuthDependencies, name: string): string | null =>
   environment[name]?.trim() || null;
 
-export const homeOf = (means: AuthDependencies): string =>
-  variable(means, 'HOME') ?? variable(means, 'USERPROFILE') ?? '';
+export const homeOf = (deps: AuthDependencies): string => variable(deps, 'HOME') ?? variable(deps, 'USERPROFILE') ?? '';
 
 export interface Token {
   readonly token: string;

@@ -28,7 +28,7 @@ export const formTo = (url: string, fields: Readonly<Record<string, string>>): R
 });
 
 /** The body of a good answer. `advice` goes with a refusal. Asking twice for a token does no harm, so it is tried again. */
-export const ask = async (
+export const fetchText = async (
   { http }: AuthDependencies,
   { method, url, headers, body }: Request,
   advice: string,
@@ -40,53 +40,53 @@ export const ask = async (
   if (answer.kind === 'unreachable') return problem(answer.message);
   const { status } = answer;
   if (status === 200) return ok(answer.body);
-  const told = textOf(fieldsOf(jsonIn(answer.body))['error_description']) ?? elementIn(answer.body, 'Message');
-  const words = wordsOf(told ?? answer.body);
+  const stated = textOf(fieldsOf(jsonIn(answer.body))['error_description']) ?? elementIn(answer.body, 'Message');
+  const words = wordsOf(stated ?? answer.body);
   const next = status >= 400 && status <= 404 ? `; ${advice}` : '';
   return problem(`${new URL(url).host} answered ${status}${words === null ? '' : `: ${words}`}${next}`);
 };
 
 /** The token in `field` of a JSON answer, masked. */
-export const askToken = async (
-  means: AuthDependencies,
+export const fetchToken = async (
+  deps: AuthDependencies,
   request: Request,
   advice: string,
   field = 'access_token',
 ): Promise<Result<Token, string>> => {
-  const answer = await ask(means, request, advice);
+  const answer = await fetchText(deps, request, advice);
   if (!answer.ok) return answer;
   const fields = fieldsOf(jsonIn(answer.value));
   const token = textOf(fields[field]) ?? '';
   if (!/^[!-~]+$/.test(token)) return problem(`${new URL(request.url).host} answered without a token`);
-  means.mask([token]);
+  deps.mask([token]);
   const seconds = Number(fields['expires_in']);
   return ok({ token, lastsMs: seconds > 0 ? seconds * 1000 : HOUR_MS });
 };
 
 /** Where the job gets its OIDC token; null: it may have none. */
-export const jobTokenUrl = (means: AuthDependencies): URL | null =>
-  URL.parse(variable(means, 'ACTIONS_ID_TOKEN_REQUEST_URL') ?? '');
+export const jobTokenUrl = (deps: AuthDependencies): URL | null =>
+  URL.parse(variable(deps, 'ACTIONS_ID_TOKEN_REQUEST_URL') ?? '');
 
 const PERMISSION = 'give the job `permissions: id-token: write`';
 
 /** A new one each time: it lasts for minutes. */
-export const jobToken = async (means: AuthDependencies, audience: string): Promise<Result<string, string>> => {
-  const url = jobTokenUrl(means);
-  const key = variable(means, 'ACTIONS_ID_TOKEN_REQUEST_TOKEN');
+export const jobToken = async (deps: AuthDependencies, audience: string): Promise<Result<string, string>> => {
+  const url = jobTokenUrl(deps);
+  const key = variable(deps, 'ACTIONS_ID_TOKEN_REQUEST_TOKEN');
   if (url === null || key === null) return problem(`the job has no OIDC token; ${PERMISSION}`);
-  means.mask([key]);
+  deps.mask([key]);
   url.searchParams.set('audience', audience);
   const request: Request = { method: 'GET', url: url.href, headers: [['Authorization', `Bearer ${key}`]], body: '' };
-  const answer = await askToken(means, request, PERMISSION, 'value');
+  const answer = await fetchToken(deps, request, PERMISSION, 'value');
   return answer.ok ? ok(answer.value.token) : answer;
 };
 
 /** Of a runner that is a pod. It is read each time, because the kubelet replaces it. */
-export const fileToken = (means: AuthDependencies, path: string, namedBy: string): Result<string, string> => {
-  const token = means.readFile(path)?.trim() ?? '';
+export const fileToken = (deps: AuthDependencies, path: string, namedBy: string): Result<string, string> => {
+  const token = deps.readFile(path)?.trim() ?? '';
   if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token))
     return problem(`the file in ${namedBy} cannot be read, or holds no OIDC token`);
-  means.mask([token]);
+  deps.mask([token]);
   return ok(token);
 };
 

@@ -11,7 +11,7 @@ import {
   type Token,
   variable,
 } from './credentials.ts';
-import { askToken, fileToken, formTo, jobToken, jobTokenUrl, jsonIn, trustAdvice } from './exchange.ts';
+import { fetchToken, fileToken, formTo, jobToken, jobTokenUrl, jsonIn, trustAdvice } from './exchange.ts';
 
 // The requests are those of google-auth 2.63.7 for Python: google/oauth2/sts.py, google/oauth2/service_account.py and
 // google/auth/impersonated_credentials.py.
@@ -25,13 +25,13 @@ const READ = 'https://www.googleapis.com/auth/monitoring.read';
 const originOf = ({ endpoint }: GoogleAuth, service: string): string => endpoint ?? `https://${service}.googleapis.com`;
 
 const federated = async (
-  login: GoogleAuth,
-  means: AuthDependencies,
+  auth: GoogleAuth,
+  deps: AuthDependencies,
   audience: string,
   token: Result<string, string>,
 ): Promise<Got> => {
   if (!token.ok) return token;
-  const request = formTo(`${originOf(login, 'sts')}/v1/token`, {
+  const request = formTo(`${originOf(auth, 'sts')}/v1/token`, {
     grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
     audience,
     scope: 'https://www.googleapis.com/auth/cloud-platform',
@@ -39,14 +39,14 @@ const federated = async (
     subject_token_type: 'urn:ietf:params:oauth:token-type:jwt',
     subject_token: token.value,
   });
-  const got = await askToken(means, request, trustAdvice('the provider', token.value));
-  return got.ok && login.serviceAccount !== null ? impersonated(login, means, got.value) : got;
+  const got = await fetchToken(deps, request, trustAdvice('the provider', token.value));
+  return got.ok && auth.serviceAccount !== null ? impersonated(auth, deps, got.value) : got;
 };
 
-const impersonated = (login: GoogleAuth, means: AuthDependencies, { token }: Token): Promise<Got> => {
+const impersonated = (auth: GoogleAuth, deps: AuthDependencies, { token }: Token): Promise<Got> => {
   const request: Request = {
     method: 'POST',
-    url: `${originOf(login, 'iamcredentials')}/v1/projects/-/serviceAccounts/${login.serviceAccount}:generateAccessToken`,
+    url: `${originOf(auth, 'iamcredentials')}/v1/projects/-/serviceAccounts/${auth.serviceAccount}:generateAccessToken`,
     headers: [
       ['Content-Type', 'application/json'],
       ['Authorization', `Bearer ${token}`],
@@ -54,26 +54,26 @@ const impersonated = (login: GoogleAuth, means: AuthDependencies, { token }: Tok
     body: JSON.stringify({ scope: [READ], lifetime: `${HOUR_MS / 1000}s` }),
   };
   const advice = 'give the repository `roles/iam.workloadIdentityUser` on the service account';
-  return askToken(means, request, advice, 'accessToken');
+  return fetchToken(deps, request, advice, 'accessToken');
 };
 
 /** As google-github-actions/auth writes it (at 120815f, src/client/workload_identity_federation.ts). */
-const ofExternalAccount = async (login: GoogleAuth, means: AuthDependencies, file: Fields): Promise<Got> => {
+const ofExternalAccount = async (auth: GoogleAuth, deps: AuthDependencies, file: Fields): Promise<Got> => {
   const source = fieldsOf(file['credential_source']);
   const audience = textOf(file['audience']) ?? '';
   const account = /\/serviceAccounts\/([\w.@%-]+):generateAccessToken$/.exec(
     textOf(file['service_account_impersonation_url']) ?? '',
   );
-  const named = { ...login, serviceAccount: account?.[1] ?? null };
+  const named = { ...auth, serviceAccount: account?.[1] ?? null };
   const path = textOf(source['file']);
-  if (path !== null) return federated(named, means, audience, fileToken(means, path, '`credential_source`'));
+  if (path !== null) return federated(named, deps, audience, fileToken(deps, path, '`credential_source`'));
   const url = URL.parse(textOf(source['url']) ?? '');
-  if (url === null || url.origin !== jobTokenUrl(means)?.origin)
+  if (url === null || url.origin !== jobTokenUrl(deps)?.origin)
     return problem(
       `the file in ${FILE} takes its token from a program or a service other than this job's, which is never asked; add \`provider=NAME\``,
     );
-  const token = await jobToken(means, login.audience ?? url.searchParams.get('audience') ?? `https:${audience}`);
-  return federated(named, means, audience, token);
+  const token = await jobToken(deps, auth.audience ?? url.searchParams.get('audience') ?? `https:${audience}`);
+  return federated(named, deps, audience, token);
 };
 
 const signatureOf = (text: string, key: string): string | null => {
@@ -84,8 +84,8 @@ const signatureOf = (text: string, key: string): string | null => {
   }
 };
 
-const ofKey = async (login: GoogleAuth, means: AuthDependencies, file: Fields): Promise<Got> => {
-  const iat = Math.floor(means.clock.now() / 1000);
+const ofKey = async (auth: GoogleAuth, deps: AuthDependencies, file: Fields): Promise<Got> => {
+  const iat = Math.floor(deps.clock.now() / 1000);
   const text = [
     { alg: 'RS256', typ: 'JWT', kid: file['private_key_id'] },
     {
@@ -101,32 +101,32 @@ const ofKey = async (login: GoogleAuth, means: AuthDependencies, file: Fields): 
   const signature = signatureOf(text, textOf(file['private_key']) ?? '');
   if (signature === null) return problem(`\`private_key\` of the file in ${FILE} is no key; store the file unchanged`);
   const assertion = `${text}.${signature}`;
-  means.mask([assertion]);
+  deps.mask([assertion]);
   const fields = { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion };
-  return askToken(means, formTo(`${originOf(login, 'oauth2')}/token`, fields), 'see that the key is still active');
+  return fetchToken(deps, formTo(`${originOf(auth, 'oauth2')}/token`, fields), 'see that the key is still active');
 };
 
-const tokenOf = async (login: GoogleAuth, means: AuthDependencies): Promise<Got> => {
-  if (login.provider !== null) {
-    const audience = `//iam.googleapis.com/${login.provider}`;
-    return federated(login, means, audience, await jobToken(means, login.audience ?? `https:${audience}`));
+const tokenOf = async (auth: GoogleAuth, deps: AuthDependencies): Promise<Got> => {
+  if (auth.provider !== null) {
+    const audience = `//iam.googleapis.com/${auth.provider}`;
+    return federated(auth, deps, audience, await jobToken(deps, auth.audience ?? `https:${audience}`));
   }
-  const path = variable(means, FILE);
+  const path = variable(deps, FILE);
   if (path === null)
     return problem(
       'the job has no credentials, and those of its machine are never asked for; add `provider=NAME`, or run google-github-actions/auth before',
     );
-  const text = means.readFile(path);
+  const text = deps.readFile(path);
   if (text === null)
     return problem(`the file in ${FILE} cannot be read; a checkout removes it, so log in after the checkout`);
   const file = fieldsOf(jsonIn(text));
-  if (file['type'] === 'external_account') return ofExternalAccount(login, means, file);
-  if (file['type'] === 'service_account') return ofKey(login, means, file);
+  if (file['type'] === 'external_account') return ofExternalAccount(auth, deps, file);
+  if (file['type'] === 'service_account') return ofKey(auth, deps, file);
   return problem(`the file in ${FILE} is no \`external_account\` and no \`service_account\`; add \`provider=NAME\``);
 };
 
 /** The provider that is named; else what the job's credentials file says. */
-export const googleAuth = async (login: GoogleAuth, means: AuthDependencies): Promise<Obtained> => {
-  const got = await tokenOf(login, means);
+export const googleAuth = async (auth: GoogleAuth, deps: AuthDependencies): Promise<Obtained> => {
+  const got = await tokenOf(auth, deps);
   return got.ok ? ok(bearer(got.value)) : got;
 };
