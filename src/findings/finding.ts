@@ -2,6 +2,32 @@ import type { ReasonCode } from '../rollout/model/reason.ts';
 import { RULES, type RuleId } from './catalog/index.ts';
 import type { Rule } from './catalog/rule.ts';
 
+/** A place in the user's configuration. Line and column start at 1; null where the text has no lines (a single input). */
+export interface Position {
+  /** The input (`weights`), or the config file's path relative to the workspace. */
+  readonly file: string;
+  readonly line: number | null;
+  readonly column: number | null;
+  /** Where in the document: `metrics[1].max-increase`; '' at the top. */
+  readonly path: string;
+}
+
+/** Why a warning expects a rollback. The first line of a plan names it. */
+export type RollbackCause =
+  | 'too-little-traffic'
+  | 'pods-do-not-start'
+  | 'no-nodes'
+  | 'no-series'
+  | 'metric'
+  | 'check'
+  | 'image';
+
+export interface RollbackRisk {
+  readonly cause: RollbackCause;
+  /** false: the new version, or a cluster autoscaler, may still prevent it. */
+  readonly isCertain: boolean;
+}
+
 /** What a rule found before the first write. An error refuses the rollout; a warning is reported. */
 export interface Finding {
   readonly rule?: RuleId;
@@ -10,12 +36,16 @@ export interface Finding {
   readonly message: string;
   /** The object or input it is about: `Deployment shop/checkout`, `metrics[1]`. */
   readonly where: string;
+  /** Only for findings about the configuration. */
+  readonly at?: Position;
   /** What to do, or what to paste (a Role, a snippet). */
   readonly advice: string | null;
   /** What `allow` names to turn this error into a warning: `NetworkPolicy/deny-all`, `drift`. Absent: it cannot be allowed. */
   readonly allow?: string;
   /** A warning by which the rollout is expected to be rolled back, whatever the new version does. */
   readonly cannotSucceed?: true;
+  /** Set on a warning that predicts a rollback, so that a plan does not say that the version can be released. */
+  readonly rollbackRisk?: RollbackRisk;
   /** Time may mend it: `soon` surely, `perhaps` where pods are new. */
   readonly passes?: 'soon' | 'perhaps';
   /** Objects that lead to stable's pods past the route: with them nobody can say that the canary has all traffic. */

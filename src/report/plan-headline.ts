@@ -1,4 +1,5 @@
-import { type RollbackCause, type RollbackRisk, rollbackRiskOf } from '../findings/rollback-risk.ts';
+import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
+import { rollbackRiskOf } from '../findings/rollback-risk.ts';
 import type { Outcome, PlanDetails } from '../rollout/model/outcome.ts';
 import { formatDuration } from '../util/format.ts';
 import { type Inline, say } from './inline.ts';
