@@ -39,6 +39,7 @@ const EVERYWHERE = {
 const IN_VIRTUAL_TIME = {
   ...EVERYWHERE,
   setupFiles: 'test/virtual.ts',
+  runner: 'test/virtual-runner.ts',
   // Time is one for the whole process, and so are the modules: loading them takes longer than many a release.
   isolate: false,
   maxConcurrency: 1,

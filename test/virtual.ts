@@ -1,11 +1,13 @@
 // Every file of this project in virtual time, from the same start with the same seed.
-import { afterAll, beforeAll } from 'vitest';
+import { beforeAll } from 'vitest';
 import { virtual } from './virtual-world.ts';
-
-const { promise: over, resolve: end } = Promise.withResolvers<void>();
 
 beforeAll(async () => {
   await virtual.restart(1);
-  void virtual.during(() => over);
+  const { promise: over, resolve: end } = Promise.withResolvers<void>();
+  const passing = virtual.during(() => over);
+  return (): Promise<void> => {
+    end();
+    return passing;
+  };
 });
-afterAll(end);

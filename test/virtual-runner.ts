@@ -1,0 +1,17 @@
+import { pathToFileURL } from 'node:url';
+import { TestRunner } from 'vitest';
+
+/**
+ * Vitest evaluates a setup file again for each test file by importing it as `?vitest=${Date.now()}`. The virtual clock repeats
+ * its instants, so Node would return a cached module: no hook of virtual.ts is registered, time stands still, and the first
+ * timer of the file never fires. A counter does not repeat.
+ */
+export default class VirtualRunner extends TestRunner {
+  #setups = 0;
+
+  override importFile(path: string, source: 'collect' | 'setup'): unknown {
+    if (source !== 'setup') return super.importFile(path, source);
+    this.#setups += 1;
+    return import(`${pathToFileURL(path).href}?setup=${this.#setups}`);
+  }
+}
