@@ -1,32 +1,45 @@
-import type { Finding } from './finding.ts';
+// The input `allow`. It takes rule ids, and the words that errors offer (`NetworkPolicy/deny-all`, `drift`).
+import { RULES } from './catalog/index.ts';
+import { type Finding, finding } from './finding.ts';
 import { METRIC_ALLOWANCES } from './metric-allowances.ts';
 
-const same = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
+const entryFor = (name: string | undefined, allow: readonly string[]): string | undefined =>
+  allow.find((entry) => entry.toLowerCase() === name?.toLowerCase());
 
-/** Whether the user allows what has this name. */
-export const isAllowed = (name: string, allow: readonly string[]): boolean => allow.some((one) => same(one, name));
+export const isAllowed = (name: string | undefined, allow: readonly string[]): boolean =>
+  entryFor(name, allow) !== undefined;
 
-/** Errors that the user allows become warnings that say so. */
+/** Errors that the user allows become warnings that say so. An error that offers no word is not allowed by its id either. */
 export const allowing = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
-  findings.map((finding) => {
-    const entry = allow.find((one) => finding.allow !== undefined && same(one, finding.allow));
-    if (finding.severity !== 'error') return finding;
-    if (entry !== undefined)
-      return { ...finding, severity: 'warning', message: `${finding.message} (allowed by \`allow: ${entry}\`)` };
-    const way = finding.allow === undefined ? null : `\`allow: ${finding.allow}\` goes on with a warning`;
-    if (way === null) return finding;
-    return { ...finding, advice: finding.advice === null ? way : `${finding.advice.replace(/\.$/, '')}; or ${way}` };
+  findings.map((found) => {
+    if (found.severity !== 'error' || found.allow === undefined) return found;
+    const allowedBy = entryFor(found.allow, allow) ?? entryFor(found.rule, allow);
+    if (allowedBy !== undefined)
+      return {
+        ...found,
+        severity: 'warning',
+        allowedBy,
+        message: `${found.message} (allowed by \`allow: ${allowedBy}\`)`,
+      };
+    const way = `\`allow: ${found.allow}\` goes on with a warning`;
+    return { ...found, advice: found.advice === null ? way : `${found.advice.replace(/\.$/, '')}; or ${way}` };
   });
 
-/** Entries that no finding needed: a name that is written wrong must not go unnoticed. */
-export const unusedAllowances = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
-  allow
-    .filter((entry) => !Object.values(METRIC_ALLOWANCES).some((one) => same(entry, one)))
-    .filter((entry) => !findings.some(({ allow: name }) => name !== undefined && same(entry, name)))
-    .map((entry) => ({
-      severity: 'warning',
-      code: 'invalid-config',
-      where: 'allow',
-      message: `\`${entry}\` allows nothing that was found here`,
-      advice: null,
-    }));
+/** Without the warnings whose id is allowed. One entry takes one step: an error that it made a warning stays visible. */
+export const withoutAcknowledged = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
+  findings.filter(({ severity, rule, allowedBy }) => {
+    const entry = entryFor(rule, allow);
+    return severity === 'error' || entry === undefined || entry === allowedBy;
+  });
+
+/** Entries that no finding needed, so that a typo is noticed. Rule ids and the words of metrics may be needed on some days only. */
+export const unusedAllowances = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] => {
+  const known = [
+    ...Object.keys(RULES),
+    ...Object.values(METRIC_ALLOWANCES),
+    ...findings.flatMap((one) => one.allow ?? []),
+  ];
+  return allow
+    .filter((entry) => !isAllowed(entry, known))
+    .map((entry) => finding('allow-unused', 'allow', `\`${entry}\` allows nothing that was found here`));
+};

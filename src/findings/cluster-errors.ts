@@ -1,7 +1,9 @@
 import type { CallProblem } from '../ports/cluster.ts';
 import type { ReasonCode } from '../rollout/model/reason.ts';
-import { adviceParts } from '../util/advice.ts';
-import type { Finding } from './finding.ts';
+import type { RuleId } from './catalog/index.ts';
+import { type Finding, finding } from './finding.ts';
+
+export { hasErrors, warningText } from './finding.ts';
 
 export const errorFinding = (
   code: ReasonCode,
@@ -16,14 +18,14 @@ export const errorFinding = (
   advice,
 });
 
-const CODES: Readonly<Record<CallProblem['kind'], ReasonCode>> = {
-  conflict: 'refused-by-cluster',
-  missing: 'refused-by-cluster',
-  forbidden: 'forbidden',
-  unauthorised: 'cluster-unreachable',
-  throttled: 'cluster-unreachable',
-  unreachable: 'cluster-unreachable',
-  invalid: 'refused-by-cluster',
+const RULE_OF: Readonly<Record<CallProblem['kind'], RuleId>> = {
+  conflict: 'api-rejected',
+  missing: 'api-rejected',
+  forbidden: 'api-forbidden',
+  unauthorised: 'api-unreachable',
+  throttled: 'api-unreachable',
+  unreachable: 'api-unreachable',
+  invalid: 'api-rejected',
 };
 
 /** Admission answers 403 too, and then no Role would help: RBAC's own words name the user and the verb (k8s.io/apiserver, responsewriters). */
@@ -51,17 +53,8 @@ export const problemFinding = (problem: CallProblem, what: string, server: strin
     .map(({ field, message }) => `${field}: ${message}`)
     .join('; ');
   const message = causes === '' ? problem.message : `${problem.message} (${causes})`;
-  const code = isOfAdmission(problem) ? 'refused-by-cluster' : CODES[problem.kind];
-  const advice = code === 'cluster-unreachable' ? reachable(server, problem) : null;
+  const rule = isOfAdmission(problem) ? 'api-rejected' : RULE_OF[problem.kind];
+  const advice = rule === 'api-unreachable' ? reachable(server, problem) : null;
   const mayPass = problem.kind === 'throttled' || (problem.kind === 'unreachable' && problem.isLasting !== true);
-  return { ...errorFinding(code, what, message, advice), ...(mayPass && { passes: 'perhaps' }) };
+  return finding(rule, what, message, advice, mayPass ? { passes: 'perhaps' } : {});
 };
-
-/** What a rollout keeps of a warning: what to do in the same line, and in lines of its own what is to be pasted. */
-export const warningText = ({ message, advice }: Finding): string => {
-  const { text, toPaste } = adviceParts(advice ?? '');
-  return `${text === '' ? message : `${message.replace(/\.$/, '')} → ${text}`}${toPaste === '' ? '' : `\n${toPaste}`}`;
-};
-
-export const hasErrors = (findings: readonly Finding[]): boolean =>
-  findings.some(({ severity }) => severity === 'error');

@@ -1,4 +1,5 @@
 import type { ReasonCode } from '../rollout/model/reason.ts';
+import { adviceParts } from '../util/advice.ts';
 import { RULES, type RuleId } from './catalog/index.ts';
 import type { Rule } from './catalog/rule.ts';
 
@@ -42,6 +43,8 @@ export interface Finding {
   readonly advice: string | null;
   /** What `allow` names to turn this error into a warning: `NetworkPolicy/deny-all`, `drift`. Absent: it cannot be allowed. */
   readonly allow?: string;
+  /** The entry of `allow` that has turned this error into a warning. */
+  readonly allowedBy?: string;
   /** A warning by which the rollout is expected to be rolled back, whatever the new version does. */
   readonly cannotSucceed?: true;
   /** Set on a warning that predicts a rollback, so that a plan does not say that the version can be released. */
@@ -62,4 +65,21 @@ export const finding = (
 ): Finding => {
   const { severity, code }: Rule = RULES[rule];
   return { rule, severity, code, where, message, advice, ...more };
+};
+
+export const hasErrors = (findings: readonly Finding[]): boolean =>
+  findings.some(({ severity }) => severity === 'error');
+
+/** `message [rule-id]`, as actionlint prints it. */
+export const withRuleId = (message: string, rule: string | undefined): string =>
+  rule === undefined ? message : `${message} [${rule}]`;
+
+/** `message [rule-id] → next`. */
+export const findingLine = ({ message, rule }: Pick<Finding, 'message' | 'rule'>, next: string): string =>
+  next === '' ? withRuleId(message, rule) : `${withRuleId(message.replace(/\.$/, ''), rule)} → ${next}`;
+
+/** What a rollout keeps of a warning: what to do in the same line, and in lines of its own what is to be pasted. */
+export const warningText = (found: Finding): string => {
+  const { text, toPaste } = adviceParts(found.advice ?? '');
+  return `${findingLine(found, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
 };

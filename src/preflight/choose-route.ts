@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { groupOf, listRef, type ObjectCache, type ObjectRef, objectRef, refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
@@ -38,8 +37,8 @@ export const chooseRoute = async (
   if (choice?.kind === 'replicas' && router !== null) return ok({ router, routes: [], words: [], findings: [] });
   if (router === null && name === null) {
     return problem(
-      errorFinding(
-        'route-not-found',
+      finding(
+        'route-without-service',
         'route',
         'without a Service no route can lead to the pods',
         'for queue workers set `route: replicas`',
@@ -105,8 +104,8 @@ const namedRoutes = async (
     const kind = router.kinds.find(({ aliases }) => aliases.includes(named.kind));
     if (kind === undefined) {
       return problem(
-        errorFinding(
-          'route-unsupported',
+        finding(
+          'route-mixed-routers',
           'route',
           `${named.kind}/${named.name} is not a route of the router ${router.name}: all routes of one rollout belong to one router`,
         ),
@@ -122,8 +121,8 @@ const namedRoutes = async (
     if (type === null) {
       const { plural = '', versions = [] } = kinds[index] ?? {};
       return problem(
-        errorFinding(
-          'route-not-found',
+        finding(
+          'route-kind-not-served',
           `${named.kind}/${named.name}`,
           `this cluster does not serve ${plural} in ${versions.join(' or ')}`,
           'see that the kubeconfig is that of the right cluster: the route has to be in the one of the Deployment; else leave `route` out, and one of another kind is looked for, or split by the number of pods with `route: replicas`',
@@ -164,7 +163,7 @@ export const missingRoutes = (
           near === null
             ? `see that the name is right${there}, or leave \`route\` out; routes have to be in the namespace of the Deployment: one that is elsewhere has to move to ${ref.namespace}${groupOf(ref) === 'gateway.networking.k8s.io' ? ', and its Gateway may stay' : ''}${elsewhere === undefined ? '' : `; ${elsewhere}`}`
             : `Did you mean "${near}"?`;
-        return errorFinding('route-not-found', refText(ref), `${refText(ref)} does not exist`, advice);
+        return finding('route-missing', refText(ref), `${refText(ref)} does not exist`, advice);
       }),
   );
 

@@ -1,5 +1,5 @@
-import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { type Finding, hasErrors } from '../findings/finding.ts';
 import type { ObjectCache, Request } from '../kube/objects/objects.ts';
 import { refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';

@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import { shortestDuration } from '../rollout/machine/make-plan.ts';
@@ -21,12 +20,12 @@ export const credentialsEnd = (endsAt: Ms | null, now: Ms, plan: Plan): readonly
   const ends = `the cluster credentials end in ${inMinutes(left)}`;
   if (left < needed) {
     const message = `${ends}, the rollout needs about ${inMinutes(needed)}: nobody could finish it or roll it back then`;
-    return [errorFinding('credentials-expire', 'kubeconfig', message, ADVICE)];
+    return [finding('kubeconfig-expiry', 'kubeconfig', message, ADVICE)];
   }
   const { timeoutMs } = plan.timings;
   if (left >= timeoutMs) return [];
   const message = `${ends}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`)`;
-  return [{ severity: 'warning', code: 'credentials-expire', where: 'kubeconfig', message, advice: ADVICE }];
+  return [finding('kubeconfig-expiry', 'kubeconfig', message, ADVICE, { severity: 'warning' })];
 };
 
 /**
@@ -50,12 +49,12 @@ export const sourceCredentialsEnd = (
     const ends = `the credentials for the metrics cannot be renewed and ${when}`;
     if (left < needed && isKnown && (from === 'login' || isMissed)) {
       const message = `${ends}; the rollout needs about ${inMinutes(needed)}, and could not be judged to its end`;
-      return [errorFinding('credentials-expire', where, message, advice)];
+      return [finding('provider-credentials-expiry', where, message, advice)];
     }
     const message = `${ends}; the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`)`;
     if (isKnown && left >= timeoutMs) return [];
-    const finding: Finding = { severity: 'warning', code: 'credentials-expire', where, message, advice };
-    return [left < needed && isMissed ? predictingRollback(finding, 'no-series') : finding];
+    const found = finding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
+    return [left < needed && isMissed ? predictingRollback(found, 'no-series') : found];
   });
 };
 

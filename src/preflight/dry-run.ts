@@ -1,5 +1,5 @@
-import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { changedPaths } from '../kube/objects/changed-paths.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import { addAt } from '../kube/objects/json-patch.ts';
@@ -80,7 +80,7 @@ export const plannedWrites = ({
       ...watchdogCreation({ router, watchdog, guard }, plan, seen),
     ],
     findings: results.flatMap((result) =>
-      result.ok ? [] : [errorFinding('route-unsupported', 'plan', result.problem)],
+      result.ok ? [] : [finding('route-write-impossible', 'plan', result.problem)],
     ),
   };
 };
@@ -157,8 +157,8 @@ const rewritten = (
   const left = workload.plan(after, plan.target, stage, guard);
   if (!left.ok || left.value.length === 0) return [];
   return [
-    errorFinding(
-      'refused-by-cluster',
+    finding(
+      'admission-rewrites-template',
       refText(request.ref),
       `the API server changes what promotion would write to ${refText(request.ref)}`,
       'an admission webhook rewrites images or pod templates; release what it would make of them',
@@ -185,8 +185,8 @@ const otherwiseMade = (
   const now = made.length === 0 ? null : router.current(after, plan.target, plan.original);
   if (now === null || now.ok) return [];
   return [
-    errorFinding(
-      'route-unsupported',
+    finding(
+      'admission-rewrites-route',
       plan.target.routes.map(refText).join(', '),
       `the API server makes something else of the canary's part of the route: ${now.problem}`,
       "a default of the cluster or an admission webhook does that; write what it adds into the user's object too, if its controller is the same",

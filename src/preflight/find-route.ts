@@ -1,5 +1,5 @@
-import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import {
   groupOf,
   type KubeObject,
@@ -188,12 +188,11 @@ export const findRoute = async (
 // --- what is reported ---------------------------------------------------------------
 
 /** One kind that nobody uses may be what cannot be read: a definition whose converter is gone. */
-const nameable = (finding: Finding): Finding => ({
-  ...finding,
-  advice: [
-    ...(finding.advice === null ? [] : [finding.advice]),
-    'or name the route with `route: KIND/NAME`, and no other kind is asked for',
-  ].join('; '),
+const nameable = (found: Finding): Finding => ({
+  ...found,
+  advice: [found.advice ?? [], 'or name the route with `route: KIND/NAME`, and no other kind is asked for']
+    .flat()
+    .join('; '),
 });
 
 const unlistedText = (refs: readonly ListRef[], namespace: string): string | null => {
@@ -202,13 +201,13 @@ const unlistedText = (refs: readonly ListRef[], namespace: string): string | nul
   return `these credentials may not list ${names} in the namespace ${namespace}: routes of these kinds could not be looked for`;
 };
 
-const notLookedFor = (unlisted: string): Finding => ({
-  severity: 'warning',
-  code: 'forbidden',
-  where: 'route',
-  message: unlisted,
-  advice: 'name the route with `route: KIND/NAME`, and nothing is looked for',
-});
+const notLookedFor = (unlisted: string): Finding =>
+  finding(
+    'route-kinds-unlisted',
+    'route',
+    unlisted,
+    'name the route with `route: KIND/NAME`, and nothing is looked for',
+  );
 
 const severalRoutes = (found: readonly Candidate[], service: NamedService, unlisted: string | null): Finding => {
   const names = found.map(nameOf).join(', ');
@@ -217,8 +216,8 @@ const severalRoutes = (found: readonly Candidate[], service: NamedService, unlis
     .join('');
   const how = twice === '' ? '' : ': name it by the controller that serves it';
   const more = unlisted === null ? '' : `; ${unlisted}`;
-  return errorFinding(
-    'ambiguous-route',
+  return finding(
+    'route-ambiguous',
     'route',
     `several routes lead to the Service ${service.name}: ${names}${twice}${how}${more}`,
     toPaste(found),
@@ -289,5 +288,11 @@ const noRoute = async (
     ...others.map(({ seen, route }) => `${seen}, but ${route.why}`),
   ];
   const advice = [...waysOut, ...base, ...others.map(({ route }) => `${route.name}: ${route.wayOut}`)].join('; ');
-  return errorFinding(unlisted === null ? 'route-not-found' : 'forbidden', 'route', clauses.join('; '), advice);
+  return finding(
+    'route-none-found',
+    'route',
+    clauses.join('; '),
+    advice,
+    unlisted === null ? {} : { code: 'forbidden' },
+  );
 };

@@ -1,5 +1,5 @@
 import { isAllowed } from '../findings/allow.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { type ObjectCache, type ObjectRef, refKey } from '../kube/objects/objects.ts';
 import { mergeCaches } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -25,16 +25,15 @@ const findingOf = (
   { granularity, why, advice, allow }: Coarser,
   allowed: boolean,
 ): Finding => {
-  const at = { code: 'route-unsupported', where: 'weights', allow } as const;
   const names = fine.map(formatWeight);
   if (allowed) {
     const kept = `${names.join(', ')} ${fine.length === 1 ? 'is' : 'are'} kept`;
-    return { ...at, severity: 'error', message: `${kept}: ${why}`, advice: null };
+    return finding('weight-granularity', 'weights', `${kept}: ${why}`, null, { allow, severity: 'error' });
   }
   const changes = fine.map(
     (weight, index) => `${names[index]} becomes ${formatWeight(writableWeight(weight, granularity))}`,
   );
-  return { ...at, severity: 'warning', message: `${changes.join(', ')}: ${why}`, advice };
+  return finding('weight-granularity', 'weights', `${changes.join(', ')}: ${why}`, advice, { allow });
 };
 
 /**

@@ -1,4 +1,5 @@
 import { allowing } from '../findings/allow.ts';
+import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
 import { MANAGED_BY, MANAGER } from '../kube/objects/managed.ts';
 import { DEPLOYMENT, type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../kube/objects/objects.ts';
@@ -58,9 +59,16 @@ const withAliases = (finding: Finding, survey: ObjectCache, namespace: string, n
   };
 };
 
-/** Who is sent to `route: replicas` with a weight that pods cannot give would be refused again there. */
+const SUGGEST_REPLICAS: readonly RuleId[] = [
+  'route-none-found',
+  'route-without-service',
+  'route-kind-not-served',
+  'route-mesh-unsupported',
+];
+
+/** Advice to use `route: replicas` names the weights that pods can give: others would be rejected there too. */
 const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, pods: number): Finding => {
-  if (finding.advice?.includes('`route: replicas`') !== true) return finding;
+  if (finding.advice === null || !SUGGEST_REPLICAS.some((rule) => rule === finding.rule)) return finding;
   const isTooFine = pods > 0 && tooCoarse(steps[0]?.weight || ALL_TRAFFIC, pods) !== null;
   const limits = [
     ...(steps.some(({ weight }) => weight >= ALL_TRAFFIC)

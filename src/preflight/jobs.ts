@@ -1,5 +1,5 @@
-import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { checkJobCreation } from '../kube/objects/check-job.ts';
 import { DEPLOYMENT, objectIn, objectRef, POD, type Request, SERVICE } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -43,17 +43,19 @@ const mistakesOf = async (input: Asking, ready: Ready, job: JobCheck): Promise<r
   const creation = checkJobCreation(job, { target, step: -1, values, stateUid: null });
   const { namespace = target.namespace } = fieldsOf(fieldsOf(job.manifest)['metadata']);
   const selector = selectorOf(ready, fieldsOf(fieldsOf(templateOf(creation)['metadata'])['labels']));
-  const mistake = (message: string, advice: string): Finding =>
-    errorFinding('invalid-config', job.file, message, advice);
   const empty = (['service', 'preview', 'image'] as const).filter(
     (name) => values[name] === '' && JSON.stringify(job.manifest).includes(`{{${name}}}`),
   );
   return [
-    ...empty.map((name) => mistake(`\`{{${name}}}\` has no value in this release`, WITHOUT[name])),
+    ...empty.map((name) =>
+      finding('check-job-placeholder', job.file, `\`{{${name}}}\` has no value in this release`, WITHOUT[name]),
+    ),
     ...(namespace === target.namespace || namespace === '{{namespace}}'
       ? []
       : [
-          mistake(
+          finding(
+            'check-job-namespace',
+            job.file,
             `the Job is for another namespace than ${target.namespace}, where it would run`,
             'Leave `metadata.namespace` out.',
           ),
@@ -61,7 +63,9 @@ const mistakesOf = async (input: Asking, ready: Ready, job: JobCheck): Promise<r
     ...(selector === null
       ? []
       : [
-          mistake(
+          finding(
+            'check-job-labels',
+            job.file,
             `its pods have the labels ${selector}, by which those of the app are found: users could be sent to the test`,
             'Give them other labels.',
           ),
@@ -112,7 +116,7 @@ const refusals = async (
     options,
   );
   // Kubernetes' own admission only: a webhook may refuse a pod just because no Job owns it.
-  const finding =
+  const found =
     pod.kind === 'forbidden' && pod.message.startsWith('pods "') ? problemFinding(pod, file, cluster.server) : null;
-  return finding?.code === 'refused-by-cluster' ? [finding] : [];
+  return found?.code === 'refused-by-cluster' ? [found] : [];
 };

@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
@@ -22,8 +21,8 @@ export const mirrorFor = (
     return {
       target,
       findings: [
-        errorFinding(
-          'route-unsupported',
+        finding(
+          'mirror-unsupported',
           WHERE,
           `\`${router.name}\` cannot send copies of a share of the requests`,
           `leave \`mirror\` out; these can: ${can.join(', ')}`,
@@ -31,14 +30,12 @@ export const mirrorFor = (
       ],
     };
   }
-  const twice: Finding = {
-    ...errorFinding(
-      'route-unsupported',
-      WHERE,
-      `the new version would get copies of ${formatWeight(mirror)} of the requests, orders and payments too, and do what they ask for a second time`,
-      'allow it only if every request may come twice, or the new version writes to a place of its own',
-    ),
-    allow: 'repeated-requests',
-  };
+  const twice = finding(
+    'mirror-repeated-requests',
+    WHERE,
+    `the new version would get copies of ${formatWeight(mirror)} of the requests, orders and payments too, and do what they ask for a second time`,
+    'allow it only if every request may come twice, or the new version writes to a place of its own',
+    { allow: 'repeated-requests' },
+  );
   return { target: { ...target, mirrors: true }, findings: [twice] };
 };

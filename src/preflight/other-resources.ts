@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { writtenTemplate } from '../kube/objects/manifest.ts';
 import { CONFIG_MAP, objectRef, SERVICE } from '../kube/objects/objects.ts';
 import { referencesOf } from '../kube/objects/references.ts';
@@ -45,14 +45,12 @@ const staleFindings = (file: string, stale: readonly Compared[]): readonly Findi
   stale.length === 0
     ? []
     : [
-        {
-          severity: 'warning',
-          code: 'invalid-config',
-          where: file,
-          message: `${some(stale.map(nameOf))} of ${file} is not as in the cluster: the pods read the old content, and the new one is neither judged nor released`,
-          advice:
-            'give each content its own name, such as with a hash, and apply it before the release: under the same name stable would get it too',
-        },
+        finding(
+          'manifest-stale-config',
+          file,
+          `${some(stale.map(nameOf))} of ${file} is not as in the cluster: the pods read the old content, and the new one is neither judged nor released`,
+          'give each content its own name, such as with a hash, and apply it before the release: under the same name stable would get it too',
+        ),
       ];
 
 const leftFindings = (file: string, compared: readonly Compared[]): readonly Finding[] => {
@@ -66,13 +64,12 @@ const leftFindings = (file: string, compared: readonly Compared[]): readonly Fin
     ...(unknown.length === 0 ? [] : [`not compared: ${some(unknown)}`]),
   ];
   return [
-    {
-      severity: 'warning',
-      code: 'invalid-config',
-      where: file,
-      message: `only the Deployment of ${file} is released; ${parts.join('; ')}`,
-      advice: 'apply what the new version needs before the release, and the rest only after a promotion',
-    },
+    finding(
+      'manifest-unreleased-objects',
+      file,
+      `only the Deployment of ${file} is released; ${parts.join('; ')}`,
+      'apply what the new version needs before the release, and the rest only after a promotion',
+    ),
   ];
 };
 

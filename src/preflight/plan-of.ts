@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import { isListRef, type ObjectCache, type ObjectRef, objectIn, refKey } from '../kube/objects/objects.ts';
 import { routeOwners, standingTime } from '../kube/objects/owner.ts';
@@ -25,7 +24,7 @@ export const planOf = (
   if (stable === null)
     return {
       plan: null,
-      findings: [errorFinding('deployment-not-found', target.deployment, 'the Deployment went away')],
+      findings: [finding('stable-deleted', target.deployment, 'the Deployment went away')],
     };
   const lightReads = refsOf(
     { router, workload, guard: guardOf(target.namespace, target.deployment, DRY_TOKEN, '') },

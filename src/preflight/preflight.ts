@@ -1,7 +1,7 @@
 import type { FirstReady } from '../commands/first-release/create.ts';
 import { allowing, unusedAllowances } from '../findings/allow.ts';
-import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { type Finding, hasErrors } from '../findings/finding.ts';
 import { copyPermissions } from '../kube/objects/copied-kinds.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';

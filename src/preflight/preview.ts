@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { type ObjectCache, objectIn, type Permission } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { cohortText, PLAIN_ADDRESS } from '../rollout/model/cohort-text.ts';
@@ -21,15 +20,14 @@ const named = (routers: readonly TrafficRouter[], { kind }: Cohort): string =>
     .join(', ');
 
 /** The canary's pods answer the testers too: what they try out would speak for or against the version. */
-const counted = (cohort: Cohort, why: string): Finding => ({
-  ...errorFinding(
-    'route-unsupported',
+const counted = (cohort: Cohort, why: string): Finding =>
+  finding(
+    'preview-counted',
     WHERE,
     `${why}, so that requests with ${cohortText(cohort)} would be answered by the canary's pods and count as evidence for or against it`,
     'leave `preview` out, or, where testers send no more than a few requests that may fail, allow it',
-  ),
-  allow: 'counted-preview',
-});
+    { allow: 'counted-preview' },
+  );
 
 /** Who may have the new version first, as this router can do it. */
 export const previewFor = (
@@ -47,7 +45,7 @@ export const previewFor = (
     const why = `\`${router.name}\` cannot tell requests by ${cohortText(cohort)}`;
     const advice = `these can: ${named(routers, cohort)}; with any router, \`kubectl port-forward\` to the canary's Deployment shows the new version`;
     const where = spec.match === undefined ? WHERE : 'match';
-    return { target: rest, findings: [errorFinding('route-unsupported', where, why, advice)] };
+    return { target: rest, findings: [finding('preview-unsupported', where, why, advice)] };
   }
   if (spec.match !== undefined)
     return { target: { ...rest, preview: { cohort, own: null, match: true } }, findings: [] };

@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { copiedKindOf, copyPermissions } from '../kube/objects/copied-kinds.ts';
 import { groupOf, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
 import { grantYaml, mergePermissions } from '../kube/objects/rbac.ts';
@@ -54,8 +53,8 @@ export const checkAutoscalerRbac = async (
   if (first === undefined) return [];
   const names = missing.rights.map(({ verbs, resource }) => `${verbs.join(', ')} ${resource}`).join('; ');
   return [
-    errorFinding(
-      'autoscaler',
+    finding(
+      'rbac-autoscaler',
       first.resource,
       `something scales Deployment ${namespace}/${deployment}, and these credentials may not ${names} in the namespace ${namespace}: it could take stable's pods away while the canary is judged`,
       `${APPLY}\n${grantYaml(missing.rights, namespace, await actorOf(cluster, signal))}`,

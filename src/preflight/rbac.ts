@@ -1,5 +1,5 @@
-import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { DEPLOYMENT, groupOf, type Permission } from '../kube/objects/objects.ts';
 import { grantYaml, mergePermissions } from '../kube/objects/rbac.ts';
 import type { AccessQuestion, Cluster } from '../ports/cluster.ts';
@@ -81,8 +81,8 @@ export const missingPermissions = async (
 };
 
 const unknownCredentials = ({ server }: Cluster): Finding =>
-  errorFinding(
-    'forbidden',
+  finding(
+    'rbac-anonymous',
     'kubeconfig',
     `${server} does not know these credentials: it takes them for ${NOBODY}`,
     'See that the kubeconfig has the token or certificate of an account of this cluster.',
@@ -115,8 +115,8 @@ const wrongNamespace = async (
   };
   const answer = await cluster.can([question], signal);
   if (answer.kind !== 'ok' || answer.value[0] !== true) return null;
-  return errorFinding(
-    'forbidden',
+  return finding(
+    'rbac-wrong-namespace',
     `Namespace ${namespace}`,
     `these credentials have no right in the namespace ${namespace}, and have some in ${near}`,
     `Did you mean "${near}"?`,
@@ -133,8 +133,8 @@ const missingFinding = (
     ({ resource, verbs, name }) => `${verbs.join(', ')} ${resource}${name === undefined ? '' : ` (${name})`}`,
   );
   const more = names.length > MOST_NAMED ? `; and ${names.length - MOST_NAMED} more` : '';
-  return errorFinding(
-    'forbidden',
+  return finding(
+    'rbac-missing',
     `Namespace ${namespace}`,
     `these credentials may not ${names.slice(0, MOST_NAMED).join('; ')}${more} in the namespace ${namespace}`,
     `${APPLY}\n${grantYaml(given, namespace, user)}`,

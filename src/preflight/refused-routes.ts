@@ -1,5 +1,5 @@
-import { errorFinding, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { problemFinding } from '../findings/cluster-errors.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { groupOf, type KubeObject, listRef, type ObjectRef, refText } from '../kube/objects/objects.ts';
 import { namesService } from '../kube/objects/service-host.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
@@ -84,8 +84,8 @@ export const refusedMesh = async (
   const there = taking.find((_, index) => (answer.value[index]?.length ?? 0) > 0);
   if (there === undefined) return null;
   const { route, kind, taken } = there;
-  return errorFinding(
-    'route-unsupported',
+  return finding(
+    'route-mesh-unsupported',
     refText(taken),
     `${route.why}, and this cluster serves ${kind.plural}.${groupOf(kind)}`,
     `${route.wayOut}; where nothing of it runs any more, remove its definitions (kubectl get crd)`,
@@ -104,7 +104,12 @@ export const refusedSameName = async (
       const listed = await cluster.list(listRef(type, namespace), signal);
       if (listed.kind !== 'ok' || !listed.value.some(({ metadata }) => metadata.name === name)) continue;
       const where = `${kind} ${namespace}/${name}`;
-      return errorFinding('route-not-found', where, `${where} is of ${groupOf(type)}, and ${route.why}`, route.wayOut);
+      return finding(
+        'route-group-unsupported',
+        where,
+        `${where} is of ${groupOf(type)}, and ${route.why}`,
+        route.wayOut,
+      );
     }
   return null;
 };

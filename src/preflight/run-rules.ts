@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { type KubeObject, type ListRef, type ObjectCache, type Permission, refKey } from '../kube/objects/objects.ts';
 import { mergeCaches } from '../kube/objects/read.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
@@ -61,13 +61,12 @@ const notChecked = (unread: readonly { readonly ref: ListRef; readonly answer: L
   const kinds = [...new Set(unread.map(({ ref }) => ref.kind))].sort().join(', ');
   const reasons = [...new Set(unread.map(({ answer }) => answer.kind))].sort().join(', ');
   return [
-    {
-      severity: 'warning',
-      code: 'policy-mismatch',
-      where: 'cluster',
-      message: `not checked, because they cannot be read (${reasons}): ${kinds}`,
-      advice: 'give the runner the right to list them, as the Role of `command: plan` has it',
-    },
+    finding(
+      'rbac-unreadable',
+      'cluster',
+      `not checked, because they cannot be read (${reasons}): ${kinds}`,
+      'give the runner the right to list them, as the Role of `command: plan` has it',
+    ),
   ];
 };
 

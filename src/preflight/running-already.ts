@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { repositoryOf } from '../kube/objects/image-name.ts';
 import { DEPLOYMENT, listRef } from '../kube/objects/objects.ts';
 import { fieldsOf, listOf, textOf } from '../util/shape.ts';
@@ -29,16 +29,21 @@ export const runningAlready = async (
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return [];
   const isUnnamed = UNNAMED.test(deployment) && !names.some((name) => UNNAMED.test(name));
+  const message = `the Deployment ${deployment} is new, and the same app runs as ${names.slice(0, MOST_NAMED).join(', ')}, which this release does not update`;
   return [
-    {
-      severity: isUnnamed ? 'error' : 'warning',
-      ...(isUnnamed && { allow: 'release-name' }),
-      code: 'invalid-config',
-      where: 'manifest',
-      message: `the Deployment ${deployment} is new, and the same app runs as ${names.slice(0, MOST_NAMED).join(', ')}, which this release does not update`,
-      advice: isUnnamed
-        ? '`release-name` is what Helm writes where it is given none: render with `helm template RELEASE CHART`'
-        : 'if that one is meant, give the Deployment of the manifest its name',
-    },
+    isUnnamed
+      ? finding(
+          'helm-release-name',
+          'manifest',
+          message,
+          '`release-name` is what Helm writes where it is given none: render with `helm template RELEASE CHART`',
+          { allow: 'release-name' },
+        )
+      : finding(
+          'app-already-running',
+          'manifest',
+          message,
+          'if that one is meant, give the Deployment of the manifest its name',
+        ),
   ];
 };

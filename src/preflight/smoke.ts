@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import { CHECK_JOB_PERMISSION } from '../kube/objects/check-job.ts';
 import {
@@ -94,8 +93,8 @@ export const tryChecks = async (
 ): Promise<readonly Finding[]> => {
   if (smoke.length < spec.smoke.length)
     return [
-      errorFinding(
-        'invalid-config',
+      finding(
+        'check-no-port',
         'checks',
         'no port is known to ask: there is no Service, and the containers declare none',
         'Write `port` beside `path`.',
@@ -104,16 +103,13 @@ export const tryChecks = async (
   if (smoke.length === 0) return [];
   const outcome = await askPods({ cluster, workload, clock }, { target, smoke }, 'stable', seen, signal);
   if (outcome.kind === 'passed') return [];
-  const finding: Finding = {
-    severity: 'warning',
-    code: 'check-failed',
-    where: 'checks',
-    message:
-      outcome.kind === 'failed'
-        ? `stable fails a check as well: ${outcome.why}`
-        : `the checks could not be tried on stable: ${outcome.why}`,
-    advice:
-      'Where only the new version is to answer so, go on; else correct the check, or the canary will be rolled back.',
-  };
-  return [predictingRollback(finding, 'check')];
+  const found = finding(
+    'check-fails-on-stable',
+    'checks',
+    outcome.kind === 'failed'
+      ? `stable fails a check as well: ${outcome.why}`
+      : `the checks could not be tried on stable: ${outcome.why}`,
+    'Where only the new version is to answer so, go on; else correct the check, or the canary will be rolled back.',
+  );
+  return [predictingRollback(found, 'check')];
 };

@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import { writtenTemplate } from '../kube/objects/manifest.ts';
 import { unlikelyImage } from '../kube/objects/unlikely-image.ts';
@@ -17,8 +17,5 @@ export const unlikelyImages = (spec: Pick<Spec, 'images' | 'manifest'>): readonl
     const hint = unlikelyImage(image);
     if (hint === null) return [];
     const message = `\`${image}\` ${hint}`;
-    return predictingRollback(
-      { severity: 'warning', code: 'invalid-config', where: 'image', message, advice: null },
-      'image',
-    );
+    return predictingRollback(finding('image-unlikely', 'image', message), 'image');
   });

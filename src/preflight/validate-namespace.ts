@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { listRef, NAMESPACE, type ObjectCache, objectRef } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import { suggestion } from '../util/nearest.ts';
@@ -14,8 +13,8 @@ export const missingNamespace = async (
   if (found.kind !== 'missing') return null;
   const listed = await cluster.list(listRef(NAMESPACE, ''), signal);
   const names = listed.kind === 'ok' ? listed.value.map(({ metadata }) => metadata.name) : [];
-  return errorFinding(
-    'deployment-not-found',
+  return finding(
+    'namespace-missing',
     `Namespace ${namespace}`,
     `the namespace ${namespace} does not exist`,
     suggestion(

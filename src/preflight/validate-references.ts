@@ -1,6 +1,5 @@
 import { distance } from 'fastest-levenshtein';
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { CONFIG_MAP, type KubeObject, listRef, objectRef, SECRET } from '../kube/objects/objects.ts';
 import { type Reference, referencesOf } from '../kube/objects/references.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
@@ -49,8 +48,9 @@ export const checkReferences = async (
 
 const whereOf = ({ manifest }: CheckedTemplate): string => manifest?.file ?? 'the version before';
 
-const codeOf = ({ manifest }: CheckedTemplate): 'invalid-config' | 'refused-by-cluster' =>
-  manifest === null ? 'refused-by-cluster' : 'invalid-config';
+const codeOf = ({ manifest }: CheckedTemplate): Pick<Finding, 'code'> => ({
+  code: manifest === null ? 'refused-by-cluster' : 'invalid-config',
+});
 
 const missingFindings = async (
   cluster: Cluster,
@@ -70,11 +70,12 @@ const missingFindings = async (
   return missing.map((reference) => {
     const { kind, name, where } = reference;
     if (kind === 'Secret' && syncsSecrets(checked.template)) return mayBeSynced(reference, checked);
-    return errorFinding(
-      codeOf(checked),
+    return finding(
+      'reference-missing',
       `${whereOf(checked)}: ${where}`,
       `${kind} ${checked.namespace}/${name} does not exist, and without it no pod of the new version starts`,
       adviceFor(reference, checked, names.get(kind) ?? []),
+      codeOf(checked),
     );
   });
 };
@@ -88,24 +89,25 @@ const syncsSecrets = (template: Json): boolean =>
     (volume) => fieldsOf(fieldsOf(volume)['csi'])['driver'] === 'secrets-store.csi.k8s.io',
   );
 
-const mayBeSynced = ({ name, where }: Reference, checked: CheckedTemplate): Finding => ({
-  severity: 'warning',
-  code: codeOf(checked),
-  where: `${whereOf(checked)}: ${where}`,
-  message: `Secret ${checked.namespace}/${name} does not exist yet; the Secrets Store CSI driver may create it when the first pod starts`,
-  advice: 'if it is not among the `secretObjects` of the SecretProviderClass, create it before the release',
-});
+const mayBeSynced = ({ name, where }: Reference, checked: CheckedTemplate): Finding =>
+  finding(
+    'reference-csi-secret',
+    `${whereOf(checked)}: ${where}`,
+    `Secret ${checked.namespace}/${name} does not exist yet; the Secrets Store CSI driver may create it when the first pod starts`,
+    'if it is not among the `secretObjects` of the SecretProviderClass, create it before the release',
+    codeOf(checked),
+  );
 
 const applyFirst = ({ file }: Manifest, { line }: ManifestObject): string =>
   `${file} has it on line ${line}: apply it before the release, which takes only the Deployment from there`;
 
 /** Admission refuses a pod whose ServiceAccount or PriorityClass is not there yet, and names it. */
-export const withPlaceInFile = (finding: Finding, manifest: Manifest | null): Finding => {
-  const said = finding.message.toLowerCase();
+export const withPlaceInFile = (found: Finding, manifest: Manifest | null): Finding => {
+  const said = found.message.toLowerCase();
   const written = manifest?.others.find(({ kind, name }) =>
     [` "${name}" not found`, ` with name ${name} was found`].some((end) => said.includes(kind.toLowerCase() + end)),
   );
-  return manifest === null || written === undefined ? finding : { ...finding, advice: applyFirst(manifest, written) };
+  return manifest === null || written === undefined ? found : { ...found, advice: applyFirst(manifest, written) };
 };
 
 const adviceFor = ({ kind, name }: Reference, { manifest }: CheckedTemplate, names: readonly string[]): string => {
@@ -138,11 +140,12 @@ const keyFindings = ({ reference, answer }: Answer, checked: CheckedTemplate): r
   if (lacking.length === 0) return [];
   const near = nearest(lacking[0] ?? '', known);
   return [
-    errorFinding(
-      codeOf(checked),
+    finding(
+      'reference-key-missing',
       `${whereOf(checked)}: ${reference.where}`,
       `ConfigMap ${checked.namespace}/${reference.name} has no key ${lacking.join(', ')}, and without it no pod of the new version starts`,
       near === null ? `its keys: ${known.slice(0, 10).join(', ') || 'none'}` : `did you mean ${near}?`,
+      codeOf(checked),
     ),
   ];
 };
@@ -152,12 +155,11 @@ const notChecked = (references: readonly Reference[]): readonly Finding[] => {
   const names = references.slice(0, 10).map(({ kind, name }) => `${kind} ${name}`);
   const more = references.length > names.length ? `, and ${references.length - names.length} more` : '';
   return [
-    {
-      severity: 'warning',
-      code: 'invalid-config',
-      where: 'cluster',
-      message: `whether these exist was not checked, because they cannot be read: ${names.join(', ')}${more}`,
-      advice: 'the right to `get` them is enough; of Secrets only the names are asked for',
-    },
+    finding(
+      'reference-unchecked',
+      'cluster',
+      `whether these exist was not checked, because they cannot be read: ${names.join(', ')}${more}`,
+      'the right to `get` them is enough; of Secrets only the names are asked for',
+    ),
   ];
 };

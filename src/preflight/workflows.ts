@@ -1,5 +1,4 @@
-import { errorFinding, hasErrors } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding, hasErrors } from '../findings/finding.ts';
 import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
 import { INPUT_NAMES, type PlannedWorkflow, type WorkflowCheck, type WorkflowFile } from '../rollout/model/checks.ts';
 import type { Spec } from '../rollout/model/spec.ts';
@@ -68,16 +67,16 @@ const settled = (
   };
 };
 
-const NO_TOKEN = errorFinding(
-  'invalid-config',
+const NO_TOKEN = finding(
+  'workflow-no-token',
   'checks',
   'a workflow can only be started with a token, and this job has no `github-token`',
   "Leave `github-token` out: the job's own token will do.",
 );
 
 const noRight = (why: string): Finding =>
-  errorFinding(
-    'forbidden',
+  finding(
+    'workflow-permission',
     'checks',
     `the job's token may not start workflows: ${why}`,
     'Add `actions: write` to the `permissions` of the job, beside those that it has.',
@@ -85,33 +84,42 @@ const noRight = (why: string): Finding =>
 
 const mistakesOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Finding[] => {
   const where = pathOf(file);
-  const mistake = (message: string, advice: string): Finding => errorFinding('invalid-config', where, message, advice);
-  const doubt = (message: string, advice: string | null): Finding => ({
-    ...{ severity: 'warning', code: 'invalid-config', where, message, advice },
-  });
   switch (found.kind) {
     case 'missing':
       return [
-        mistake(
+        finding(
+          'workflow-missing',
+          where,
           `it is not on the default branch, where GitHub looks for workflows that can be started${meant(file, found.others)}`,
           'Merge it there first, or name one that is there.',
         ),
       ];
     case 'unknown':
       return found.ref === null
-        ? [mistake(`which branch it would run on is not known: ${found.why}`, 'Run again.')]
-        : [doubt(`whether it can be started could not be checked: ${found.why}`, null)];
+        ? [
+            finding(
+              'workflow-ref-unknown',
+              where,
+              `which branch it would run on is not known: ${found.why}`,
+              'Run again.',
+            ),
+          ]
+        : [finding('workflow-unchecked', where, `whether it can be started could not be checked: ${found.why}`)];
     case 'there':
       return [
-        ...(found.isDisabled ? [mistake('it is disabled', "Enable it on the repository's tab Actions.")] : []),
+        ...(found.isDisabled
+          ? [finding('workflow-disabled', where, 'it is disabled', "Enable it on the repository's tab Actions.")]
+          : []),
         ...(found.file === null
           ? [
-              doubt(
+              finding(
+                'workflow-unchecked',
+                where,
                 'it could not be read, so that its trigger and its inputs were not checked',
                 'give the job `contents: read`',
               ),
             ]
-          : ofFile(found.file, found.ref, mistake)),
+          : ofFile(found.file, found.ref, where)),
       ];
   }
 };
@@ -122,34 +130,36 @@ const meant = (file: string, others: readonly string[]): string => {
   return others.length === 0 ? '' : `; there are: ${someOf(others)}`;
 };
 
-const ofFile = (
-  { inputs }: WorkflowFile,
-  ref: string,
-  mistake: (message: string, advice: string) => Finding,
-): readonly Finding[] => {
+const ofFile = ({ inputs }: WorkflowFile, ref: string, where: string): readonly Finding[] => {
   if (inputs === null)
     return [
-      mistake(`on \`${ref}\` it has no trigger \`workflow_dispatch\``, 'Add `workflow_dispatch:` below its `on:`.'),
+      finding(
+        'workflow-no-dispatch',
+        where,
+        `on \`${ref}\` it has no trigger \`workflow_dispatch\``,
+        'Add `workflow_dispatch:` below its `on:`.',
+      ),
     ];
   const foreign = inputs.filter(({ name, isNeeded }) => isNeeded && !OWN.includes(name)).map(({ name }) => name);
   if (foreign.length === 0) return [];
   const message = `it needs inputs that a rollout does not hand over: ${foreign.join(', ')}; it hands over ${OWN.join(', ')}`;
-  return [mistake(message, 'Give them a `default`, or do without `required: true`.')];
+  return [
+    finding('workflow-required-inputs', where, message, 'Give them a `default`, or do without `required: true`.'),
+  ];
 };
 
 /** What would make a plan better, and keeps nothing from running. */
 const hintsOf = ({ file }: WorkflowCheck, read: WorkflowFile | null, github: Workflows): readonly Finding[] => {
   if (read === null || read.inputs === null) return [];
   const names = read.inputs.map(({ name }) => name);
-  const hint = (message: string, advice: string): Finding => ({
-    ...{ severity: 'warning', code: 'invalid-config', where: pathOf(file), message, advice },
-  });
   const isBlind = !names.some((name) => OWN.includes(name));
   const isLost = github.needsRunName && !(names.includes('check-id') && /inputs\.check-id\b/.test(read.runName));
   return [
     ...(isBlind
       ? [
-          hint(
+          finding(
+            'workflow-no-inputs',
+            pathOf(file),
             'it has no input that tells it which canary it tests, and at which weight',
             `declare those that it needs as its \`inputs\`: ${OWN.join(', ')}`,
           ),
@@ -157,7 +167,9 @@ const hintsOf = ({ file }: WorkflowCheck, read: WorkflowFile | null, github: Wor
       : []),
     ...(isLost
       ? [
-          hint(
+          finding(
+            'workflow-run-name',
+            pathOf(file),
             'GitHub Enterprise Server up to 3.19 does not tell which run it started: it is known by its name alone',
             'declare the input `check-id`, and write it into `run-name`',
           ),

@@ -62,6 +62,7 @@ describe('the template of a manifest', () => {
 
     expect(findings).toEqual([
       {
+        rule: 'api-rejected',
         severity: 'error',
         code: 'refused-by-cluster',
         where: 'k8s/checkout.yaml:9',

@@ -1,3 +1,229 @@
-import type { Rule } from './rule.ts';
+// Rules of the pre-flight itself: API access, RBAC, route discovery, the dry run, pod templates and `checks`.
+import { error, type Rule, warning } from './rule.ts';
 
-export const CLUSTER_CATALOG = {} satisfies Record<string, Rule>;
+export const CLUSTER_CATALOG = {
+  'allow-unused': warning(
+    'invalid-config',
+    'An entry of `allow` is not a rule id, and no finding of this run offers it. Fix the typo or remove the entry.',
+  ),
+  'api-unreachable': error(
+    'cluster-unreachable',
+    "The API server did not answer, throttled the request or rejected the credentials. Check `server` in the kubeconfig, the runner's network and the credentials.",
+  ),
+  'api-forbidden': error(
+    'forbidden',
+    'RBAC denied a request. Grant the permission that the message names; `command: plan` prints the whole Role.',
+  ),
+  'api-rejected': error(
+    'refused-by-cluster',
+    'The API server rejected a request or its dry run: validation, a quota, a LimitRange, Pod Security or an admission policy. Fix the cause that its message names.',
+  ),
+  'admission-rewrites-template': error(
+    'refused-by-cluster',
+    'An admission webhook changes the update of stable, so the new version would never be observed. Release the image or template that the webhook produces.',
+  ),
+  'admission-rewrites-route': error(
+    'route-unsupported',
+    "A cluster default or a webhook changes the canary's route object, such as its class. Add the same field to your own route.",
+  ),
+  'kubeconfig-expiry': error(
+    'credentials-expire',
+    'The cluster credentials expire before the rollout can end (error) or before `timeout` (warning). Use longer-lived credentials, an `exec` plugin or a `tokenFile`.',
+  ),
+  'provider-credentials-expiry': error(
+    'credentials-expire',
+    'The credentials of a metrics provider cannot be renewed and may expire during the rollout. Use credentials that last longer or renew themselves.',
+  ),
+  'namespace-missing': error(
+    'deployment-not-found',
+    'The namespace does not exist. Check `namespace` and the kubeconfig, or create the namespace in an earlier step.',
+  ),
+  'stable-deleted': error(
+    'deployment-not-found',
+    'The Deployment was deleted during pre-flight. Restore it and run again.',
+  ),
+  'rbac-missing': error(
+    'forbidden',
+    'The credentials lack RBAC permissions that the rollout needs. Ask a cluster admin to apply the Role and RoleBinding in the report.',
+  ),
+  'rbac-autoscaler': error(
+    'autoscaler',
+    'An autoscaler targets stable, and the credentials cannot hold or copy it. Apply the Role in the report.',
+  ),
+  'rbac-anonymous': error(
+    'forbidden',
+    'The API server treats the credentials as `system:anonymous`. Use a token or certificate of this cluster.',
+  ),
+  'rbac-wrong-namespace': error(
+    'forbidden',
+    'The credentials have no permissions in this namespace, but have some in one with a similar name. Check `namespace` for a typo.',
+  ),
+  'rbac-unreadable': warning(
+    'policy-mismatch',
+    'Some kinds could not be listed, so their rules did not run. Grant `list` on them, as in the Role that `command: plan` prints.',
+  ),
+  'route-none-found': error(
+    'route-not-found',
+    'No supported route leads to the Service; the reason code is `forbidden` if some kinds could not be listed. Set `route: KIND/NAME`, or `route: replicas` to split by pod count.',
+  ),
+  'route-ambiguous': error(
+    'ambiguous-route',
+    'Several routes lead to the Service. List those to split in `route`; the report has a block to paste.',
+  ),
+  'route-missing': error(
+    'route-not-found',
+    "The route named in `route` does not exist in the Deployment's namespace. Fix the name, or omit `route`.",
+  ),
+  'route-without-service': error(
+    'route-not-found',
+    'No Service selects the pods, so no route can lead to them. For queue workers, set `route: replicas`.',
+  ),
+  'route-mixed-routers': error(
+    'route-unsupported',
+    '`route` names objects of different routers. All routes of a rollout must belong to one router.',
+  ),
+  'route-kind-not-served': error(
+    'route-not-found',
+    'The cluster does not serve the kind named in `route` in a supported version. Check the kubeconfig, or omit `route`.',
+  ),
+  'route-kinds-unlisted': warning(
+    'forbidden',
+    'Route discovery skipped kinds that the credentials cannot list. Set `route: KIND/NAME` to skip discovery.',
+  ),
+  'route-group-unsupported': error(
+    'route-not-found',
+    'The named route exists only in an unsupported API group. The message names the alternative.',
+  ),
+  'route-mesh-unsupported': error(
+    'route-unsupported',
+    'The cluster has the CRDs of an unsupported mesh that also reads this kind of route. Use the alternative in the message, or delete the CRDs if the mesh is gone.',
+  ),
+  'route-write-impossible': error(
+    'route-unsupported',
+    'A write of the rollout cannot be planned from the objects as they are. Fix the object that the message names.',
+  ),
+  'weight-granularity': warning(
+    'route-unsupported',
+    "The route's controller is not known to support weights this fine, so they are rounded. Use coarser weights, or allow the word in the message to keep them; the id only hides the warning.",
+  ),
+  'mirror-unsupported': error(
+    'route-unsupported',
+    'The router cannot mirror a share of the requests. Remove `mirror`, or use a router that the message lists.',
+  ),
+  'mirror-repeated-requests': error(
+    'route-unsupported',
+    'Mirrored requests run twice, including orders and payments. Set `allow: repeated-requests` only if they are idempotent or the canary writes elsewhere.',
+  ),
+  'preview-unsupported': error(
+    'route-unsupported',
+    'The router cannot match the header or cookie of `preview` or `match`. Use a router that the message lists, or `kubectl port-forward`.',
+  ),
+  'preview-counted': error(
+    'route-unsupported',
+    "Preview requests would reach the canary's pods and count in its metrics. Remove `preview`, or set `allow: counted-preview`.",
+  ),
+  'image-unlikely': warning(
+    'invalid-config',
+    'An image name looks like a mistake, so its pods may not start. Check the name and the tag.',
+  ),
+  'app-already-running': warning(
+    'invalid-config',
+    'A first release creates a Deployment whose image already runs under another name. To update that Deployment, use its name in the manifest.',
+  ),
+  'helm-release-name': error(
+    'invalid-config',
+    "The manifest was rendered with Helm's placeholder `release-name`, and the app already runs under another name. Render with `helm template RELEASE CHART`, or set `allow: release-name`.",
+  ),
+  'manifest-stale-config': warning(
+    'invalid-config',
+    'The pods read a ConfigMap that differs between the manifest and the cluster, and it is not released. Give each content its own name and apply it first.',
+  ),
+  'manifest-unreleased-objects': warning(
+    'invalid-config',
+    'The manifest has objects besides the Deployment, which are not released. Apply those that the new version needs first, and the rest after promotion.',
+  ),
+  'container-memory-unit': warning(
+    'invalid-config',
+    'A memory request or limit is in bytes or millibytes, such as `400m`. Write `400Mi`.',
+  ),
+  'probe-port-undeclared': warning(
+    'invalid-config',
+    'A probe names a port that its container does not declare. Name the port in `ports`, or use its number.',
+  ),
+  'reference-missing': error(
+    'invalid-config',
+    'The new pods need a ConfigMap or Secret that does not exist. Create it first, or mark it `optional: true`.',
+  ),
+  'reference-key-missing': error(
+    'invalid-config',
+    'The new pods need a key that their ConfigMap lacks. Add the key or fix its name.',
+  ),
+  'reference-csi-secret': warning(
+    'invalid-config',
+    'A Secret does not exist yet, but the Secrets Store CSI driver may create it. Check that it is in the `secretObjects` of the SecretProviderClass.',
+  ),
+  'reference-unchecked': warning(
+    'invalid-config',
+    'ConfigMaps or Secrets of the pod template could not be read, so they may be missing. Grant `get` on them; only the names of Secrets are requested.',
+  ),
+  'check-no-port': error(
+    'invalid-config',
+    'An HTTP check has no port, and neither a Service nor a container declares one. Set `port` next to `path`.',
+  ),
+  'check-fails-on-stable': warning(
+    'check-failed',
+    'An HTTP check fails on stable or could not be tried there. Fix the check, unless only the new version is meant to pass it.',
+  ),
+  'check-job-placeholder': error(
+    'invalid-config',
+    'A check Job uses a placeholder that has no value in this release. Write the address or image instead.',
+  ),
+  'check-job-namespace': error(
+    'invalid-config',
+    "A check Job names a namespace other than the Deployment's. Remove `metadata.namespace`.",
+  ),
+  'check-job-labels': error(
+    'invalid-config',
+    "The pods of a check Job match the app's selector and could receive user traffic. Give them other labels.",
+  ),
+  'workflow-no-token': error(
+    'invalid-config',
+    "`checks` names a workflow, and `github-token` is empty. Omit the input to use the job's token.",
+  ),
+  'workflow-permission': error(
+    'forbidden',
+    "The job's token cannot dispatch workflows. Add `actions: write` to the job's `permissions`.",
+  ),
+  'workflow-missing': error(
+    'invalid-config',
+    'A workflow in `checks` is not on the default branch. Merge it first, or fix its name.',
+  ),
+  'workflow-disabled': error(
+    'invalid-config',
+    "A workflow in `checks` is disabled. Enable it on the repository's Actions tab.",
+  ),
+  'workflow-ref-unknown': error(
+    'invalid-config',
+    'GitHub did not report which branch a workflow in `checks` would run on. Run again.',
+  ),
+  'workflow-unchecked': warning(
+    'invalid-config',
+    'A workflow in `checks` could not be read, so it may fail to start. Give the job `contents: read`.',
+  ),
+  'workflow-no-dispatch': error(
+    'invalid-config',
+    'A workflow in `checks` has no `workflow_dispatch` trigger. Add it under `on:`.',
+  ),
+  'workflow-required-inputs': error(
+    'invalid-config',
+    'A workflow in `checks` requires inputs that the rollout does not send. Give them a `default`, or make them optional.',
+  ),
+  'workflow-no-inputs': warning(
+    'invalid-config',
+    'A workflow in `checks` declares none of the inputs that identify the canary. Declare those that it needs.',
+  ),
+  'workflow-run-name': warning(
+    'invalid-config',
+    'GitHub Enterprise Server up to 3.19 does not return the id of a dispatched run. Declare the input `check-id` and use it in `run-name`.',
+  ),
+} satisfies Record<string, Rule>;
