@@ -9,7 +9,7 @@ import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { Plan } from '../rollout/model/plan.ts';
+import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { WorkloadStage } from '../rollout/model/rollout.ts';
 import { weightOnly } from '../rollout/model/traffic.ts';
 import { claimRequest, withoutMarkTests } from '../rollout/reconciler/fencing.ts';
@@ -231,3 +231,22 @@ const readable = (pointer: string): string =>
       (path, part) => (/^\d+$|^-$|[./]/.test(part) ? `${path}[${part}]` : path === '' ? part : `${path}.${part}`),
       '',
     );
+
+interface SampleInput {
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly signal: AbortSignal;
+}
+
+/** With the pod that the API server would create for the canary, as if it had been read. One that is refused is sent again by the dry run, which tells it. */
+export const withSamplePod = async (
+  { cluster, workload, signal }: SampleInput,
+  target: Target,
+  seen: ObjectCache,
+): Promise<ObjectCache> => {
+  const request = workload.samplePod(seen, target);
+  const answer = await cluster.send(request, { dryRun: true, signal });
+  return answer.kind === 'ok'
+    ? mergeCaches(seen, { objects: new Map([[refKey(request.ref), answer.value]]), lists: new Map() })
+    : seen;
+};

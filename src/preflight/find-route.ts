@@ -16,8 +16,7 @@ import type { Cluster } from '../ports/cluster.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Routing } from '../rollout/reconciler/context.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import { type NamedService, refusedIn } from './refused-routes.ts';
-import { unknownVersions } from './unknown-versions.ts';
+import { type NamedService, refusedIn, unknownVersions } from './refused-routes.ts';
 
 export interface Chosen {
   readonly router: TrafficRouter;

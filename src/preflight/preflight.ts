@@ -3,15 +3,14 @@ import { allowing, unusedAllowances } from '../findings/allow.ts';
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, hasErrors } from '../findings/finding.ts';
 import { copyPermissions } from '../kube/objects/copied-kinds.ts';
-import type { Guard } from '../kube/objects/fencing-tokens.ts';
-import { guardOf } from '../kube/objects/fencing-tokens.ts';
+import { type Guard, guardOf } from '../kube/objects/fencing-tokens.ts';
 import { type ObjectCache, objectIn, type Permission, refText } from '../kube/objects/objects.ts';
 import { OWN_PERMISSIONS } from '../kube/objects/rbac.ts';
 import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
-import type { ClusterRule, Situation } from '../ports/rule.ts';
+import type { ClusterRule, PathKind, Situation } from '../ports/rule.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
@@ -19,32 +18,27 @@ import type { Plan, Run, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies, Routing } from '../rollout/reconciler/context.ts';
 import { madeRefs, occupiedNames } from '../rollout/reconciler/router-objects.ts';
+import { credentialsEnd, sourceCredentialsEnd } from '../rules/cluster/credentials-expiry.ts';
+import { unlikelyImages } from '../rules/cluster/manifest-pods.ts';
 import { surveyed } from './await-stable.ts';
 import { missingRoutes, routeOf, routerNamed, withRoutes } from './choose-route.ts';
 import { completeManifest } from './complete-manifest.ts';
-import { credentialsEnd, sourceCredentialsEnd } from './credentials-expiry.ts';
 import { withUnaskedCopies } from './default-copies.ts';
-import { DRY_TOKEN, dryRun } from './dry-run.ts';
+import { DRY_TOKEN, dryRun, withSamplePod } from './dry-run.ts';
 import type { Chosen } from './find-route.ts';
 import { finestWeights } from './finest-weight.ts';
 import { checkFirst } from './first-release.ts';
-import { fitting } from './fitting.ts';
 import { noRoute, routeToTakenName, whateverTheRoute } from './follow-up-findings.ts';
 import { withInferredService } from './infer-service.ts';
 import { noMetrics } from './no-metrics.ts';
 import { checkComparable } from './other-resources.ts';
-import { pathPermissions } from './path-kinds.ts';
+import { pathKinds, pathPermissions, rememberServed } from './path-kinds.ts';
 import { planOf } from './plan-of.ts';
 import { firstSeen, withAddress } from './preview.ts';
-import { checkRbac } from './rbac.ts';
-import { routePermissions } from './rbac-routes.ts';
-import { checkLateRbac } from './rbac-target.ts';
+import { checkLateRbac, checkRbac, routePermissions } from './rbac.ts';
 import { checkPermissions, runRules } from './run-rules.ts';
-import { withSamplePod } from './sample-pod.ts';
 import { withScrapedCopies } from './scraped-copies.ts';
-import { rememberServed } from './served.ts';
 import { smokePermissions, tryChecks } from './smoke.ts';
-import { unlikelyImages } from './unlikely-images.ts';
 import { checkMetrics } from './validate-metrics.ts';
 import { nothingThere } from './validate-namespace.ts';
 import { withPlaceInFile } from './validate-references.ts';
@@ -283,4 +277,25 @@ const withTarget = async (
         seen: admitted,
         permissions,
       };
+};
+
+interface Adapters {
+  readonly spec: Pick<Spec, 'workload'>;
+  readonly routers: readonly TrafficRouter[];
+  readonly checks: readonly ClusterRule[];
+  readonly cluster: Cluster;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * With the routers and checks for what is released alone, and the kinds of route that these routers know. What splits its
+ * traffic itself has a router of its own, which leads to nothing else.
+ */
+const fitting = async <Given extends Adapters>(
+  given: Given,
+): Promise<Given & { readonly paths: readonly PathKind[] }> => {
+  const { workload } = given.spec;
+  const routers = given.routers.filter((router) => router.workload === workload);
+  const checks = given.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);
+  return { ...given, routers, checks, paths: await pathKinds(given.cluster, routers, given.signal) };
 };

@@ -1,12 +1,11 @@
 import { type Finding, finding } from '../findings/finding.ts';
-import { type ObjectCache, objectIn, type Permission } from '../kube/objects/objects.ts';
+import { type ObjectCache, objectIn } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { cohortText, PLAIN_ADDRESS } from '../rollout/model/cohort-text.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
-import { mirrorFor } from './mirror.ts';
-import { routePermissions } from './rbac-routes.ts';
+import { formatWeight } from '../util/format.ts';
 
 type Resolved = Omit<Target, 'router' | 'routes'>;
 type Analysed = { readonly metrics: readonly unknown[] };
@@ -30,7 +29,7 @@ const counted = (cohort: Cohort, why: string): Finding =>
   );
 
 /** Who may have the new version first, as this router can do it. */
-export const previewFor = (
+const previewFor = (
   target: Resolved,
   spec: Pick<Spec, 'preview' | 'match'> & Analysed,
   router: TrafficRouter,
@@ -83,12 +82,34 @@ export const withAddress = (target: Target, router: TrafficRouter, seen: ObjectC
   return address === undefined ? target : { ...target, preview: { ...preview, address } };
 };
 
-/** The rights to make and remove what leads there, on the kinds that the rollout is about. */
-export const previewPermissions = (
-  { preview, match }: Pick<Spec, 'preview' | 'match'>,
+/** Copies of requests for the canary before its first user, as this router can send them. */
+const mirrorFor = (
+  target: Resolved,
+  { mirror }: Pick<Spec, 'mirror'>,
   router: TrafficRouter,
-  words: readonly string[],
-): readonly Permission[] =>
-  (match ?? preview) === undefined || router.preview === undefined
-    ? []
-    : routePermissions({ ...router, permissions: router.preview.permissions }, words, false);
+  routers: readonly TrafficRouter[],
+): { readonly target: Resolved; readonly findings: readonly Finding[] } => {
+  if (mirror === undefined) return { target, findings: [] };
+  if (!router.abilities.mirror) {
+    const can = routers.filter(({ abilities }) => abilities.mirror).map(({ name }) => `\`${name}\``);
+    return {
+      target,
+      findings: [
+        finding(
+          'mirror-unsupported',
+          'mirror',
+          `\`${router.name}\` cannot send copies of a share of the requests`,
+          `leave \`mirror\` out; these can: ${can.join(', ')}`,
+        ),
+      ],
+    };
+  }
+  const twice = finding(
+    'mirror-repeated-requests',
+    'mirror',
+    `the new version would get copies of ${formatWeight(mirror)} of the requests, orders and payments too, and do what they ask for a second time`,
+    'allow it only if every request may come twice, or the new version writes to a place of its own',
+    { allow: 'repeated-requests' },
+  );
+  return { target: { ...target, mirrors: true }, findings: [twice] };
+};

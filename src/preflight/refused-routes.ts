@@ -4,6 +4,7 @@ import { groupOf, type KubeObject, listRef, type ObjectRef, refText } from '../k
 import { namesService } from '../kube/objects/service-host.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
+import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 
 /** Objects whose name and namespace lead to the pods. */
@@ -113,3 +114,29 @@ export const refusedSameName = async (
     }
   return null;
 };
+
+const versionOf = (apiVersion: string): string => apiVersion.slice(apiVersion.indexOf('/') + 1);
+
+/**
+ * Kinds of routes that the cluster serves, and in no version that a router works with: their objects are not looked at.
+ * Best effort: it is only told beside another error.
+ */
+export const unknownVersions = async (
+  cluster: Cluster,
+  routers: readonly TrafficRouter[],
+  signal: AbortSignal,
+): Promise<readonly string[]> => {
+  const all = routers.flatMap(({ kinds }) => kinds);
+  const kinds = [...new Map(all.map((kind) => [resourceOf(kind), kind])).values()];
+  const answer = await cluster.discover(kinds, signal);
+  if (answer.kind !== 'ok') return [];
+  return kinds.flatMap((kind, index) => {
+    const served = (answer.value[index] ?? []).map(versionOf);
+    if (served.length === 0 || served.some((version) => kind.versions.includes(version))) return [];
+    return [
+      `${resourceOf(kind)} are served in ${served.join(', ')} only, and looked for in ${kind.versions.join(', ')} only`,
+    ];
+  });
+};
+
+const resourceOf = (kind: RouteKind): string => `${kind.plural}.${groupOf(kind)}`;

@@ -2,9 +2,9 @@ import type { Finding } from '../findings/finding.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Spec } from '../rollout/model/spec.ts';
+import { podStartWarnings } from '../rules/cluster/manifest-pods.ts';
 import type { Json } from '../util/units.ts';
 import { checkOthers } from './other-resources.ts';
-import { podStartWarnings } from './pod-start-warnings.ts';
 import { checkReferences } from './validate-references.ts';
 
 export interface TemplateInput {

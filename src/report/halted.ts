@@ -2,13 +2,13 @@ import type { ObjectRef } from '../kube/objects/objects.ts';
 import { stateName } from '../kube/objects/state-name.ts';
 import { isDeployedByUser, isInPlace } from '../rollout/machine/phases/in-place.ts';
 import { isStableGone } from '../rollout/machine/transitions.ts';
-import type { ContainerImage, Pair, Target } from '../rollout/model/plan.ts';
+import type { CommandName } from '../rollout/model/command.ts';
+import type { ContainerImage, Pair, RevisionStrategy, Target } from '../rollout/model/plan.ts';
 import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
 import { formatTime, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { accepts, annotateLine, canaryEnds, isPlainName, kubectlLine } from './commands.ts';
 import { markdownFence } from './escape.ts';
-import { haltedVersions } from './halted-knative.ts';
 import { copyWords, heldLine, madeWords, releaseCommands } from './held-autoscaler.ts';
 import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
 import { isOldStable, knownWeight, versionOf, versions } from './subject.ts';
@@ -230,4 +230,41 @@ export const armLines = (rollout: Rollout): string | null => {
       : say`route: ${formatWeight(observation.traffic.canary)} to the canary`;
   const lines = [arm('stable', observation.stable), arm('canary', observation.canary), traffic];
   return `Seen at ${formatTime(observation.at)}:\n${lines.map((line) => `- ${toMarkdown(line)}`).join('\n')}`;
+};
+
+/** Where the canary is the next stable: who serves, and what is left to be done. */
+const stateOf = (rollout: Rollout, { stable, title }: RevisionStrategy): readonly Inline[] => {
+  const { target } = rollout.plan;
+  const job = (command: CommandName): Inline =>
+    accepts(rollout, command)
+      ? say`a job with ${code(`command: ${command}`)} and ${code(`deployment: ${target.deployment}`)}`
+      : say`a job with ${code('command: sweep')}`;
+  return rollout.committedAt === null
+    ? [
+        say`${code(stable)} is the copy to rely on, and has its traffic by its name. The ${title} may still have the new version: do not let its traffic follow the latest one.`,
+        say`When the cause is mended: ${job('abort')}, or the next run of the workflow. Both deploy the old version again, and put the traffic's own form back when that is ready.`,
+      ]
+    : [
+        say`${code(target.canaryDeployment)} serves everybody, by its name. Only the traffic's own form is still to be put back.`,
+        say`When the cause is mended: ${job('promote')}, or the next run of the workflow.`,
+      ];
+};
+
+/** For `halted`, where there is no second Deployment to care for. */
+const haltedVersions = (rollout: Rollout, succession: RevisionStrategy): readonly string[] => {
+  const { target } = rollout.plan;
+  const [first, ...rest] = stateOf(rollout, succession).map(toMarkdown);
+  const look = target.routes.map(({ plural, apiVersion, name }) =>
+    isPlainName(name) ? kubectlLine(target, 'get', `${plural}.${apiVersion.split('/')[0]}`, name) : null,
+  );
+  const steer = (['promote', 'abort'] as const)
+    .filter((command) => (command === 'abort' || rollout.committedAt !== null) && accepts(rollout, command))
+    .map((command) => annotateLine(target, command));
+  // At most one of the two commands is accepted here.
+  const commands = [...look.map((line) => (line === null ? null : `${line} -o yaml`)), ...steer];
+  const isSafe = commands.every((line): line is string => line !== null);
+  return [
+    `**What to do.** ${first}\n${rest.map((line) => `- ${line}`).join('\n')}`,
+    ...(isSafe ? [markdownFence(commands.join('\n'), 'sh')] : []),
+  ];
 };

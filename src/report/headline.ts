@@ -5,13 +5,15 @@ import { isKeeping } from '../rollout/machine/phases/promoting.ts';
 import { countsCohort } from '../rollout/model/cohort.ts';
 import type { FirstRelease, Outcome } from '../rollout/model/outcome.ts';
 import type { Plan } from '../rollout/model/plan.ts';
+import { PODS } from '../rollout/model/pod-health.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import type { Rollout, StageName, StepMetric, Wait } from '../rollout/model/rollout.ts';
+import type { Cause } from '../rollout/model/signals.ts';
+import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatDuration as duration, formatWeight as share } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
 import { cut } from './escape.ts';
 import { followedLine } from './external/headline.ts';
-import { failedText } from './failed-metric.ts';
 import { code, type Inline, linkedRuns, prose, say, toMarkdown, toPlain } from './inline.ts';
 import { instant } from './numbers.ts';
 import { acceptedLine, unchangedLine } from './overview.ts';
@@ -275,4 +277,21 @@ const rejectedLine = (outcome: Outcome & { readonly kind: 'rejected' }, now: Ms,
   if (outcome.reason.code === 'command-refused') return say`⚪ ${name}: refused: ${sentence(outcome.reason)}`;
   const why = outcome.reason.code === 'lock-held' ? linkedRuns(outcome.reason.text, now) : sentence(outcome.reason);
   return say`⚪ ${name}: nothing was touched: ${why}`;
+};
+
+const CAUSES: Readonly<Record<Cause, string>> = {
+  'client-errors': '3xx or 4xx where stable succeeds',
+  unanswered: 'requests get no answer',
+  'no-users': 'the canary answers no user',
+  'per-route': 'one route fails',
+  overload: 'both versions got worse',
+};
+
+/** For the first line. Requests that were slow were answered, and a measured value is no request. */
+const failedText = (specs: readonly MetricSpec[], name: string, cause?: Cause): Inline => {
+  if (cause !== undefined) return say`${CAUSES[cause]} (${code(name)})`;
+  const kind = specs.find((spec) => spec.name === name)?.kind;
+  if (kind === undefined && name === PODS) return say`its pods do not stay up`;
+  if (kind === 'latency') return say`too many slow requests (${code(name)})`;
+  return kind === 'counted' ? say`too many failed requests (${code(name)})` : say`${code(name)} is beyond its limit`;
 };

@@ -1,9 +1,12 @@
+import { awaitedProvider, bucketSlack, slackInAll, toldAfter } from '../analysis/providers/planned-buckets.ts';
+import { heldAtLeast } from '../analysis/query-windows.ts';
 import { rounded } from '../promql/arithmetic.ts';
 import { namesOf } from '../rollout/model/placeholder-names.ts';
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../rollout/model/spec.ts';
-import type { Arm } from '../util/units.ts';
+import { formatCount, formatDuration } from '../util/format.ts';
+import type { Arm, Ms } from '../util/units.ts';
 import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
 import { code, type Inline, joined, say, toMarkdown } from './inline.ts';
@@ -85,3 +88,29 @@ const filled = (query: string, names: Readonly<Record<string, string>>): string 
       Object.hasOwn(names, name) ? text.slice(0, from) + names[name] + text.slice(to) : text,
     query,
   );
+
+/** Before the start: one to check the queries, one for stable's past. */
+const FIRST_LOOKS = 2;
+
+/** What a step really takes, to stand behind its interval; '' where no store is waited for. */
+export const withProviderText = (plan: Plan, step: number): string => {
+  if (toldAfter(plan, step) === 0) return '';
+  const least = heldAtLeast(plan, step);
+  return `; with the store's delay ${formatDuration(least)} to ${formatDuration(least + bucketSlack(plan))}`;
+};
+
+/** How late a store is, and what a release costs there. */
+export const storeLines = (plan: Plan, durationMs: Ms): readonly string[] => {
+  const store = plan.metrics.find((metric) => metric.store !== undefined)?.store;
+  if (store === undefined) return [];
+  const { name, bucketMs, delayMs, requests } = store;
+  const all = requests * (FIRST_LOOKS + Math.ceil((durationMs + slackInAll(plan)) / bucketMs));
+  const waits =
+    awaitedProvider(plan) === null
+      ? 'No step waits for it, because none of its metrics decides.'
+      : 'Each step waits for the data of its end, and a bad release keeps its share at least that long.';
+  return [
+    say`${code(`store: ${name}`)} counts in buckets of ${formatDuration(bucketMs)}, each trusted ${formatDuration(delayMs)} after its end. ${waits}`,
+    say`It gets ${formatCount(requests)} ${requests === 1 ? 'request' : 'requests'} every ${formatDuration(bucketMs)}: about ${formatCount(all)} for this release.`,
+  ].map(toMarkdown);
+};

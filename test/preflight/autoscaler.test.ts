@@ -3,7 +3,7 @@ import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, refText, SCALED_OBJECT } fr
 import { readAll } from '../../src/kube/objects/read.ts';
 import type { AccessQuestion } from '../../src/ports/cluster.ts';
 import { dryRun, plannedWrites } from '../../src/preflight/dry-run.ts';
-import { checkAutoscalerRbac } from '../../src/preflight/rbac-target.ts';
+import { checkAutoscalerRbac } from '../../src/preflight/rbac.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';

@@ -3,7 +3,7 @@ import { groupOf, type KubeObject, objectRef, type Permission } from '../../src/
 import type { RefusedRoute } from '../../src/ports/refused-route.ts';
 import type { RouteKind, TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { chooseRoute } from '../../src/preflight/choose-route.ts';
-import { routePermissions } from '../../src/preflight/rbac-routes.ts';
+import { routePermissions } from '../../src/preflight/rbac.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { type FakeCluster, type FakeClusterOptions, fakeCluster } from '../fakes/cluster.ts';
 import { router, signal } from '../rollout/reconciler/adapters.ts';

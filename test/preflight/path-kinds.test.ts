@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { CallResult } from '../../src/ports/cluster.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import { pathKinds, pathPermissions } from '../../src/preflight/path-kinds.ts';
-import { rememberServed } from '../../src/preflight/served.ts';
+import { pathKinds, pathPermissions, rememberServed } from '../../src/preflight/path-kinds.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
 

@@ -1,10 +1,10 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { predictingRollback } from '../findings/rollback-risk.ts';
-import type { MetricsProvider } from '../ports/metrics-provider.ts';
-import { shortestDuration } from '../rollout/machine/make-plan.ts';
-import type { Plan } from '../rollout/model/plan.ts';
-import { formatDuration } from '../util/format.ts';
-import type { Ms } from '../util/units.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
+import { predictingRollback } from '../../findings/rollback-risk.ts';
+import type { MetricsProvider } from '../../ports/metrics-provider.ts';
+import { shortestDuration } from '../../rollout/machine/make-plan.ts';
+import type { Plan } from '../../rollout/model/plan.ts';
+import { formatDuration } from '../../util/format.ts';
+import type { Ms } from '../../util/units.ts';
 
 const ADVICE =
   'use credentials that live longer (`kubectl create token NAME --duration=…` for a ServiceAccount) or that renew themselves (a kubeconfig with an `exec` plugin or a `tokenFile`), or plan a shorter rollout';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { credentialsEnd, sourceCredentialsEnd } from '../../src/preflight/credentials-expiry.ts';
-import { aPlan } from '../rollout/reconciler/adapters.ts';
+import { credentialsEnd, sourceCredentialsEnd } from '../../../src/rules/cluster/credentials-expiry.ts';
+import { aPlan } from '../../rollout/reconciler/adapters.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const MINUTE = 60_000;
