@@ -1,3 +1,4 @@
+// Reads the namespace, and waits up to two minutes for transient errors to clear.
 import type { Finding } from '../findings/finding.ts';
 import type { ObjectCache } from '../kube/objects/objects.ts';
 import { readAll } from '../kube/objects/read.ts';
@@ -7,7 +8,7 @@ import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { Entry } from '../rollout/model/journal.ts';
 import type { Ms } from '../util/units.ts';
 
-interface Asking {
+interface Input {
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly signal: AbortSignal;
@@ -22,10 +23,10 @@ const LONGEST_MS: Ms = 120_000;
 const PACE_MS: Ms = 5_000;
 
 /** What is in the way, and may go by itself; null: nothing, or something else is too. */
-const passingIn = (seen: ObjectCache, workload: Workload, request: WorkloadRequest): Finding | null => {
+const transientErrorIn = (cache: ObjectCache, workload: Workload, request: WorkloadRequest): Finding | null => {
   // Which of several Services is meant, a route may tell later.
   const errors = workload
-    .resolve(seen, request)
+    .resolve(cache, request)
     .findings.filter(({ severity, code }) => severity === 'error' && code !== 'ambiguous-service');
   return errors.every(({ passes }) => passes !== undefined) ? (errors[0] ?? null) : null;
 };
@@ -34,22 +35,22 @@ const passingIn = (seen: ObjectCache, workload: Workload, request: WorkloadReque
  * The namespace, once stable's pods are ready that have just been started, and what is being deleted has gone: a release
  * that an autoscaler, a new node or another release came before would otherwise have to be run again by hand.
  */
-export const surveyed = async (
-  { cluster, workload, signal, clock, log }: Asking,
+export const discoverWhenStable = async (
+  { cluster, workload, signal, clock, log }: Input,
   request: WorkloadRequest,
 ): Promise<Discovery> => {
   const read = (): Promise<Discovery> => readAll(cluster, workload.surveys(request), signal);
-  let survey = await read();
-  if (clock === undefined || log === undefined) return survey;
+  let discovered = await read();
+  if (clock === undefined || log === undefined) return discovered;
   const until = clock.now() + LONGEST_MS;
-  for (let isTold = false; survey.kind === 'read' && !signal.aborted; isTold = true) {
-    const passing = passingIn(survey.seen, workload, request);
+  for (let isLogged = false; discovered.kind === 'read' && !signal.aborted; isLogged = true) {
+    const passing = transientErrorIn(discovered.seen, workload, request);
     const now = clock.now();
-    if (passing === null || now >= until) return survey;
+    if (passing === null || now >= until) return discovered;
     const text = `${passing.message.replace(/\.$/, '')}; waiting for that, at most ${LONGEST_MS / 1000} s`;
-    if (!isTold) log({ at: now, group: 'prepare', level: 'info', text });
+    if (!isLogged) log({ at: now, group: 'prepare', level: 'info', text });
     await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
-    survey = await read();
+    discovered = await read();
   }
-  return survey;
+  return discovered;
 };

@@ -1,3 +1,4 @@
+// Resolves the input `route` to a router and its objects.
 import { type Finding, finding } from '../findings/finding.ts';
 import { groupOf, listRef, type ObjectCache, type ObjectRef, objectRef, refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -67,12 +68,12 @@ export const routeOf = async (
   },
   name: string | null,
   request: WorkloadRequest,
-  survey: ObjectCache,
+  discovered: ObjectCache,
 ): ReturnType<typeof chooseRoute> => {
   const { spec, namespace, cluster, workload, signal } = input;
   const chosen = await chooseRoute(cluster, input, spec.route, { namespace, name }, signal);
   if (chosen.ok || chosen.problem.code !== 'ambiguous-route') return chosen;
-  const subsets = workload.resolve(survey, { ...request, bySubsets: true }).target?.subsets;
+  const subsets = workload.resolve(discovered, { ...request, bySubsets: true }).target?.subsets;
   if (subsets === undefined) return chosen;
   const narrowed = await chooseRoute(cluster, input, spec.route, { namespace, name, subsets }, signal);
   return narrowed.ok || narrowed.problem.code === 'ambiguous-route' ? narrowed : chosen;
@@ -153,8 +154,8 @@ export const missingRoutes = (
     routes
       .filter((ref) => !exists(ref))
       .map(async (ref) => {
-        const namesake = await refusedSameName(cluster, refused, ref, signal);
-        if (namesake !== null) return namesake;
+        const sameName = await refusedSameName(cluster, refused, ref, signal);
+        if (sameName !== null) return sameName;
         const names = await routesThere(cluster, ref, signal);
         const near = nearest(ref.name, names);
         const there = names.length === 0 ? '' : ` (there ${names.length === 1 ? 'is' : 'are'} ${someOf(names)})`;

@@ -25,10 +25,10 @@ export const completeManifest = async (
     signal,
   }: { readonly cluster: Cluster; readonly workload: Workload; readonly signal: AbortSignal },
   request: WorkloadRequest,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): Promise<Completed> => {
   const { version } = request;
-  const { write, findings } = workload.offer(seen, request);
+  const { write, findings } = workload.offer(cache, request);
   if (version.kind !== 'manifest' || write === null) return { request, creation: null, findings };
   const creation = write.verb === 'create' ? write : null;
   if (hasErrors(findings)) return { request, creation, findings };

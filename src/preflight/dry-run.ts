@@ -1,3 +1,4 @@
+// Sends every write of a rollout with `dryRun=All`.
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { changedPaths } from '../kube/objects/changed-paths.ts';
@@ -93,19 +94,19 @@ export const dryRun = async (input: DryRunInput, signal: AbortSignal): Promise<r
   const { cluster, router, workload, plan } = input;
   let { seen } = input;
   for (let round = 1; ; round += 1) {
-    const { findings, isPassing } = await sendDry({ ...input, seen }, signal);
-    if (!isPassing || round === MAX_ROUNDS || signal.aborted) return findings;
+    const { findings, isTransient } = await sendDry({ ...input, seen }, signal);
+    if (!isTransient || round === MAX_ROUNDS || signal.aborted) return findings;
     const refs = [...router.reads(plan.target), ...madeRefs(plan.target), ...workload.reads(plan.target, true)];
     const fresh = await readAll(cluster, refs, signal);
     if (fresh.kind === 'read') seen = mergeCaches(seen, fresh.seen);
   }
 };
 
-/** One round. `isPassing`: it may go otherwise on the next read. */
+/** One round. `isTransient`: it may go otherwise on the next read. */
 const sendDry = async (
   input: DryRunInput,
   signal: AbortSignal,
-): Promise<{ findings: readonly Finding[]; isPassing: boolean }> => {
+): Promise<{ findings: readonly Finding[]; isTransient: boolean }> => {
   const { requests, findings } = plannedWrites(input);
   const pod = input.workload.samplePod(input.seen, input.plan.target);
   // The checks had to know what becomes of it.
@@ -118,9 +119,9 @@ const sendDry = async (
     if (request === undefined || answer.kind === 'ok' || isTakenName(request, answer)) return [];
     return [problemFinding(answer, `${request.verb} ${refText(request.ref)} (dry run)`, input.cluster.server)];
   });
-  const isPassing = answers.some(({ kind }) => kind === 'conflict' || kind === 'unreachable' || kind === 'throttled');
-  const changed = [...rewritten(input, requests, answers), ...otherwiseMade(input, sent, answers)];
-  return { findings: [...findings, ...refused, ...changed], isPassing };
+  const isTransient = answers.some(({ kind }) => kind === 'conflict' || kind === 'unreachable' || kind === 'throttled');
+  const changed = [...rewrittenTemplate(input, requests, answers), ...rewrittenRoute(input, sent, answers)];
+  return { findings: [...findings, ...refused, ...changed], isTransient };
 };
 
 /** A weight that is an annotation needs the map that the marks will have made by then. */
@@ -141,7 +142,7 @@ const isTakenName = (request: Request, answer: CallResult<unknown>): boolean =>
  * The API server may answer with something else than what was asked: a webhook rewrites images to a mirror, or adds to
  * every pod template. Stable would then never be seen to run the new version.
  */
-const rewritten = (
+const rewrittenTemplate = (
   { seen, plan, workload, guard }: DryRunInput,
   requests: readonly Request[],
   answers: readonly CallResult<KubeObject>[],
@@ -170,7 +171,7 @@ const rewritten = (
  * What the router makes, as the API server would answer: a default class for new objects, or a webhook, may have it read by
  * another controller than the user's object.
  */
-const otherwiseMade = (
+const rewrittenRoute = (
   { seen, plan, router }: DryRunInput,
   sent: readonly Request[],
   answers: readonly CallResult<KubeObject>[],

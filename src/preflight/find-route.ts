@@ -1,3 +1,4 @@
+// Route discovery: finds the route that leads to the Service when `route` does not name one.
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import {
@@ -83,7 +84,7 @@ const kindIn = ({ kinds }: TrafficRouter, ref: Pick<ObjectRef, 'apiVersion' | 'p
 const yieldsTo = (routers: readonly TrafficRouter[], ref: Pick<ObjectRef, 'apiVersion' | 'plural'>): boolean =>
   routers.map((router) => kindIn(router, ref)).some((kind) => kind?.yields === true);
 
-interface Polled {
+interface Candidates {
   readonly found: readonly Candidate[];
   /** Objects that name the Service, and that their router does not take for its own. */
   readonly passedOver: readonly Candidate[];
@@ -91,12 +92,12 @@ interface Polled {
   readonly lists: ObjectCache['lists'];
 }
 
-const lookThrough = async (
+const listCandidates = async (
   cluster: Cluster,
   routers: readonly TrafficRouter[],
   service: NamedService,
   signal: AbortSignal,
-): Promise<Result<Polled, Finding>> => {
+): Promise<Result<Candidates, Finding>> => {
   const kinds = routers.flatMap((router) => router.kinds.map((kind) => ({ router, kind })));
   const types = kinds.map(({ kind }) => kind);
   const served = await servedOf(cluster, types, signal);
@@ -167,12 +168,12 @@ export const findRoute = async (
   signal: AbortSignal,
   wanted: Wanted | null = null,
 ): Promise<Result<Chosen, Finding>> => {
-  const looked = await lookThrough(cluster, routers, service, signal);
-  if (!looked.ok) return problem(nameable(looked.problem));
-  const { unlisted, lists } = looked.value;
-  const found = looked.value.found.filter((one) => isWanted(one, wanted));
+  const listed = await listCandidates(cluster, routers, service, signal);
+  if (!listed.ok) return problem(nameable(listed.problem));
+  const { unlisted, lists } = listed.value;
+  const found = listed.value.found.filter((one) => isWanted(one, wanted));
   const [first, ...others] = found;
-  if (first === undefined) return problem(await noRoute(cluster, { routers, refused }, service, looked.value, signal));
+  if (first === undefined) return problem(await noRoute(cluster, { routers, refused }, service, listed.value, signal));
   if (others.length > 0 && !areAsNamed(found, wanted) && !areJoined(found, service))
     return problem(severalRoutes(found, service, unlisted));
   return ok({
@@ -180,7 +181,7 @@ export const findRoute = async (
     routes: found.map(({ ref }) => ref),
     words: found.map(({ word }) => word),
     lists,
-    findings: unlisted === null ? [] : [notLookedFor(unlisted)],
+    findings: unlisted === null ? [] : [unlistedKinds(unlisted)],
   });
 };
 
@@ -200,7 +201,7 @@ const unlistedText = (refs: readonly ListRef[], namespace: string): string | nul
   return `these credentials may not list ${names} in the namespace ${namespace}: routes of these kinds could not be looked for`;
 };
 
-const notLookedFor = (unlisted: string): Finding =>
+const unlistedKinds = (unlisted: string): Finding =>
   finding(
     'route-kinds-unlisted',
     'route',
@@ -265,7 +266,7 @@ const noRoute = async (
   cluster: Cluster,
   { routers, refused }: Routing,
   service: NamedService,
-  { unlisted, passedOver }: Polled,
+  { unlisted, passedOver }: Candidates,
   signal: AbortSignal,
 ): Promise<Finding> => {
   const [others, unknown] = await Promise.all([
@@ -284,7 +285,7 @@ const noRoute = async (
     ...(unlisted === null ? [] : [unlisted]),
     ...passedOverText(passedOver),
     ...unknown,
-    ...others.map(({ seen, route }) => `${seen}, but ${route.why}`),
+    ...others.map(({ evidence, route }) => `${evidence}, but ${route.why}`),
   ];
   const advice = [...waysOut, ...base, ...others.map(({ route }) => `${route.name}: ${route.wayOut}`)].join('; ');
   return finding(

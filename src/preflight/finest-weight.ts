@@ -44,16 +44,16 @@ export const finestWeights = async (
   { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },
   router: TrafficRouter,
   target: Target,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): Promise<{ readonly abilities: Capabilities; readonly findings: readonly Finding[] }> => {
   const fineFor = ({ granularity }: Coarser): readonly BasisPoints[] =>
     spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
-  const first = router.coarser?.(seen, target) ?? null;
+  const first = router.coarser?.(cache, target) ?? null;
   if (first === null) return { abilities: router.abilities, findings: [] };
   const whole = { ...router.abilities, granularity: first.granularity };
   if (fineFor(first).length === 0) return { abilities: whole, findings: [] };
-  const hints = await readHints(cluster, router.hints?.(seen, target) ?? [], signal);
-  const known = router.coarser?.(mergeCaches(seen, hints), target) ?? null;
+  const hints = await readHints(cluster, router.hints?.(cache, target) ?? [], signal);
+  const known = router.coarser?.(mergeCaches(cache, hints), target) ?? null;
   if (known === null) return { abilities: router.abilities, findings: [] };
   const allowed = isAllowed(known.allow, spec.surroundings.allow);
   return { abilities: allowed ? router.abilities : whole, findings: [findingOf(fineFor(known), known, allowed)] };

@@ -1,3 +1,4 @@
+// Adds to a rejection the errors that the next run would hit, so that all are fixed at once.
 import { allowing } from '../findings/allow.ts';
 import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
@@ -17,10 +18,8 @@ import { withRoutes } from './choose-route.ts';
 import type { Chosen } from './find-route.ts';
 import { runRules } from './run-rules.ts';
 
-// What a refusal alone would keep for the next run to tell, or for none.
-
-const servicesIn = (survey: ObjectCache, namespace: string): readonly KubeObject[] =>
-  listIn(survey, listRef(SERVICE, namespace));
+const servicesIn = (discovered: ObjectCache, namespace: string): readonly KubeObject[] =>
+  listIn(discovered, listRef(SERVICE, namespace));
 
 /**
  * Where somebody else's Service has the canary's name, the route may still lead to it. That is told first: who only heard of
@@ -30,24 +29,26 @@ export const routeToTakenName = async (
   { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
   resolved: Omit<Target, 'router' | 'routes'>,
   chosen: Chosen,
-  survey: ObjectCache,
+  discovered: ObjectCache,
 ): Promise<readonly Finding[]> => {
-  const taken = servicesIn(survey, resolved.namespace).find(({ metadata }) => metadata.name === resolved.canaryService);
+  const taken = servicesIn(discovered, resolved.namespace).find(
+    ({ metadata }) => metadata.name === resolved.canaryService,
+  );
   if (taken === undefined || taken.metadata.labels?.[MANAGED_BY] === MANAGER || resolved.pair !== null) return [];
   const target = withRoutes(resolved, chosen);
   const read = await readAll(cluster, chosen.router.reads(target), signal);
   if (read.kind === 'failed') return [];
   return chosen.router
-    .check(mergeCaches(survey, read.seen), target)
+    .check(mergeCaches(discovered, read.seen), target)
     .filter(({ severity, code, allow }) => severity === 'error' && code === 'route-unsupported' && allow === undefined)
     .map((finding) => ({ ...finding, code: 'object-exists' }));
 };
 
 /** A route may seem to lead to the Service and name an ExternalName of it, which has no pods to tell apart. */
-const withAliases = (finding: Finding, survey: ObjectCache, namespace: string, name: string | null): Finding => {
-  const isMeant = (host: ServiceHost | null): boolean => host?.name === name && host.namespace === namespace;
-  const alias = servicesIn(survey, namespace).find((service) =>
-    isMeant(serviceOfHost((textOf(fieldsOf(service['spec'])['externalName']) ?? '').replace(/\.$/, ''), namespace)),
+const withAliases = (finding: Finding, discovered: ObjectCache, namespace: string, name: string | null): Finding => {
+  const isTarget = (host: ServiceHost | null): boolean => host?.name === name && host.namespace === namespace;
+  const alias = servicesIn(discovered, namespace).find((service) =>
+    isTarget(serviceOfHost((textOf(fieldsOf(service['spec'])['externalName']) ?? '').replace(/\.$/, ''), namespace)),
   );
   if (finding.code !== 'route-not-found' || finding.where !== 'route' || alias === undefined) return finding;
   return {
@@ -83,8 +84,8 @@ const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, p
     : { ...finding, advice: [finding.advice.replace(/\.$/, ''), ...limits].join('; ') };
 };
 
-const stablePods = (survey: ObjectCache, namespace: string, name: string): number => {
-  const stable = listIn(survey, listRef(DEPLOYMENT, namespace)).find(({ metadata }) => metadata.name === name);
+const stablePods = (discovered: ObjectCache, namespace: string, name: string): number => {
+  const stable = listIn(discovered, listRef(DEPLOYMENT, namespace)).find(({ metadata }) => metadata.name === name);
   return countOf(fieldsOf(stable?.['spec'])['replicas']) ?? 0;
 };
 
@@ -93,21 +94,21 @@ export const noRoute = (
   problem: Finding,
   { spec, namespace }: { readonly spec: Spec; readonly namespace: string },
   service: string | null,
-  told: readonly Finding[],
-  survey: ObjectCache,
+  reported: readonly Finding[],
+  discovered: ObjectCache,
 ): readonly Finding[] =>
-  service === null && problem.where === 'route' && told.some(({ code }) => code === 'ambiguous-service')
+  service === null && problem.where === 'route' && reported.some(({ code }) => code === 'ambiguous-service')
     ? []
     : [
         withLimitOfReplicas(
-          withAliases(problem, survey, namespace, service),
+          withAliases(problem, discovered, namespace, service),
           spec,
-          stablePods(survey, namespace, spec.deployment),
+          stablePods(discovered, namespace, spec.deployment),
         ),
       ];
 
 /** What is in the way with any route. */
-export const whateverTheRoute = async (
+export const errorsWithoutRoute = async (
   input: Pick<Situation, 'spec' | 'paths'> & {
     readonly cluster: Cluster;
     readonly checks: readonly ClusterRule[];
@@ -115,15 +116,15 @@ export const whateverTheRoute = async (
     readonly signal: AbortSignal;
   },
   resolved: Omit<Target, 'router' | 'routes'> | null,
-  survey: ObjectCache,
+  discovered: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const { cluster, spec, paths, signal } = input;
   if (resolved === null) return [];
   const target: Target = { ...resolved, router: '', routes: [] };
   const read = await readAll(cluster, input.workload.reads(target, true), signal);
   if (read.kind === 'failed') return [];
-  const checks = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
+  const rules = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
   const situation: Situation = { spec, target, plan: null, fields: {}, paths };
-  const found = await runRules(cluster, checks, situation, mergeCaches(survey, read.seen), signal);
+  const found = await runRules(cluster, rules, situation, mergeCaches(discovered, read.seen), signal);
   return allowing(found, spec.surroundings.allow).filter(({ severity }) => severity === 'error');
 };

@@ -16,7 +16,7 @@ import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { RouteChoice, Spec } from '../rollout/model/spec.ts';
 import { routerNamed } from './choose-route.ts';
 
-interface Asking {
+interface Input {
   readonly spec: Spec;
   readonly routers: readonly TrafficRouter[];
   readonly paths: readonly PathKind[];
@@ -28,23 +28,23 @@ interface Asking {
 interface Place {
   readonly path: PathKind;
   readonly ref: ReadRef;
-  readonly objects: (seen: ObjectCache) => readonly KubeObject[];
+  readonly objects: (cache: ObjectCache) => readonly KubeObject[];
 }
 
 /** The routes that were named, or the lists in which one is looked for. */
-const placesOf = ({ routers, paths }: Asking, choice: RouteChoice | null, namespace: string): readonly Place[] => {
+const placesOf = ({ routers, paths }: Input, choice: RouteChoice | null, namespace: string): readonly Place[] => {
   const router = routerNamed(routers, choice);
   if (choice?.kind !== 'objects' || router === null)
     return paths.map((path) => {
       const ref = listRef(path.type, namespace);
-      return { path, ref, objects: (seen) => listIn(seen, ref) };
+      return { path, ref, objects: (cache) => listIn(cache, ref) };
     });
   return choice.routes.flatMap(({ kind: word, name }) => {
     const kind = router.kinds.find(({ aliases }) => aliases.includes(word))?.kind;
     const path = paths.find((one) => one.router === router.name && one.type.kind === kind);
     if (path === undefined) return [];
     const ref = objectRef(path.type, namespace, name);
-    return [{ path, ref, objects: (seen: ObjectCache) => [objectIn(seen, ref)].filter((object) => object !== null) }];
+    return [{ path, ref, objects: (cache: ObjectCache) => [objectIn(cache, ref)].filter((object) => object !== null) }];
   });
 };
 
@@ -53,19 +53,19 @@ const placesOf = ({ routers, paths }: Asking, choice: RouteChoice | null, namesp
  * cannot be read is left out: whoever needs it tells that.
  */
 export const withInferredService = async (
-  input: Asking,
+  input: Input,
   request: WorkloadRequest,
-  survey: ObjectCache,
+  discovered: ObjectCache,
 ): Promise<WorkloadRequest> => {
   const { namespace, service, unit } = request;
-  const names = service === null && unit === 'requests' ? input.workload.services(survey, request) : [];
+  const names = service === null && unit === 'requests' ? input.workload.services(discovered, request) : [];
   if (names.length < 2) return request;
   const places = placesOf(input, input.spec.route, namespace);
   const answers = await Promise.all(places.map(({ ref }) => readAll(input.cluster, [ref], input.signal)));
-  const seen = answers.reduce((all, one) => (one.kind === 'read' ? mergeCaches(all, one.seen) : all), EMPTY_CACHE);
+  const cache = answers.reduce((all, one) => (one.kind === 'read' ? mergeCaches(all, one.seen) : all), EMPTY_CACHE);
   const among = (test: (path: PathKind, object: KubeObject, service: ServiceHost) => boolean): readonly string[] =>
     names.filter((name) =>
-      places.some(({ path, objects }) => objects(seen).some((object) => test(path, object, { namespace, name }))),
+      places.some(({ path, objects }) => objects(cache).some((object) => test(path, object, { namespace, name }))),
     );
   // Argo Rollouts wants two Services in the route, on the same pods once it is gone: the one with weight 0 is not meant.
   const [serving, ...rivals] = among(
@@ -74,6 +74,6 @@ export const withInferredService = async (
   const named = among((path, object, one) => path.splits(object, one) || path.leadsTo(object, one) === true);
   // Of `web` and `web-canary`, which a rule for testers may still have, the second is not stable's.
   const [only, ...others] = named.filter((name) => !named.some((other) => name === `${other}-canary`));
-  const meant = serving !== undefined && rivals.length === 0 ? serving : others.length === 0 ? only : undefined;
-  return meant === undefined ? request : { ...request, service: meant };
+  const inferred = serving !== undefined && rivals.length === 0 ? serving : others.length === 0 ? only : undefined;
+  return inferred === undefined ? request : { ...request, service: inferred };
 };

@@ -1,3 +1,4 @@
+// Validates the Jobs in `checks`.
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { checkJobCreation } from '../kube/objects/check-job.ts';
@@ -11,17 +12,17 @@ import type { Preflight } from './preflight.ts';
 
 type Ready = Extract<Preflight, { kind: 'ready' }>;
 
-interface Asking {
+interface Input {
   readonly spec: Pick<Spec, 'command' | 'jobs'>;
   readonly cluster: Cluster;
   readonly cancelled: AbortSignal;
 }
 
 /** With the Jobs in `checks`, each tried as a dry run. The way back to the old version goes without one that cannot run. */
-export const withJobs = async (input: Asking, checked: Preflight): Promise<Preflight> => {
+export const withJobs = async (input: Input, checked: Preflight): Promise<Preflight> => {
   const { jobs = [], command } = input.spec;
   if (checked.kind !== 'ready' || jobs.length === 0) return checked;
-  const found = await Promise.all(jobs.map((job) => mistakesOf(input, checked, job)));
+  const found = await Promise.all(jobs.map((job) => findingsOf(input, checked, job)));
   const mistakes = found.flat();
   if (mistakes.length > 0 && command !== 'rollback')
     return { kind: 'rejected', findings: [...checked.findings, ...mistakes] };
@@ -37,7 +38,7 @@ export const withJobs = async (input: Asking, checked: Preflight): Promise<Prefl
 
 const templateOf = ({ body }: Request): Fields => fieldsOf(fieldsOf(fieldsOf(body)['spec'])['template']);
 
-const mistakesOf = async (input: Asking, ready: Ready, job: JobCheck): Promise<readonly Finding[]> => {
+const findingsOf = async (input: Input, ready: Ready, job: JobCheck): Promise<readonly Finding[]> => {
   const { target } = ready.plan;
   const values = jobValues(ready.plan, -1);
   const creation = checkJobCreation(job, { target, step: -1, values, stateUid: null });
@@ -96,7 +97,7 @@ const selectorOf = ({ plan: { target }, seen }: Ready, labels: Fields): string |
 
 /** A Job is accepted although its pods never will be: admission is asked about one, where there is the right to. */
 const refusals = async (
-  { cluster, cancelled }: Asking,
+  { cluster, cancelled }: Input,
   { file }: JobCheck,
   creation: Request,
 ): Promise<readonly Finding[]> => {

@@ -1,3 +1,4 @@
+// Warns of objects in a manifest that are not released.
 import { type Finding, finding } from '../findings/finding.ts';
 import { writtenTemplate } from '../kube/objects/manifest.ts';
 import { CONFIG_MAP, objectRef, SERVICE } from '../kube/objects/objects.ts';

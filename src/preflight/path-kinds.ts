@@ -1,3 +1,4 @@
+// API discovery: the kinds of route that the cluster serves.
 import { groupOf, type Permission, type ResourceKind } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { PathKind } from '../ports/rule.ts';

@@ -17,10 +17,10 @@ export const planOf = (
   { spec, run, workload }: { readonly spec: Spec; readonly run: Run; readonly workload: Workload },
   target: Target,
   router: TrafficRouter,
-  seen: ObjectCache,
+  cache: ObjectCache,
   { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, paceMs, ahead }: CheckedMetrics,
 ): { readonly plan: Plan | null; readonly findings: readonly Finding[] } => {
-  const { stable } = workload.observe(seen, target);
+  const { stable } = workload.observe(cache, target);
   if (stable === null)
     return {
       plan: null,
@@ -35,14 +35,14 @@ export const planOf = (
     target,
     run,
     abilities: router.abilities,
-    settleMs: router.settleMs?.(seen, target) ?? router.abilities.settleMs,
-    revertMs: standingTime(routeOwners(seen, target.routes, router.fields(seen, target)).map(({ owner }) => owner)),
+    settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
+    revertMs: standingTime(routeOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner)),
     // What it grew by since the autoscaler's minimum was read may go again.
     stableReplicas: Math.min(Math.max(stable.replicas, stable.ready), heldMinimum(target) ?? Number.POSITIVE_INFINITY),
     stableTemplate: stable.version ?? stable.template,
     fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
-    uids: uidsOf(seen, [...target.routes, ...workload.marked(target)]),
-    original: router.original(seen, target),
+    uids: uidsOf(cache, [...target.routes, ...workload.marked(target)]),
+    original: router.original(cache, target),
     scrapeIntervalMs,
     counterIntervalMs,
     paceMs,
@@ -50,7 +50,7 @@ export const planOf = (
     metrics,
     calibrations,
     readsPerLook: lightReads.length,
-    smoke: plannedChecks(spec, target, seen),
+    smoke: plannedChecks(spec, target, cache),
   });
   return planned.ok ? ready(planned.value) : { plan: null, findings: [planned.problem] };
 };
@@ -65,10 +65,10 @@ const ready = ({ plan, findings }: Planned): { readonly plan: Plan; readonly fin
   findings,
 });
 
-const uidsOf = (seen: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
+const uidsOf = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
   Object.fromEntries(
     refs.flatMap((ref) => {
-      const uid = isListRef(ref) ? undefined : objectIn(seen, ref)?.metadata.uid;
+      const uid = isListRef(ref) ? undefined : objectIn(cache, ref)?.metadata.uid;
       return uid === undefined ? [] : [[refKey(ref), uid]];
     }),
   );

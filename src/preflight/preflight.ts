@@ -20,23 +20,23 @@ import type { Dependencies, Routing } from '../rollout/reconciler/context.ts';
 import { madeRefs, occupiedNames } from '../rollout/reconciler/router-objects.ts';
 import { credentialsEnd, sourceCredentialsEnd } from '../rules/cluster/credentials-expiry.ts';
 import { unlikelyImages } from '../rules/cluster/manifest-pods.ts';
-import { surveyed } from './await-stable.ts';
+import { discoverWhenStable } from './await-stable.ts';
 import { missingRoutes, routeOf, routerNamed, withRoutes } from './choose-route.ts';
 import { completeManifest } from './complete-manifest.ts';
-import { withUnaskedCopies } from './default-copies.ts';
+import { withDefaultCopies } from './default-copies.ts';
 import { DRY_TOKEN, dryRun, withSamplePod } from './dry-run.ts';
 import type { Chosen } from './find-route.ts';
 import { finestWeights } from './finest-weight.ts';
 import { checkFirst } from './first-release.ts';
-import { noRoute, routeToTakenName, whateverTheRoute } from './follow-up-findings.ts';
+import { errorsWithoutRoute, noRoute, routeToTakenName } from './follow-up-findings.ts';
 import { withInferredService } from './infer-service.ts';
 import { noMetrics } from './no-metrics.ts';
 import { checkComparable } from './other-resources.ts';
 import { pathKinds, pathPermissions, rememberServed } from './path-kinds.ts';
 import { planOf } from './plan-of.ts';
-import { firstSeen, withAddress } from './preview.ts';
+import { withAddress, withPreviewAndMirror } from './preview.ts';
 import { checkLateRbac, checkRbac, routePermissions } from './rbac.ts';
-import { checkPermissions, runRules } from './run-rules.ts';
+import { rulePermissions, runRules } from './run-rules.ts';
 import { withScrapedCopies } from './scraped-copies.ts';
 import { smokePermissions, tryChecks } from './smoke.ts';
 import { checkMetrics } from './validate-metrics.ts';
@@ -78,26 +78,26 @@ export type Preflight =
     };
 
 /** Of the other ways to stable that a plan remembers: one is enough to say less. */
-const MOST_BESIDE = 20;
+const MOST_BYPASS_PATHS = 20;
 
 /** Reads and checks everything before any write. Any doubt is an error finding, and all of them are reported at once. */
 export const preflight = async (given: PreflightInput): Promise<Preflight> => {
-  const input = await fitting({ ...given, cluster: rememberServed(given.cluster) });
+  const input = await withAdaptersOfWorkload({ ...given, cluster: rememberServed(given.cluster) });
   const { spec, workload, namespace, cluster, signal } = input;
   const permissions = [...permissionsFor(input), ...pathPermissions(input.paths)];
-  const rights = await checkRbac(cluster, permissions, namespace, signal);
-  if (hasErrors(rights)) return { kind: 'rejected', findings: rights };
-  const wanted = await withUnaskedCopies(cluster, requestOf(input), spec.surroundings.allow, signal);
-  const survey = await surveyed(input, wanted);
-  if (survey.kind === 'failed')
-    return { kind: 'rejected', findings: [problemFinding(survey.problem, survey.what, cluster.server)] };
-  const nowhere = await nothingThere(cluster, survey.seen, namespace, signal, spec.manifest !== null);
+  const ofRbac = await checkRbac(cluster, permissions, namespace, signal);
+  if (hasErrors(ofRbac)) return { kind: 'rejected', findings: ofRbac };
+  const wanted = await withDefaultCopies(cluster, requestOf(input), spec.surroundings.allow, signal);
+  const discovered = await discoverWhenStable(input, wanted);
+  if (discovered.kind === 'failed')
+    return { kind: 'rejected', findings: [problemFinding(discovered.problem, discovered.what, cluster.server)] };
+  const nowhere = await nothingThere(cluster, discovered.seen, namespace, signal, spec.manifest !== null);
   if (nowhere !== null) return { kind: 'rejected', findings: [nowhere] };
-  const asked = await withInferredService(input, wanted, survey.seen);
-  const { request, creation, findings: ofManifest } = await completeManifest(input, asked, survey.seen);
+  const inferred = await withInferredService(input, wanted, discovered.seen);
+  const { request, creation, findings: ofManifest } = await completeManifest(input, inferred, discovered.seen);
   if (creation !== null) {
     // All but that there is no such Deployment: its name may be that of something else.
-    const taken = (await resolveIn(input, request, survey.seen)).findings.filter(
+    const taken = (await resolveIn(input, request, discovered.seen)).findings.filter(
       ({ where }) => where !== refText(creation.ref),
     );
     return checkFirst(
@@ -106,22 +106,22 @@ export const preflight = async (given: PreflightInput): Promise<Preflight> => {
       spec.surroundings.allow,
     );
   }
-  if (!hasErrors(ofManifest) && workload.isUnchanged(survey.seen, request))
+  if (!hasErrors(ofManifest) && workload.isUnchanged(discovered.seen, request))
     return {
       kind: 'unchanged',
       left: [...ofManifest, ...(await checkComparable(cluster, namespace, spec.manifest, signal))],
     };
-  const first = await resolveIn(input, request, survey.seen);
+  const first = await resolveIn(input, request, discovered.seen);
   // Without the Deployment or the Service, what is said about routes would be noise.
   const isLost =
     spec.service === null ? first.target === null : first.findings.some(({ code }) => code === 'service-not-found');
   if (isLost) return { kind: 'rejected', findings: [...ofManifest, ...first.findings] };
-  return withRoute(input, { request, survey: survey.seen, first, ofManifest, permissions });
+  return withRoute(input, { request, discovered: discovered.seen, first, ofManifest, permissions });
 };
 
-interface Surveyed {
+interface Discovered {
   readonly request: WorkloadRequest;
-  readonly survey: ObjectCache;
+  readonly discovered: ObjectCache;
   /** As resolved before the router was known. */
   readonly first: ReturnType<Workload['resolve']>;
   readonly ofManifest: readonly Finding[];
@@ -131,41 +131,41 @@ interface Surveyed {
 /** With Deployment and Service found, the route is chosen. */
 const withRoute = async (
   input: PreflightInput & Pick<Situation, 'paths'>,
-  { request, survey, first, ofManifest, permissions }: Surveyed,
+  { request, discovered, first, ofManifest, permissions }: Discovered,
 ): Promise<Preflight> => {
   const { spec } = input;
   const name = first.target?.service ?? spec.service;
-  const chosen = await routeOf(input, name, request, survey);
+  const chosen = await routeOf(input, name, request, discovered);
   const bySubsets = chosen.ok && chosen.value.router.bySubsets === true;
-  const resolved = bySubsets ? await resolveIn(input, { ...request, bySubsets }, survey) : first;
+  const resolved = bySubsets ? await resolveIn(input, { ...request, bySubsets }, discovered) : first;
   const previewed =
     resolved.target === null || !chosen.ok
       ? { target: resolved.target, findings: [] }
-      : firstSeen(resolved.target, spec, chosen.value.router, input.routers);
+      : withPreviewAndMirror(resolved.target, spec, chosen.value.router, input.routers);
   const found = [
     ...ofManifest,
     ...resolved.findings,
-    ...(chosen.ok ? chosen.value.findings : noRoute(chosen.problem, input, name, resolved.findings, survey)),
+    ...(chosen.ok ? chosen.value.findings : noRoute(chosen.problem, input, name, resolved.findings, discovered)),
     ...previewed.findings,
   ];
   const early = allowing(found, spec.surroundings.allow);
   const rejected = async (findings: readonly Finding[]): Promise<Preflight> => ({
     kind: 'rejected',
-    findings: [...findings, ...(await whateverTheRoute(input, resolved.target, survey))],
+    findings: [...findings, ...(await errorsWithoutRoute(input, resolved.target, discovered))],
   });
   if (previewed.target === null || !chosen.ok) return rejected(early);
   // Which container an image is for changes nothing of what else is in the way: that is told in the same run.
   if (hasErrors(early.filter(({ where }) => where !== 'image')))
-    return rejected([...(await routeToTakenName(input, previewed.target, chosen.value, survey)), ...early]);
+    return rejected([...(await routeToTakenName(input, previewed.target, chosen.value, discovered)), ...early]);
   const { target, findings } = await withScrapedCopies(
     input,
     request,
-    survey,
+    discovered,
     withRoutes(previewed.target, chosen.value),
   );
   const { found: missing, needed } = await checkLateRbac(input, target, permissions, chosen.value);
   if (missing.length > 0) return rejected([...early, ...missing]);
-  return withTarget(input, target, chosen.value, survey, [...early, ...findings], needed);
+  return withTarget(input, target, chosen.value, discovered, [...early, ...findings], needed);
 };
 
 /** Where there is no such Deployment, the name may be that of something else. */
@@ -203,7 +203,7 @@ const permissionsFor = ({
     ...ofRouter,
     ...sourcePermissions,
     ...ofWatchdog,
-    ...checkPermissions(checks),
+    ...rulePermissions(checks),
     ...(spec.manifest === null ? [] : REFERENCE_PERMISSIONS),
   ];
 };
@@ -213,7 +213,7 @@ const withTarget = async (
   input: PreflightInput & Pick<Situation, 'paths'>,
   given: Target,
   { router, routes, lists = new Map() }: Chosen,
-  survey: ObjectCache,
+  discovered: ObjectCache,
   early: readonly Finding[],
   permissions: readonly Permission[],
 ): Promise<Preflight> => {
@@ -222,7 +222,7 @@ const withTarget = async (
   const read = await readAll(cluster, refs, signal);
   if (read.kind === 'failed')
     return { kind: 'rejected', findings: [...early, problemFinding(read.problem, read.what, cluster.server)] };
-  const seen = mergeCaches(survey, read.seen);
+  const seen = mergeCaches(discovered, read.seen);
   const target = withAddress(given, router, seen);
   const exists = (ref: (typeof routes)[number]): boolean => objectIn(seen, ref) !== null;
   const missing = await missingRoutes(cluster, routes, exists, signal, router.kinds, input.refused);
@@ -242,7 +242,7 @@ const withTarget = async (
     mergeCaches({ objects: new Map(), lists }, admitted),
     signal,
   );
-  const beside = checks.flatMap((finding) => finding.beside ?? []).slice(0, MOST_BESIDE);
+  const beside = checks.flatMap((finding) => finding.beside ?? []).slice(0, MOST_BYPASS_PATHS);
   const surrounding = allowing([...routeFindings, ...finest.findings, ...planned.findings, ...checks], allow);
   const found = [
     ...early,
@@ -291,7 +291,7 @@ interface Adapters {
  * With the routers and checks for what is released alone, and the kinds of route that these routers know. What splits its
  * traffic itself has a router of its own, which leads to nothing else.
  */
-const fitting = async <Given extends Adapters>(
+const withAdaptersOfWorkload = async <Given extends Adapters>(
   given: Given,
 ): Promise<Given & { readonly paths: readonly PathKind[] }> => {
   const { workload } = given.spec;

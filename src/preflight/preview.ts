@@ -1,3 +1,4 @@
+// Validates `preview`, `match` and `mirror` against the router.
 import { type Finding, finding } from '../findings/finding.ts';
 import { type ObjectCache, objectIn } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
@@ -58,7 +59,7 @@ const previewFor = (
 };
 
 /** What the canary answers before its first user: testers, and copies of requests. */
-export const firstSeen = (
+export const withPreviewAndMirror = (
   target: Resolved,
   spec: Pick<Spec, 'mirror' | 'preview' | 'match'> & Analysed,
   router: TrafficRouter,
@@ -70,11 +71,11 @@ export const firstSeen = (
 };
 
 /** With the address by which testers reach it, now that the routes were read. */
-export const withAddress = (target: Target, router: TrafficRouter, seen: ObjectCache): Target => {
+export const withAddress = (target: Target, router: TrafficRouter, cache: ObjectCache): Target => {
   const { preview, service, routes } = target;
   if (preview === undefined || service === null) return target;
   const [address] = routes.flatMap((ref) => {
-    const object = objectIn(seen, ref);
+    const object = objectIn(cache, ref);
     const found = object === null ? null : (router.preview?.address(object, service) ?? null);
     // A path may be a pattern: its host is an address all the same.
     return found === null ? [] : [found, found.split('/')[0] ?? ''].filter((one) => PLAIN_ADDRESS.test(one));

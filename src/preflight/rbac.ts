@@ -1,3 +1,4 @@
+// Checks RBAC permissions, and prints the Role for missing ones.
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { copiedKindOf, copyPermissions } from '../kube/objects/copied-kinds.ts';
@@ -31,26 +32,26 @@ export const checkRbac = async (
   namespace: string,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
-  const asked = mergePermissions(permissions.map((one) => ({ ...one, namespace: one.namespace ?? namespace })));
-  const missing = await missingPermissions(cluster, asked, namespace, signal);
-  if (!('rights' in missing)) return [missing.problem];
-  if (missing.rights.length === 0) return [];
+  const required = mergePermissions(permissions.map((one) => ({ ...one, namespace: one.namespace ?? namespace })));
+  const missing = await missingPermissions(cluster, required, namespace, signal);
+  if (!('denied' in missing)) return [missing.problem];
+  if (missing.denied.length === 0) return [];
   const user = await actorOf(cluster, signal);
   if (user === NOBODY) return [unknownCredentials(cluster)];
-  const namespaces = [...new Set(missing.rights.map((one) => one.namespace))];
+  const namespaces = [...new Set(missing.denied.map((one) => one.namespace))];
   return Promise.all(
     namespaces.map(async (one) => {
-      const rights = missing.rights.filter((right) => right.namespace === one);
-      const all = asked.filter((right) => right.namespace === one);
-      const hasNone = countOf(rights) === countOf(all);
+      const denied = missing.denied.filter((permission) => permission.namespace === one);
+      const all = required.filter((permission) => permission.namespace === one);
+      const hasNone = countOf(denied) === countOf(all);
       const wrongName = hasNone ? await wrongNamespace(cluster, one, user, signal) : null;
       // Who has no right at all there lacks those too that a rollout can do without.
-      return wrongName ?? missingFinding(rights, hasNone ? all : rights, one, user);
+      return wrongName ?? missingFinding(denied, hasNone ? all : denied, one, user);
     }),
   );
 };
 
-const countOf = (rights: readonly Permission[]): number => rights.reduce((sum, { verbs }) => sum + verbs.length, 0);
+const countOf = (denied: readonly Permission[]): number => denied.reduce((sum, { verbs }) => sum + verbs.length, 0);
 
 /** Of these permissions, those verbs that are refused. */
 export const missingPermissions = async (
@@ -58,7 +59,7 @@ export const missingPermissions = async (
   permissions: readonly Permission[],
   namespace: string,
   signal: AbortSignal,
-): Promise<{ readonly rights: readonly Missing[] } | { readonly problem: Finding }> => {
+): Promise<{ readonly denied: readonly Missing[] } | { readonly problem: Finding }> => {
   const questions = permissions.flatMap((permission) =>
     permission.verbs.map((verb): AccessQuestion & { readonly permission: Permission } => ({
       permission,
@@ -77,12 +78,12 @@ export const missingPermissions = async (
     return { problem: answers.kind === 'missing' ? { ...problem, advice } : problem };
   }
   const refused = questions.filter((_, index) => answers.value[index] !== true);
-  const rights = permissions.flatMap((permission): readonly Missing[] => {
+  const denied = permissions.flatMap((permission): readonly Missing[] => {
     const verbs = refused.filter((question) => question.permission === permission).map(({ verb }) => verb);
     const { optional: _optional, ...needed } = permission;
     return verbs.length === 0 ? [] : [{ ...needed, verbs, namespace: permission.namespace ?? namespace }];
   });
-  return { rights };
+  return { denied };
 };
 
 const unknownCredentials = ({ server }: Cluster): Finding =>
@@ -129,12 +130,12 @@ const wrongNamespace = async (
 };
 
 const missingFinding = (
-  rights: readonly Missing[],
+  denied: readonly Missing[],
   given: readonly Permission[],
   namespace: string,
   user: string | null,
 ): Finding => {
-  const names = rights.map(
+  const names = denied.map(
     ({ resource, verbs, name }) => `${verbs.join(', ')} ${resource}${name === undefined ? '' : ` (${name})`}`,
   );
   const more = names.length > MOST_NAMED ? `; and ${names.length - MOST_NAMED} more` : '';
@@ -212,16 +213,16 @@ export const checkAutoscalerRbac = async (
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment } = target;
   const missing = await missingPermissions(cluster, autoscalerPermissions(target), namespace, signal);
-  if (!('rights' in missing)) return [missing.problem];
-  const [first] = missing.rights;
+  if (!('denied' in missing)) return [missing.problem];
+  const [first] = missing.denied;
   if (first === undefined) return [];
-  const names = missing.rights.map(({ verbs, resource }) => `${verbs.join(', ')} ${resource}`).join('; ');
+  const names = missing.denied.map(({ verbs, resource }) => `${verbs.join(', ')} ${resource}`).join('; ');
   return [
     finding(
       'rbac-autoscaler',
       first.resource,
       `something scales Deployment ${namespace}/${deployment}, and these credentials may not ${names} in the namespace ${namespace}: it could take stable's pods away while the canary is judged`,
-      `${APPLY}\n${grantYaml(missing.rights, namespace, await actorOf(cluster, signal))}`,
+      `${APPLY}\n${grantYaml(missing.denied, namespace, await actorOf(cluster, signal))}`,
     ),
   ];
 };

@@ -1,3 +1,4 @@
+// Detects unsupported route kinds, API versions and meshes, to explain why no route was found.
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { groupOf, type KubeObject, listRef, type ObjectRef, refText } from '../kube/objects/objects.ts';
@@ -17,7 +18,7 @@ const MOST_NAMED = 3;
 
 export interface RefusedThere {
   readonly route: RefusedRoute;
-  readonly seen: string;
+  readonly evidence: string;
 }
 
 /** What no router works with, where the cluster has it. Best effort: it is only told beside another error. */
@@ -37,7 +38,7 @@ export const refusedIn = async (
     const [apiVersion] = answer.value[index] ?? [];
     return apiVersion === undefined ? [] : [{ route, kind: { ...kind, apiVersion } }];
   });
-  const told = await Promise.all(
+  const listed = await Promise.all(
     served.map(async ({ route, kind }) => ({
       route,
       kind,
@@ -48,15 +49,15 @@ export const refusedIn = async (
     })),
   );
   return refused.flatMap((route) => {
-    const ofRoute = told.filter((one) => one.route === route);
+    const ofRoute = listed.filter((one) => one.route === route);
     const objects = ofRoute.flatMap(({ kind, names }) => names.map((name) => `${kind.kind} ${name}`));
     const [first] = ofRoute;
     if (first === undefined || (objects.length === 0 && route.isUsual === true)) return [];
-    const seen =
+    const evidence =
       objects.length === 0
         ? `this cluster serves ${first.kind.plural}.${groupOf(first.kind)}`
         : `${objects.slice(0, MOST_NAMED).join(', ')} (${groupOf(first.kind)}) ${objects.length === 1 ? 'names' : 'name'} it`;
-    return [{ route, seen }];
+    return [{ route, evidence }];
   });
 };
 

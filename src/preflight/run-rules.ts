@@ -9,18 +9,18 @@ type Listed = CallResult<readonly KubeObject[]>;
 /** Looks for every check, from what was read and from lists of their own. What cannot be read is reported as not checked. */
 export const runRules = async (
   cluster: Cluster,
-  checks: readonly ClusterRule[],
+  rules: readonly ClusterRule[],
   situation: Situation,
-  seen: ObjectCache,
+  cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
-  const told = new Set(checks.flatMap(({ reads }) => reads(situation, seen)).map(refKey));
-  const wanted = checks.flatMap(({ reads, optional }) => [
-    ...reads(situation, seen),
-    ...(optional?.(situation, seen) ?? []),
+  const required = new Set(rules.flatMap(({ reads }) => reads(situation, cache)).map(refKey));
+  const wanted = rules.flatMap(({ reads, optional }) => [
+    ...reads(situation, cache),
+    ...(optional?.(situation, cache) ?? []),
   ]);
   const unique = [...new Map(wanted.map((ref) => [refKey(ref), ref])).values()];
-  const missing = unique.filter((ref) => !seen.lists.has(refKey(ref)));
+  const missing = unique.filter((ref) => !cache.lists.has(refKey(ref)));
   const answers = await Promise.all(
     missing.map(async (ref) => ({ ref, answer: await listServed(cluster, ref, signal) })),
   );
@@ -30,9 +30,9 @@ export const runRules = async (
       return listed === null ? [] : [[refKey(ref), listed] as const];
     }),
   );
-  const all = mergeCaches(seen, { objects: new Map(), lists });
-  const unread = answers.filter(({ ref, answer }) => told.has(refKey(ref)) && listIn(answer) === null);
-  return [...checks.flatMap((check) => check.find(situation, all)), ...notChecked(unread)];
+  const all = mergeCaches(cache, { objects: new Map(), lists });
+  const unread = answers.filter(({ ref, answer }) => required.has(refKey(ref)) && listIn(answer) === null);
+  return [...rules.flatMap((rule) => rule.find(situation, all)), ...notChecked(unread)];
 };
 
 /**
@@ -70,5 +70,5 @@ const notChecked = (unread: readonly { readonly ref: ListRef; readonly answer: L
   ];
 };
 
-export const checkPermissions = (checks: readonly ClusterRule[]): readonly Permission[] =>
-  checks.flatMap(({ permissions }) => permissions);
+export const rulePermissions = (rules: readonly ClusterRule[]): readonly Permission[] =>
+  rules.flatMap(({ permissions }) => permissions);

@@ -1,3 +1,4 @@
+// Plans the HTTP checks in `checks`, and tries them on stable.
 import { type Finding, finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
 import { CHECK_JOB_PERMISSION } from '../kube/objects/check-job.ts';
@@ -45,10 +46,10 @@ const portText = (value: unknown): string | null => {
 };
 
 /** Where users are served: by the Service's port for them, or its first; without a Service by the first of the containers'. */
-const placeOf = ({ namespace, service, deployment, template, succeeds }: Target, seen: ObjectCache): Place | null => {
-  const stable = objectIn(seen, objectRef(DEPLOYMENT, namespace, deployment));
+const placeOf = ({ namespace, service, deployment, template, succeeds }: Target, cache: ObjectCache): Place | null => {
+  const stable = objectIn(cache, objectRef(DEPLOYMENT, namespace, deployment));
   const pods = fieldsOf(template ?? succeeds?.released ?? fieldsOf(stable?.['spec'])['template']);
-  const object = service === null ? null : objectIn(seen, objectRef(SERVICE, namespace, service));
+  const object = service === null ? null : objectIn(cache, objectRef(SERVICE, namespace, service));
   const ports = listOf(fieldsOf(object?.['spec'])['ports']).map(fieldsOf);
   const containers = listOf(fieldsOf(pods['spec'])['containers']).map(fieldsOf);
   const declared = containers.flatMap(({ ports: own }) => listOf(own).map(fieldsOf));
@@ -71,13 +72,13 @@ const planned = (check: SmokeCheck, place: Place | null): PlannedCheck | null =>
 export const plannedChecks = (
   { smoke }: Pick<Spec, 'smoke'>,
   target: Target,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): readonly PlannedCheck[] => {
-  const place = placeOf(target, seen);
+  const place = placeOf(target, cache);
   return smoke.map((check) => planned(check, place)).filter((check) => check !== null);
 };
 
-interface Trying {
+interface Input {
   readonly spec: Pick<Spec, 'smoke'>;
   readonly cluster: Cluster;
   readonly workload: Workload;
@@ -87,9 +88,9 @@ interface Trying {
 
 /** Asks stable the same: a wrong path is found before the first write, and not by a rollback. A path may be new, so it is only told. */
 export const tryChecks = async (
-  { spec, cluster, workload, signal, clock = systemClock }: Trying,
+  { spec, cluster, workload, signal, clock = systemClock }: Input,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
-  seen: ObjectCache,
+  cache: ObjectCache,
 ): Promise<readonly Finding[]> => {
   if (smoke.length < spec.smoke.length)
     return [
@@ -101,7 +102,7 @@ export const tryChecks = async (
       ),
     ];
   if (smoke.length === 0) return [];
-  const outcome = await askPods({ cluster, workload, clock }, { target, smoke }, 'stable', seen, signal);
+  const outcome = await askPods({ cluster, workload, clock }, { target, smoke }, 'stable', cache, signal);
   if (outcome.kind === 'passed') return [];
   const found = finding(
     'check-fails-on-stable',

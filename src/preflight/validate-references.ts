@@ -30,8 +30,8 @@ export const checkReferences = async (
   const answers = await Promise.all(
     references.slice(0, MOST).map(async (reference): Promise<Answer> => {
       const ref = objectRef(TYPES[reference.kind], checked.namespace, reference.name);
-      const asked = reference.kind === 'Secret' ? { ...ref, nameOnly: true as const } : ref;
-      return { reference, answer: await cluster.read(asked, signal) };
+      const readRef = reference.kind === 'Secret' ? { ...ref, nameOnly: true as const } : ref;
+      return { reference, answer: await cluster.read(readRef, signal) };
     }),
   );
   const missing = answers.filter(({ answer }) => answer.kind === 'missing').map(({ reference }) => reference);
@@ -118,8 +118,8 @@ const adviceFor = ({ kind, name }: Reference, { manifest }: CheckedTemplate, nam
     nearest(name, names) ??
     [...inFile, ...names].find((other) => isWithin(name, other) || isWithin(other, name)) ??
     null;
-  const meant = near === null ? '' : `; did you mean ${near}?`;
-  return `create it before the release, or mark it \`optional: true\`${meant}`;
+  const hint = near === null ? '' : `; did you mean ${near}?`;
+  return `create it before the release, or mark it \`optional: true\`${hint}`;
 };
 
 /** Kustomize adds a hash or a prefix, Helm the name of the release. */

@@ -1,3 +1,4 @@
+// Validates the workflows in `checks`.
 import { type Finding, finding, hasErrors } from '../findings/finding.ts';
 import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
 import { INPUT_NAMES, type PlannedWorkflow, type WorkflowCheck, type WorkflowFile } from '../rollout/model/checks.ts';
@@ -5,7 +6,7 @@ import type { Spec } from '../rollout/model/spec.ts';
 import { nearest, someOf } from '../util/nearest.ts';
 import type { Preflight } from './preflight.ts';
 
-interface Asking {
+interface Input {
   readonly spec: Pick<Spec, 'command' | 'workflows'>;
   /** Absent: there is no token to ask with. */
   readonly workflows?: Workflows;
@@ -17,7 +18,7 @@ interface Checked {
 }
 
 /** What was checked of the cluster, with the workflows that test the canary: their mistakes are told with all others. */
-export const withWorkflows = async (input: Asking, preflight: Promise<Preflight>): Promise<Preflight> => {
+export const withWorkflows = async (input: Input, preflight: Promise<Preflight>): Promise<Preflight> => {
   const [checked, { planned, findings }] = await Promise.all([preflight, checkWorkflows(input)]);
   if (checked.kind === 'rejected') return { ...checked, findings: [...checked.findings, ...findings] };
   if (checked.kind !== 'ready') return checked;
@@ -33,7 +34,7 @@ const OWN: readonly string[] = INPUT_NAMES;
 const pathOf = (file: string): string => `.github/workflows/${file}`;
 
 /** As far as it can be known without starting one. */
-export const checkWorkflows = async ({ spec, workflows: github }: Asking): Promise<Checked> => {
+export const checkWorkflows = async ({ spec, workflows: github }: Input): Promise<Checked> => {
   const { workflows: checks = [], command } = spec;
   const [first] = checks;
   if (first === undefined) return { planned: [], findings: [] };
@@ -46,10 +47,10 @@ export const checkWorkflows = async ({ spec, workflows: github }: Asking): Promi
     one.kind === 'missing' || one.ref === null ? [] : [{ ...check, ref: one.ref }],
   );
   const findings = found.flatMap(({ check, found: one }) => [
-    ...mistakesOf(check, one),
+    ...findingsOf(check, one),
     ...(command === 'plan' && one.kind === 'there' ? hintsOf(check, one.file, github) : []),
   ]);
-  return settled(command, planned, [...(lack === null ? [] : [noRight(lack)]), ...findings]);
+  return settled(command, planned, [...(lack === null ? [] : [noPermission(lack)]), ...findings]);
 };
 
 /** What keeps a test from running is no reason to hold up the way back to the old version: it goes without it. */
@@ -74,7 +75,7 @@ const NO_TOKEN = finding(
   "Leave `github-token` out: the job's own token will do.",
 );
 
-const noRight = (why: string): Finding =>
+const noPermission = (why: string): Finding =>
   finding(
     'workflow-permission',
     'checks',
@@ -82,7 +83,7 @@ const noRight = (why: string): Finding =>
     'Add `actions: write` to the `permissions` of the job, beside those that it has.',
   );
 
-const mistakesOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Finding[] => {
+const findingsOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Finding[] => {
   const where = pathOf(file);
   switch (found.kind) {
     case 'missing':
@@ -90,7 +91,7 @@ const mistakesOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Fin
         finding(
           'workflow-missing',
           where,
-          `it is not on the default branch, where GitHub looks for workflows that can be started${meant(file, found.others)}`,
+          `it is not on the default branch, where GitHub looks for workflows that can be started${suggestionFor(file, found.others)}`,
           'Merge it there first, or name one that is there.',
         ),
       ];
@@ -124,7 +125,7 @@ const mistakesOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Fin
   }
 };
 
-const meant = (file: string, others: readonly string[]): string => {
+const suggestionFor = (file: string, others: readonly string[]): string => {
   const near = nearest(file, others);
   if (near !== null) return `; did you mean \`${near}\`?`;
   return others.length === 0 ? '' : `; there are: ${someOf(others)}`;

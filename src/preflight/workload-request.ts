@@ -3,7 +3,7 @@ import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Run } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 
-interface Asked {
+interface Input {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
@@ -11,7 +11,7 @@ interface Asked {
 }
 
 /** What the user asked for, as a workload needs it. */
-export const requestOf = ({ spec, namespace, rolloutId, run }: Asked): WorkloadRequest => ({
+export const requestOf = ({ spec, namespace, rolloutId, run }: Input): WorkloadRequest => ({
   rolloutId,
   namespace,
   deployment: spec.deployment,

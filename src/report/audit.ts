@@ -25,9 +25,9 @@ export const auditSection = ({ asked, startedAt }: Rollout): Section | null => {
 
 const line = ({ at, name, by, refused }: Asked, startedAt: Ms): string => {
   const result: Inline = refused === null ? say`done` : say`refused: ${prose(cut(refused, REFUSED_LIMIT))}`;
-  return `- ${toMarkdown(say`${instantOfDay(at, startedAt)}: ${code(name)} by ${asker(by)}: ${result}`)}`;
+  return `- ${toMarkdown(say`${instantOfDay(at, startedAt)}: ${code(name)} by ${actorName(by)}: ${result}`)}`;
 };
 
 /** As whoever wrote the command gave it; a command written by hand has no name. */
-export const asker = (by: string | null): string =>
+export const actorName = (by: string | null): string =>
   by === null ? 'somebody with access to the cluster' : cut(by, BY_LIMIT);

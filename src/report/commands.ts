@@ -1,3 +1,4 @@
+// `kubectl` commands for reports.
 import { stateName } from '../kube/objects/state-name.ts';
 import { refusal } from '../rollout/machine/commands.ts';
 import { reopen } from '../rollout/machine/reopen.ts';

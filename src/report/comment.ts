@@ -1,3 +1,4 @@
+// Assembles the pull request comment and the job summary.
 import { nextStep } from '../findings/advice-by-reason.ts';
 import type { Entry } from '../rollout/model/journal.ts';
 import type { PodDiagnostics } from '../rollout/model/pod-diagnostics.ts';

@@ -1,3 +1,4 @@
+// The folded sections of a report, and its warnings.
 import { markdownTable } from 'markdown-table';
 import { calibrationOf, type EvidenceSpec } from '../analysis/verdict.ts';
 import { refText } from '../kube/objects/objects.ts';
@@ -12,7 +13,7 @@ import { type Section, section } from './document.ts';
 import { cut, markdownFence } from './escape.ts';
 import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
 import { clockTime } from './numbers.ts';
-import { aheadLine } from './pod-diagnostics.ts';
+import { directScrapeLine } from './pod-diagnostics.ts';
 import { adviceBlock } from './rejected.ts';
 import { routeNames, VERIFICATION_LEVELS } from './subject.ts';
 
@@ -57,7 +58,7 @@ export const warningSection = (warnings: readonly string[]): Section | null => {
 
 /** Router, times of every step, and of every metric the query, the limits and what each step saw. */
 export const decisionSection = (rollout: Rollout): Section | null => {
-  const ahead = rollout.steps.length === 0 ? null : aheadLine(rollout.plan);
+  const ahead = rollout.steps.length === 0 ? null : directScrapeLine(rollout.plan);
   return section(say`How this was decided`, [
     toMarkdown(routerLine(rollout)),
     rollout.steps.length === 0 ? null : timesTable(rollout),
@@ -128,9 +129,9 @@ const evidenceTitle = (spec: EvidenceSpec, judgement: PlannedAnalysis): Inline =
     history === null
       ? 'stable had no history'
       : `over ${formatDuration(history.ms)} before, stable had ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`;
-  const clumps =
+  const overdispersion =
     phi < 1.05 ? '' : `; its failures come in clumps, so evidence is divided by ${Number(phi.toPrecision(2))}`;
-  return say`${code(spec.name)}: ${what}; ${rolledBack}${limits === '' ? '' : `; ${limits}`}; ${stable}${clumps}${learns === true ? '; clumps are learnt while the steps run' : ''}`;
+  return say`${code(spec.name)}: ${what}; ${rolledBack}${limits === '' ? '' : `; ${limits}`}; ${stable}${overdispersion}${learns === true ? '; clumps are learnt while the steps run' : ''}`;
 };
 
 const queryText = (spec: MetricSpec): string => {

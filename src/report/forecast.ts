@@ -97,11 +97,11 @@ const metricLine = (metric: MetricForecast, { askedMs }: Forecast): Inline => {
 const clumpText = ({ phi, tolerance, rates }: KnownMetric): Inline => {
   if (rates.every(({ failures }) => failures === 0)) return say``;
   const [what, verb] = rates[0]?.bound === null ? ['Failures', 'fail'] : ['Slow ones', 'be slow'];
-  const clumps =
+  const overdispersion =
     phi < 1.05
       ? say`${what} come one by one`
       : say`${what} come in clumps of about ${digits(phi)}, so evidence counts 1/${digits(phi)}`;
-  return say` ${clumps}; the canary may ${verb} ${formatNumber(tolerance, '')} times as often.`;
+  return say` ${overdispersion}; the canary may ${verb} ${formatNumber(tolerance, '')} times as often.`;
 };
 
 const unknownText = ({ why }: UnknownMetric, askedMs: Ms): Inline => {

@@ -71,7 +71,7 @@ const afterCommit = (rollout: Rollout): readonly Inline[] => {
       ];
     case 'image-moved':
       return [
-        say`Stable pulled an image that is not the one that was judged, though it has the same name; so it ${isShared(rollout) ? 'should get' : 'gets'} no traffic.${judgedIds(rollout)}`,
+        say`Stable pulled an image that is not the one that was judged, though it has the same name; so it ${isShared(rollout) ? 'should get' : 'gets'} no traffic.${analysedIds(rollout)}`,
         say`Finish: let the name lead to the judged image again, restart stable's pods${isShared(rollout) ? '' : ' (they have no traffic)'}, then ${promote}.`,
         say`If nobody has pushed the name again: two builds can be one image with two digests, which only nodes tell. Let the job list ${code('nodes')} (docs/workloads.md), then ${code('command: promote')}.`,
         undo(rollout, from),
@@ -85,7 +85,7 @@ const afterCommit = (rollout: Rollout): readonly Inline[] => {
   }
 };
 
-const judgedIds = ({ observation }: Rollout): Inline => {
+const analysedIds = ({ observation }: Rollout): Inline => {
   const ids = observation?.canary?.imageIds ?? [];
   return ids.length === 0 ? say`` : say` Judged was ${joined(ids.map(code), ', ')}.`;
 };
@@ -111,7 +111,7 @@ const block = (title: string, groups: readonly (string | null)[]): readonly stri
 /** Finish and Undo exclude each other, so each has a block that can be pasted whole. */
 const commandBlocks = (rollout: Rollout): readonly string[] => {
   const { target } = rollout.plan;
-  const steer = (command: 'promote' | 'abort'): string | null =>
+  const annotate = (command: 'promote' | 'abort'): string | null =>
     accepts(rollout, command)
       ? commandGroup('the next sweep or run acts on it', [annotateLine(target, command)])
       : null;
@@ -122,8 +122,8 @@ const commandBlocks = (rollout: Rollout): readonly string[] => {
     : [];
   return [
     ...block('**Inspect**', [commandGroup('look, nothing is written', inspectCommands(target))]),
-    ...block('**Finish**', [isCommitted ? steer('promote') : null]),
-    ...block('**Undo**', steer('abort') === null ? [] : [stableBack, steer('abort')]),
+    ...block('**Finish**', [isCommitted ? annotate('promote') : null]),
+    ...block('**Undo**', annotate('abort') === null ? [] : [stableBack, annotate('abort')]),
     ...byHand.map((text) => `<details><summary>Undo by hand, if no job can run</summary>\n\n${text}\n\n</details>`),
   ];
 };
@@ -210,14 +210,14 @@ const stableBackCommands = ({ plan }: Rollout): readonly (string | null)[] => {
 
 // --- what is where ----------------------------------------------------------------
 
-const arm = (name: string, seen: ArmStatus | null): Inline => {
-  if (seen === null) return say`${name}: not there`;
+const arm = (name: string, status: ArmStatus | null): Inline => {
+  if (status === null) return say`${name}: not there`;
   const images = joined(
-    seen.images.map(({ image }) => code(versionOf(image))),
+    status.images.map(({ image }) => code(versionOf(image))),
     ', ',
   );
-  const problem = seen.problem === null ? say`` : say`: ${prose(seen.problem)}`;
-  return say`${name}: ${images}, ${seen.ready} of ${seen.replicas} pods ready${problem}`;
+  const problem = status.problem === null ? say`` : say`: ${prose(status.problem)}`;
+  return say`${name}: ${images}, ${status.ready} of ${status.replicas} pods ready${problem}`;
 };
 
 /** What the last look at the cluster showed of both arms and of the route, for a rollout that halted. */
@@ -254,14 +254,14 @@ const stateOf = (rollout: Rollout, { stable, title }: RevisionStrategy): readonl
 const haltedVersions = (rollout: Rollout, succession: RevisionStrategy): readonly string[] => {
   const { target } = rollout.plan;
   const [first, ...rest] = stateOf(rollout, succession).map(toMarkdown);
-  const look = target.routes.map(({ plural, apiVersion, name }) =>
+  const inspect = target.routes.map(({ plural, apiVersion, name }) =>
     isPlainName(name) ? kubectlLine(target, 'get', `${plural}.${apiVersion.split('/')[0]}`, name) : null,
   );
-  const steer = (['promote', 'abort'] as const)
+  const annotate = (['promote', 'abort'] as const)
     .filter((command) => (command === 'abort' || rollout.committedAt !== null) && accepts(rollout, command))
     .map((command) => annotateLine(target, command));
   // At most one of the two commands is accepted here.
-  const commands = [...look.map((line) => (line === null ? null : `${line} -o yaml`)), ...steer];
+  const commands = [...inspect.map((line) => (line === null ? null : `${line} -o yaml`)), ...annotate];
   const isSafe = commands.every((line): line is string => line !== null);
   return [
     `**What to do.** ${first}\n${rest.map((line) => `- ${line}`).join('\n')}`,

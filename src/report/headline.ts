@@ -150,8 +150,8 @@ const held = (rollout: Rollout, wait: Wait, weight: BasisPoints, now: Ms): Inlin
 /** Only where every metric has something to go by. */
 const isHealthy = (rollout: Rollout): boolean => {
   const metrics = currentStep(rollout)?.metrics ?? [];
-  const isJudged = rollout.waits.every(({ kind }) => kind === 'approval' || kind === 'paused');
-  return isJudged && metrics.length > 0 && metrics.every(({ verdict }) => verdict === 'pass');
+  const isAnalysed = rollout.waits.every(({ kind }) => kind === 'approval' || kind === 'paused');
+  return isAnalysed && metrics.length > 0 && metrics.every(({ verdict }) => verdict === 'pass');
 };
 
 const STABLE_STAGES: ReadonlySet<StageName> = new Set(['update-stable', 'without-canary', 'stable-ready']);
@@ -257,7 +257,7 @@ const restOf = (rollout: Rollout): Inline => {
   return isNewStable(rollout) ? say`the updated stable` : say`stable, which is updated in part`;
 };
 
-const FIRST_SIGNS = { 'rolled-back': '🔴', aborted: '⏹️', halted: '⛔' } as const;
+const FIRST_ICONS = { 'rolled-back': '🔴', aborted: '⏹️', halted: '⛔' } as const;
 
 const firstLine = ({ status, subject, reason }: FirstRelease, cluster: string | null): Inline => {
   const deployment = deploymentIn(subject.deployment, cluster);
@@ -265,7 +265,7 @@ const firstLine = ({ status, subject, reason }: FirstRelease, cluster: string | 
     return say`⚪ ${deployment}: plan: it does not exist yet and would be created, with nothing to compare it with; nothing was written`;
   if (status === 'promoted')
     return say`🟢 ${deployment}: first release: created and ready, with nothing to compare it with`;
-  return say`${FIRST_SIGNS[status]} ${deployment}: first release: ${sentence(reason)}`;
+  return say`${FIRST_ICONS[status]} ${deployment}: first release: ${sentence(reason)}`;
 };
 
 const rejectedLine = (outcome: Outcome & { readonly kind: 'rejected' }, now: Ms, cluster: string | null): Inline => {

@@ -1,3 +1,4 @@
+// The report of `status` and `sweep`.
 import { markdownTable } from 'markdown-table';
 import { allTrafficOf } from '../rollout/machine/bypass-traffic.ts';
 import type { Outcome, RolloutEntry } from '../rollout/model/outcome.ts';

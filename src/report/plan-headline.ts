@@ -6,7 +6,7 @@ import { type Inline, say } from './inline.ts';
 import { deploymentIn, versions } from './subject.ts';
 
 /** The first thing that somebody should see to before the release; null: nothing. */
-const planDoubt = ({ plan, foresight, findings }: PlanDetails): string | null => {
+const planWarning = ({ plan, foresight, findings }: PlanDetails): string | null => {
   const { placebo = null, metrics = [] } = foresight ?? {};
   const deciding = metrics.filter(({ dryRun }) => !dryRun);
   if (plan.metrics.length === 0 && !plan.engine) return 'but nothing judges it beyond the readiness of its pods';
@@ -47,7 +47,7 @@ export const plannedLine = (outcome: Outcome & { readonly kind: 'planned' }): In
   const risk = predictedRollback(outcome.details);
   if (risk !== null)
     return say`⚠️ ${deployment}: plan: ${to} ${risk.isCertain ? 'would' : 'may'} be rolled back: ${CAUSES[risk.cause]}; nothing was written`;
-  const doubt = planDoubt(outcome.details);
-  const [sign, but] = doubt === null ? ['🟢', ''] : ['⚠️', `, ${doubt}`];
+  const warning = planWarning(outcome.details);
+  const [sign, but] = warning === null ? ['🟢', ''] : ['⚠️', `, ${warning}`];
   return say`${sign} ${deployment}: plan: ${to} can be released${but}: ${steps}, at least ${formatDuration(durationMs)}; nothing was written`;
 };

@@ -90,7 +90,7 @@ const filled = (query: string, names: Readonly<Record<string, string>>): string 
   );
 
 /** Before the start: one to check the queries, one for stable's past. */
-const FIRST_LOOKS = 2;
+const FIRST_POLLS = 2;
 
 /** What a step really takes, to stand behind its interval; '' where no store is waited for. */
 export const withProviderText = (plan: Plan, step: number): string => {
@@ -100,11 +100,11 @@ export const withProviderText = (plan: Plan, step: number): string => {
 };
 
 /** How late a store is, and what a release costs there. */
-export const storeLines = (plan: Plan, durationMs: Ms): readonly string[] => {
+export const providerLines = (plan: Plan, durationMs: Ms): readonly string[] => {
   const store = plan.metrics.find((metric) => metric.store !== undefined)?.store;
   if (store === undefined) return [];
   const { name, bucketMs, delayMs, requests } = store;
-  const all = requests * (FIRST_LOOKS + Math.ceil((durationMs + slackInAll(plan)) / bucketMs));
+  const all = requests * (FIRST_POLLS + Math.ceil((durationMs + slackInAll(plan)) / bucketMs));
   const waits =
     awaitedProvider(plan) === null
       ? 'No step waits for it, because none of its metrics decides.'

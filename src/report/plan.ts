@@ -9,11 +9,11 @@ import { markdownFence } from './escape.ts';
 import { controllerLine } from './external/sections.ts';
 import { forecastSections } from './forecast.ts';
 import { code, type Inline, joined, link, say, toMarkdown } from './inline.ts';
-import { metricsSection, storeLines, withProviderText } from './plan-metrics.ts';
-import { aheadLine, podsPlanLine } from './pod-diagnostics.ts';
+import { metricsSection, providerLines, withProviderText } from './plan-metrics.ts';
+import { directScrapeLine, podsPlanLine } from './pod-diagnostics.ts';
 import { previewPlanLine } from './preview.ts';
 import { findingSections } from './rejected.ts';
-import { besideText, routeNames, versions } from './subject.ts';
+import { extraTrafficText, routeNames, versions } from './subject.ts';
 import { plannedWorkflows } from './workflows.ts';
 
 /** What `command: plan` tells: steps, duration, queries and limits, what stable's past foretells, every object and field that would be written, rights, peak pods, warnings. */
@@ -23,7 +23,7 @@ export const planSections = (details: PlanDetails): readonly (Section | null)[] 
   section(null, [stepTable(details.plan)]),
   section(null, [
     `At least ${formatDuration(details.durationMs)} when all is well${details.peak === null ? '' : `, up to ${peakText(details.peak)}`}.`,
-    ...storeLines(details.plan, details.durationMs),
+    ...providerLines(details.plan, details.durationMs),
     ...policyLines(details.plan),
   ]),
   metricsSection(details.plan),
@@ -77,7 +77,7 @@ const policyLines = (plan: Plan): readonly string[] => {
     steps.some((step) => step.approval)
       ? say`An approval may be given by ${who}, within ${formatDuration(approval.timeoutMs)}; without one it is rolled back.`
       : null,
-    aheadLine(plan),
+    directScrapeLine(plan),
     podsPlanLine(plan),
     inPlaceLine(plan),
     previewPlanLine(plan),
@@ -112,7 +112,7 @@ const stepTable = (plan: Plan): string => {
   const rows = plan.steps.map((step, index) => [
     String(index + 1),
     step.asked === step.weight
-      ? `${formatWeight(step.weight)}${besideText(step)}`
+      ? `${formatWeight(step.weight)}${extraTrafficText(step)}`
       : `${formatWeight(step.asked)} (as ${formatWeight(step.weight)})`,
     formatDuration(step.intervalMs) + withProviderText(plan, index),
     ...(hasPods ? [String(step.canaryReplicas)] : []),

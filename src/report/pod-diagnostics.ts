@@ -60,12 +60,12 @@ const healthSection = (rollout: Rollout, signs: PodDiagnostics | undefined): Sec
   );
 
 const troubleLine = ({ pods, plan: { judgement }, reason }: Rollout): Inline | null => {
-  const told = pods === undefined ? null : podsText(pods);
-  if (pods === undefined || told === null || reason?.metric === PODS) return null;
+  const text = pods === undefined ? null : podsText(pods);
+  if (pods === undefined || text === null || reason?.metric === PODS) return null;
   const name = strong(say`${PODS}`);
   const verdict = judgement.pods === 'dry-run' ? podsVerdict(pods, judgement) : null;
   return verdict === null
-    ? say`${name}: ${prose(told)}.`
+    ? say`${name}: ${prose(text)}.`
     : say`Dry run: ${name} would have rolled it back: ${prose(verdict)}.`;
 };
 
@@ -75,12 +75,12 @@ const usageText = ({ cpu, memory }: Usage): string =>
 const usageLine = (signs: PodDiagnostics | undefined): Inline | null => {
   if (signs?.usage.canary == null) return null;
   const { canary, stable } = signs.usage;
-  const beside = stable === null ? '' : `, one of stable ${usageText(stable)}`;
-  return say`At ${formatWeight(signs.weight)} a pod of the canary used ${usageText(canary)}${beside} (means, not judged).`;
+  const ofStable = stable === null ? '' : `, one of stable ${usageText(stable)}`;
+  return say`At ${formatWeight(signs.weight)} a pod of the canary used ${usageText(canary)}${ofStable} (means, not judged).`;
 };
 
 /** Whether counters come sooner than the store has them. */
-export const aheadLine = ({ ahead }: Plan): Inline | null => {
+export const directScrapeLine = ({ ahead }: Plan): Inline | null => {
   if (ahead === undefined) return null;
   if (ahead.metrics.length === 0) return say`The pods are not read beside the store: ${prose(ahead.how)}.`;
   return say`For ${joined(ahead.metrics.map(code), ', ')} the pods are read every second beside the store, ${prose(ahead.how)}; ${code('scrape: off')} turns that off.`;

@@ -4,21 +4,21 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
 import { code, type Inline, say, strong, toMarkdown } from './inline.ts';
 
-const askedBy = ({ kind, name, value }: Cohort): Inline =>
+const cohortText = ({ kind, name, value }: Cohort): Inline =>
   kind === 'header' ? say`the header ${code(`${name}: ${value}`)}` : say`the cookie ${code(`${name}=${value}`)}`;
 
 const evidence = (isOwn: boolean): string =>
   isOwn ? 'What they send is no evidence.' : 'What they send counts as evidence, like the requests of users.';
 
 const cohortLine = (cohort: Cohort): Inline =>
-  say`The cohort is every request with ${askedBy(cohort)} (${code('match')}). Chosen users are no random sample: the numbers of their step are shown, and only a total failure decides.`;
+  say`The cohort is every request with ${cohortText(cohort)} (${code('match')}). Chosen users are no random sample: the numbers of their step are shown, and only a total failure decides.`;
 
 /** Who will get the new version before the others; null: nobody. */
 export const previewPlanLine = ({ target: { preview } }: Plan): Inline | null => {
   if (preview === undefined) return null;
   return preview.match === true
     ? cohortLine(preview.cohort)
-    : say`From before the first weight on, requests with ${askedBy(preview.cohort)} get the new version (${code('preview')}). ${evidence(preview.own !== null)}`;
+    : say`From before the first weight on, requests with ${cohortText(preview.cohort)} get the new version (${code('preview')}). ${evidence(preview.own !== null)}`;
 };
 
 /** Also while no job runs, where the last one left it so. */
@@ -35,6 +35,6 @@ export const previewLine = (rollout: Rollout): string | null => {
   const where =
     preview.address === undefined ? say`, with the address of your site in place of ${code('HOST')}` : say``;
   return toMarkdown(
-    say`${strong(say`Try the new version`)}: ${code(line)}${where}. Any request with ${askedBy(preview.cohort)} gets it.`,
+    say`${strong(say`Try the new version`)}: ${code(line)}${where}. Any request with ${cohortText(preview.cohort)} gets it.`,
   );
 };

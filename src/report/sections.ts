@@ -1,3 +1,4 @@
+// The visible lines of a rollout report.
 import { nextStepAfter } from '../findings/advice-by-reason.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import type { ContainerImage } from '../rollout/model/plan.ts';
@@ -112,8 +113,8 @@ const trafficReturn = (rollout: Rollout): Inline | null => {
   if (!isReturned(rollout)) {
     return say`The request that returns all traffic to ${from} was accepted at ${when}; not confirmed yet.`;
   }
-  const rung = traffic.rung === null ? '' : `: ${VERIFICATION_LEVELS[traffic.rung]} (${traffic.rung})`;
-  return say`All traffic is on ${from} again, returned at ${when}, and confirmed${rung}.`;
+  const level = traffic.rung === null ? '' : `: ${VERIFICATION_LEVELS[traffic.rung]} (${traffic.rung})`;
+  return say`All traffic is on ${from} again, returned at ${when}, and confirmed${level}.`;
 };
 
 /** Both arms of each metric judged on evidence: what is known of them now, and what was counted over the whole rollout. */
@@ -121,11 +122,11 @@ const comparison = (rollout: Rollout): readonly Inline[] => {
   const kindOf = (name: string) => rollout.plan.metrics.find((spec) => spec.name === name)?.kind ?? 'measured';
   return rollout.metrics.flatMap(({ name, total }): readonly Inline[] => {
     if (kindOf(name) === 'measured') return [];
-    const judged = rollout.steps.at(-1)?.metrics.find((metric) => metric.name === name);
-    if (judged?.verdict === 'pass' && judged.odds !== null)
-      return [say`${strong(say`${name}`)}: ${prose(judged.explanation)}.`];
-    if (judged?.verdict === 'pending' && rollout.phase === 'promoted')
-      return [say`${strong(say`${name}`)} was not analysed: ${prose(judged.explanation)}.`];
+    const analysed = rollout.steps.at(-1)?.metrics.find((metric) => metric.name === name);
+    if (analysed?.verdict === 'pass' && analysed.odds !== null)
+      return [say`${strong(say`${name}`)}: ${prose(analysed.explanation)}.`];
+    if (analysed?.verdict === 'pending' && rollout.phase === 'promoted')
+      return [say`${strong(say`${name}`)} was not analysed: ${prose(analysed.explanation)}.`];
     if (kindOf(name) !== 'counted') return [];
     const canary = `${formatCount(total.canary.failures)} of ${formatCount(total.canary.requests)}`;
     const stable = `${formatCount(total.stable.failures)} of ${formatCount(total.stable.requests)}`;
@@ -135,7 +136,7 @@ const comparison = (rollout: Rollout): readonly Inline[] => {
 
 /** What metrics that only report would have done. */
 export const dryRunLines = ({ plan, metrics, phase }: Rollout): readonly string[] => {
-  const told = metrics.flatMap(({ name, wouldHave }): readonly Inline[] => {
+  const lines = metrics.flatMap(({ name, wouldHave }): readonly Inline[] => {
     if (wouldHave === null) return [];
     const weight = plan.steps[wouldHave.step]?.weight;
     const at = weight === undefined ? '' : ` at ${formatWeight(weight)}`;
@@ -143,8 +144,8 @@ export const dryRunLines = ({ plan, metrics, phase }: Rollout): readonly string[
       say`Dry run: ${strong(say`${name}`)} would have rolled it back${at}, ${formatTime(wouldHave.at)}: ${prose(wouldHave.explanation)}.`,
     ];
   });
-  const isQuiet = plan.judgement.mode === 'dry-run' && told.length === 0 && phase === 'promoted';
-  return [...told, ...(isQuiet ? [say`Dry run: no metric would have rolled it back.`] : [])].map(toMarkdown);
+  const isQuiet = plan.judgement.mode === 'dry-run' && lines.length === 0 && phase === 'promoted';
+  return [...lines, ...(isQuiet ? [say`Dry run: no metric would have rolled it back.`] : [])].map(toMarkdown);
 };
 
 const promotedImage = (rollout: Rollout): Inline | null => {

@@ -1,3 +1,4 @@
+// Names, versions and traffic share of the release that a report describes.
 import { isSameImage } from '../kube/objects/image-name.ts';
 import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
 import { isOldVersion } from '../rollout/machine/phases/in-place.ts';
@@ -144,9 +145,9 @@ export const skippedSteps = ({ plan, skipsSteps, steps }: Rollout): number =>
   steps.filter(({ verdict }) => verdict === 'skipped').length +
   (skipsSteps ? Math.max(0, plan.steps.length - steps.length) : 0);
 
-const sameImages = (seen: readonly ContainerImage[], wanted: readonly ContainerImage[]): boolean =>
+const sameImages = (observed: readonly ContainerImage[], wanted: readonly ContainerImage[]): boolean =>
   wanted.every(({ container, image }) =>
-    seen.some((other) => other.container === container && isSameImage(other.image, image)),
+    observed.some((other) => other.container === container && isSameImage(other.image, image)),
   );
 
 /** Stable was last seen with every judged image, and nothing older beside it. A whole template may keep the images. */
@@ -166,5 +167,5 @@ export const isLatency = (specs: readonly MetricSpec[], name: string | null): bo
   specs.find((spec) => spec.name === name)?.kind === 'latency';
 
 /** What the canary gets beside its share. */
-export const besideText = ({ mirror = 0, match }: Partial<PlannedStep>): string =>
+export const extraTrafficText = ({ mirror = 0, match }: Partial<PlannedStep>): string =>
   match === true ? ', the cohort' : mirror === 0 ? '' : `, copies of ${formatWeight(mirror)}`;

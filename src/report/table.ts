@@ -3,11 +3,11 @@ import type { PlannedStep } from '../rollout/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatRatio as percent, formatWeight as share } from '../util/format.ts';
-import { asker } from './audit.ts';
+import { actorName } from './audit.ts';
 import { cut } from './escape.ts';
 import { code, type Inline, joined, NOTHING, say, strong, toMarkdown } from './inline.ts';
 import { heldTime, measured, progress } from './numbers.ts';
-import { besideText, isLatency, mostPressing } from './subject.ts';
+import { extraTrafficText, isLatency, mostPressing } from './subject.ts';
 
 /** More metrics than fit a comment's width are reported in the details. */
 const COLUMNS = 4;
@@ -103,7 +103,9 @@ const weightCell = (planned: PlannedStep | null, record: StepRecord | null): Inl
   const weight = record?.weight ?? planned?.weight ?? 0;
   const asked = planned?.asked ?? weight;
   const text =
-    asked === weight ? say`${share(asked)}${besideText(planned ?? {})}` : say`${share(asked)} (as ${share(weight)})`;
+    asked === weight
+      ? say`${share(asked)}${extraTrafficText(planned ?? {})}`
+      : say`${share(asked)} (as ${share(weight)})`;
   return record === null || record.verdict === 'passed' ? text : strong(text);
 };
 
@@ -131,7 +133,7 @@ const approver = ({ asked }: Rollout, { startedAt, endedAt }: StepRecord, planne
   const approval = asked.findLast(
     ({ name, refused, at }) => name === 'resume' && refused === null && at >= startedAt && at <= (endedAt ?? at),
   );
-  return approval === undefined ? NOTHING : say`, approved by ${cut(asker(approval.by), NAME_LIMIT)}`;
+  return approval === undefined ? NOTHING : say`, approved by ${cut(actorName(approval.by), NAME_LIMIT)}`;
 };
 
 const verdictCell = (

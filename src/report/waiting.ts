@@ -17,7 +17,7 @@ export const waitingLines = (rollout: Rollout, now: Ms): readonly Inline[] => {
 };
 
 /** The first line of the report tells of the wait that presses most; what it cannot tell is reported here. */
-const waitLines = (rollout: Rollout, wait: Wait, isTold: boolean, now: Ms): readonly Inline[] => {
+const waitLines = (rollout: Rollout, wait: Wait, isReported: boolean, now: Ms): readonly Inline[] => {
   switch (wait.kind) {
     case 'paused':
       return [
@@ -26,11 +26,11 @@ const waitLines = (rollout: Rollout, wait: Wait, isTold: boolean, now: Ms): read
     case 'approval':
       return [approvalLine(rollout, wait.since, now)];
     case 'no-data':
-      return isTold
+      return isReported
         ? []
         : [say`No data for ${code(wait.metric)} since ${instantOfDay(wait.since, now)}: ${prose(wait.why)}.`];
     case 'evidence':
-      return isTold ? [] : [say`Held as well: ${prose(wait.why)}.`];
+      return isReported ? [] : [say`Held as well: ${prose(wait.why)}.`];
   }
 };
 
@@ -97,9 +97,9 @@ const deployLine = (rollout: Rollout): Inline => {
     target.images.map(({ container, image }) => say`${code(image)} in the container ${code(container)}`),
     ' and ',
   );
-  const judged = target.template === null ? images : say`the whole pod template, with ${images}`;
+  const analysed = target.template === null ? images : say`the whole pod template, with ${images}`;
   if (isNewStable(rollout)) return say`Stable runs the judged image already: ${code('resume')} finishes the rollout.`;
-  return say`${strong(say`Now update the Deployment ${target.deployment} with your own deploy step`)} (helm, kustomize, a GitOps commit) to exactly what was judged: ${judged}. It gets no traffic meanwhile. The canary serves everybody: keep its Deployment, its Service and its entry in the route. Then ${code('resume')} waits for stable, returns the traffic to it in judged steps and ${canaryEnds(target, 'one')}.`;
+  return say`${strong(say`Now update the Deployment ${target.deployment} with your own deploy step`)} (helm, kustomize, a GitOps commit) to exactly what was judged: ${analysed}. It gets no traffic meanwhile. The canary serves everybody: keep its Deployment, its Service and its entry in the route. Then ${code('resume')} waits for stable, returns the traffic to it in judged steps and ${canaryEnds(target, 'one')}.`;
 };
 
 const stableFirstLine = (rollout: Rollout, since: Ms, now: Ms): Inline =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { surveyed } from '../../src/preflight/await-stable.ts';
+import { discoverWhenStable } from '../../src/preflight/await-stable.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
@@ -30,8 +30,11 @@ const waited = async (objects: readonly KubeObject[], then: readonly KubeObject[
     },
   };
   const log = ({ text }: { readonly text: string }) => said.push(text);
-  const survey = await surveyed({ cluster, workload: deploymentWorkload, signal: signal(), clock, log }, request());
-  expect(survey.kind).toBe('read');
+  const discovered = await discoverWhenStable(
+    { cluster, workload: deploymentWorkload, signal: signal(), clock, log },
+    request(),
+  );
+  expect(discovered.kind).toBe('read');
   return { ms: now, said };
 };
 

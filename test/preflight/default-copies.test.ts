@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED } from '../../src/kube/objects/copied-kinds.ts';
-import { withUnaskedCopies } from '../../src/preflight/default-copies.ts';
+import { withDefaultCopies } from '../../src/preflight/default-copies.ts';
 import type { FakeClusterOptions } from '../fakes/cluster.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
@@ -20,7 +20,7 @@ const asked = async (
   options: FakeClusterOptions,
   { copy = REQUEST.copy, allow = [] as readonly string[] } = {},
 ): Promise<object> => {
-  const request = await withUnaskedCopies(fakeCluster(options), { ...REQUEST, copy }, allow, signal());
+  const request = await withDefaultCopies(fakeCluster(options), { ...REQUEST, copy }, allow, signal());
   return { copy: request.copy, left: request.left };
 };
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { firstSeen } from '../../src/preflight/preview.ts';
+import { withPreviewAndMirror } from '../../src/preflight/preview.ts';
 import { routers } from '../../src/routers/index.ts';
 import { targetOf } from '../routers/routes.ts';
 
@@ -10,7 +10,7 @@ const seenBy = (name: string, target: Parameters<typeof targetOf>[1], mirror?: n
   const router = routers.find((one) => one.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const spec = mirror === undefined ? { preview } : { mirror };
-  return firstSeen(targetOf([], target), { ...spec, metrics: [{ preset: 'auto' }] }, router, routers);
+  return withPreviewAndMirror(targetOf([], target), { ...spec, metrics: [{ preset: 'auto' }] }, router, routers);
 };
 
 describe('a preview', () => {

@@ -2,7 +2,7 @@ import type { AccessQuestion, CallResult } from '../../ports/cluster.ts';
 import type { ResourceKind } from '../objects/objects.ts';
 import { groupOf } from '../objects/objects.ts';
 import { discoveryPath, versionPath } from './paths.ts';
-import type { AskJson } from './responses.ts';
+import type { RequestJson } from './responses.ts';
 import { get } from './transport.ts';
 
 /** Enough to be quick, few enough that a small API server does not throttle. */
@@ -17,14 +17,14 @@ const listOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? va
 
 /** One SelfSubjectAccessReview per question; the first problem ends it. A resource may name a subresource: `pods/log`. */
 export const can = async (
-  ask: AskJson,
+  requestJson: RequestJson,
   questions: readonly AccessQuestion[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly boolean[]>> => {
   const answers: boolean[] = [];
   for (let start = 0; start < questions.length; start += PARALLEL_REVIEWS) {
     const batch = questions.slice(start, start + PARALLEL_REVIEWS);
-    for (const result of await Promise.all(batch.map((question) => review(ask, question, signal)))) {
+    for (const result of await Promise.all(batch.map((question) => review(requestJson, question, signal)))) {
       if (result.kind !== 'ok') return result;
       answers.push(result.value);
     }
@@ -32,7 +32,11 @@ export const can = async (
   return { kind: 'ok', value: answers };
 };
 
-const review = async (ask: AskJson, question: AccessQuestion, signal: AbortSignal): Promise<CallResult<boolean>> => {
+const review = async (
+  requestJson: RequestJson,
+  question: AccessQuestion,
+  signal: AbortSignal,
+): Promise<CallResult<boolean>> => {
   const [resource = '', subresource] = question.resource.split('/');
   const attributes = {
     verb: question.verb,
@@ -47,7 +51,7 @@ const review = async (ask: AskJson, question: AccessQuestion, signal: AbortSigna
     kind: 'SelfSubjectAccessReview',
     spec: { resourceAttributes: attributes },
   };
-  const result = await ask(
+  const result = await requestJson(
     {
       method: 'POST',
       path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
@@ -69,14 +73,14 @@ const groupIn = (apiVersion: string): string => groupOf({ apiVersion });
 
 /** Versions of each kind's group that serve its plural, the server's preferred one first. */
 export const discover = async (
-  ask: AskJson,
+  requestJson: RequestJson,
   types: readonly Type[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly (readonly string[])[]>> => {
   const groups = [...new Set(types.map(({ apiVersion }) => groupIn(apiVersion)))];
-  const found = await groupVersions(ask, groups, signal);
+  const found = await groupVersions(requestJson, groups, signal);
   if (found.kind !== 'ok') return found;
-  const plurals = await all(found.value.map((version) => pluralsOf(ask, version, signal)));
+  const plurals = await all(found.value.map((version) => pluralsOf(requestJson, version, signal)));
   if (plurals.kind !== 'ok') return plurals;
   const versionsOf = ({ apiVersion, plural }: Type): readonly string[] =>
     found.value.filter(
@@ -97,18 +101,20 @@ const all = async <Value>(calls: readonly Promise<CallResult<Value>>[]): Promise
 
 /** The versions of these groups. The list of all groups is one request; a single group is asked for by its name. */
 const groupVersions = async (
-  ask: AskJson,
+  requestJson: RequestJson,
   groups: readonly string[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly string[]>> => {
   const named = groups.filter((group) => group !== '');
-  const askOnce = async (path: string): Promise<CallResult<Fields>> => {
-    const answer = await ask(get(path), signal);
+  const reviewOnce = async (path: string): Promise<CallResult<Fields>> => {
+    const answer = await requestJson(get(path), signal);
     return answer.kind === 'missing' ? { kind: 'ok', value: {} } : answer;
   };
   const answers = await all([
-    groups.includes('') ? askOnce(discoveryPath('')) : Promise.resolve<CallResult<Fields>>({ kind: 'ok', value: {} }),
-    ...(named.length > 1 ? [askOnce(ALL_GROUPS)] : named.map((group) => askOnce(discoveryPath(group)))),
+    groups.includes('')
+      ? reviewOnce(discoveryPath(''))
+      : Promise.resolve<CallResult<Fields>>({ kind: 'ok', value: {} }),
+    ...(named.length > 1 ? [reviewOnce(ALL_GROUPS)] : named.map((group) => reviewOnce(discoveryPath(group)))),
   ]);
   if (answers.kind !== 'ok') return answers;
   const [core = {}, ...others] = answers.value;
@@ -127,11 +133,11 @@ const versionsIn = (group: string, found: Fields): readonly string[] => {
 
 /** A group may be listed whose version is gone by the time it is asked for. */
 const pluralsOf = async (
-  ask: AskJson,
+  requestJson: RequestJson,
   version: string,
   signal: AbortSignal,
 ): Promise<CallResult<readonly string[]>> => {
-  const found = await ask(get(versionPath(version)), signal);
+  const found = await requestJson(get(versionPath(version)), signal);
   if (found.kind === 'missing') return { kind: 'ok', value: [] };
   if (found.kind !== 'ok') return found;
   return { kind: 'ok', value: listOf(found.value['resources']).map((resource) => String(resource['name'])) };

@@ -1,3 +1,4 @@
+// The `Cluster` port over HTTP.
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Json, Result } from '../../util/units.ts';
 import { ok } from '../../util/units.ts';
@@ -14,7 +15,7 @@ import {
 } from '../objects/objects.ts';
 import { can, discover } from './access-review.ts';
 import { createPath, listPath, logPath, objectPath, podPath, servicePath } from './paths.ts';
-import { type AskJson, jsonOf, problemOf, statusIn } from './responses.ts';
+import { jsonOf, problemOf, type RequestJson, statusIn } from './responses.ts';
 import { type ClusterOptions, createSender, type Sender } from './sender.ts';
 import { type Call, get } from './transport.ts';
 import { watchObjects } from './watch.ts';
@@ -37,19 +38,19 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, { rea
   const created = createSender(options);
   if (!created.ok) return created;
   const sender = created.value;
-  const askJson: AskJson = (call, signal) => callJson(sender, call, signal);
+  const requestJson: RequestJson = (call, signal) => callJson(sender, call, signal);
   return ok({
     defaultNamespace: sender.session().loaded.namespace,
     server: sender.session().loaded.server,
     chosenBy: chosenBy(sender.session().loaded),
     warnings: sender.session().loaded.warnings,
     read: async (ref, signal) =>
-      nameOf(asObject(await askJson(get(objectPath(ref), acceptFor(ref)), signal), ref), ref),
-    list: (ref, signal) => listAll(askJson, ref, signal),
+      nameOf(asObject(await requestJson(get(objectPath(ref), acceptFor(ref)), signal), ref), ref),
+    list: (ref, signal) => listAll(requestJson, ref, signal),
     watch: (ref, signal) => watchObjects(sender.session(), options, ref, signal),
     send: async (request, { dryRun, signal }) => {
       const call = writeCall(request, dryRun);
-      return asObject(await askJson(call, signal), request.ref);
+      return asObject(await requestJson(call, signal), request.ref);
     },
     proxy: (service, path, signal, headers = []) =>
       getProxied(sender, { ...get(servicePath(service, path), '*/*'), headers }, signal),
@@ -59,8 +60,8 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, { rea
       const call: Call = { ...get(whole, METRICS_TEXT), isOnce: true, largestBytes: LARGEST_POD_ANSWER_BYTES };
       return getProxied(sender, call, signal);
     },
-    can: (questions, signal) => can(askJson, questions, signal),
-    discover: (types, signal) => discover(askJson, types, signal),
+    can: (questions, signal) => can(requestJson, questions, signal),
+    discover: (types, signal) => discover(requestJson, types, signal),
     logs: (pod, container, lines, previous, signal, seconds) => {
       const span = seconds === undefined ? {} : { sinceSeconds: seconds, limitBytes: LARGEST_POD_ANSWER_BYTES };
       const query = { container, tailLines: lines, previous: String(previous), limitBytes: LONGEST_LOG_BYTES, ...span };
@@ -73,7 +74,7 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, { rea
 const chosenBy = ({ server, context, origin }: LoadedKubeconfig): string =>
   `cluster ${server}, from ${origin}${shown(context) === '' ? '' : ` (context${shown(context)})`}`;
 
-const callJson = async (sender: Sender, call: Call, signal: AbortSignal): ReturnType<AskJson> => {
+const callJson = async (sender: Sender, call: Call, signal: AbortSignal): ReturnType<RequestJson> => {
   const outcome = await sender.send(call, signal);
   if (outcome.kind === 'unreachable')
     return { kind: 'unreachable', message: outcome.message, ...(!outcome.transient && { isLasting: true }) };
@@ -114,20 +115,24 @@ const nameOf = (result: CallResult<KubeObject>, ref: ReadRef): CallResult<KubeOb
   result.kind === 'ok' ? { kind: 'ok', value: named(result.value, ref) } : result;
 
 /** A continue token that is too old makes the list begin again, once. */
-const listAll = async (ask: AskJson, ref: ListRef, signal: AbortSignal): Promise<CallResult<readonly KubeObject[]>> => {
-  const first = await listPages(ask, ref, signal);
-  return first.kind === 'conflict' ? listPages(ask, ref, signal) : first;
+const listAll = async (
+  requestJson: RequestJson,
+  ref: ListRef,
+  signal: AbortSignal,
+): Promise<CallResult<readonly KubeObject[]>> => {
+  const first = await listPages(requestJson, ref, signal);
+  return first.kind === 'conflict' ? listPages(requestJson, ref, signal) : first;
 };
 
 const listPages = async (
-  ask: AskJson,
+  requestJson: RequestJson,
   ref: ListRef,
   signal: AbortSignal,
 ): Promise<CallResult<readonly KubeObject[]>> => {
   const objects: KubeObject[] = [];
   let token: string | null = null;
   do {
-    const page: CallResult<Readonly<Record<string, unknown>>> = await ask(
+    const page: CallResult<Readonly<Record<string, unknown>>> = await requestJson(
       get(listPath(ref, { limit: PAGE_SIZE, continue: token }), acceptFor(ref)),
       signal,
     );

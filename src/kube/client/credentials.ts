@@ -1,3 +1,4 @@
+// Reads and renews credentials from exec plugins and token files.
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';

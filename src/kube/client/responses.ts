@@ -1,3 +1,4 @@
+// Maps API server responses to `CallResult`s.
 import type { CallProblem, CallResult } from '../../ports/cluster.ts';
 import type { Answer, Call } from './transport.ts';
 
@@ -50,10 +51,10 @@ export const problemOf = (call: Call, answer: Answer, redact: (text: string) => 
   const status = statusIn(answer.body);
   const said = redact(status?.message ?? '');
   const message = said === '' ? `the API server answered ${answer.status}` : said;
-  const doubt = answer.doubt === undefined ? '' : `. ${answer.doubt}`;
+  const authHint = answer.authHint === undefined ? '' : `. ${answer.authHint}`;
   switch (answer.status) {
     case 401:
-      return { kind: 'unauthorised', message: `the API server refuses the credentials: ${message}${doubt}` };
+      return { kind: 'unauthorised', message: `the API server refuses the credentials: ${message}${authHint}` };
     case 403:
       return { kind: 'forbidden', message };
     case 404:
@@ -96,7 +97,7 @@ const otherProblem = (answer: Answer, message: string, status: StatusBody | null
 };
 
 /** Sends a call and reads the JSON object that answers it. */
-export type AskJson = (call: Call, signal: AbortSignal) => Promise<CallResult<Fields>>;
+export type RequestJson = (call: Call, signal: AbortSignal) => Promise<CallResult<Fields>>;
 
 /** The JSON of a success, or why there is none. */
 export const jsonOf = (call: Call, answer: Answer, redact: (text: string) => string): CallResult<Fields> => {

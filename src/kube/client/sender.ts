@@ -1,3 +1,4 @@
+// Sends API requests with retries, and reloads the kubeconfig when credentials expire.
 import { tokenExpiresAt } from '../../util/jwt.ts';
 import { redactor } from '../../util/redact.ts';
 import { ok, type Result } from '../../util/units.ts';
@@ -119,8 +120,8 @@ const sendOnce = async (
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.deadlineMs ?? DEADLINE_MS)]);
   try {
     const answer = await exchange(session.loaded, call, options.userAgent, deadline);
-    const doubt = ended(session) ?? session.loaded.doubt;
-    return { kind: 'answer', answer: answer.status === 401 && doubt !== null ? { ...answer, doubt } : answer };
+    const authHint = ended(session) ?? session.loaded.authHint;
+    return { kind: 'answer', answer: answer.status === 401 && authHint !== null ? { ...answer, authHint } : answer };
   } catch (error) {
     const reason = error instanceof TransportError ? error : new TransportError('the connection failed', true);
     const message = session.redact(`${session.loaded.server}: ${reason.message}`);

@@ -1,3 +1,4 @@
+// One HTTP request to the API server.
 import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
 import { type RequestOptions, request as requestHttps } from 'node:https';
 import { retryAfterMs } from '../../util/retry-after.ts';
@@ -35,7 +36,7 @@ export const get = (path: string, accept = 'application/json'): Call => ({
 
 export interface Answer {
   /** Of a 401: what is known to be wrong with credentials of this kind. */
-  readonly doubt?: string;
+  readonly authHint?: string;
   readonly status: number;
   readonly body: string;
   readonly retryAfterMs: number | null;
@@ -136,7 +137,7 @@ const textOf = async (response: IncomingMessage, largestBytes: number): Promise<
   return Buffer.concat(chunks).toString('utf8');
 };
 
-const OLD_LOGIN =
+const LEGACY_AUTH_PROVIDER =
   'the kubeconfig logs in by an `auth-provider`, which gave no token and which kubectl does not know any more; write the file anew, for a login by `gke-gcloud-auth-plugin` (GKE) or `kubelogin` (AKS)';
 
 const asTransportError = (error: unknown, signal: AbortSignal): TransportError => {
@@ -148,7 +149,8 @@ const asTransportError = (error: unknown, signal: AbortSignal): TransportError =
   }
   if (!(error instanceof Error)) return new TransportError('the connection failed', true);
   // client-node 2.0.1, gcp_auth.js and azure_auth.js: the error has the whole command.
-  if (/^(?:Failed to refresh token|Token is expired)/.test(error.message)) return new TransportError(OLD_LOGIN, false);
+  if (/^(?:Failed to refresh token|Token is expired)/.test(error.message))
+    return new TransportError(LEGACY_AUTH_PROVIDER, false);
   const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
   if (/CERT|SIGNATURE/.test(code)) return new TransportError(`its certificate is not trusted (${code})`, false);
   // Node quotes the path, and people put the key itself where its path belongs.

@@ -1,3 +1,4 @@
+// Selects the context, with its cluster and user.
 import { isDeepStrictEqual } from 'node:util';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { type Fields, fields, type KubeconfigDocument, type Problem, textOf } from './document.ts';

@@ -1,3 +1,4 @@
+// Parses and merges kubeconfig documents.
 import { isAbsolute, join, sep } from 'node:path';
 import { isMap, parseAllDocuments } from 'yaml';
 import { ok, problem, type Result } from '../../util/units.ts';

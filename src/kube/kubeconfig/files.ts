@@ -1,3 +1,4 @@
+// Finds and reads the kubeconfig files.
 import { existsSync, readFileSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';

@@ -23,7 +23,7 @@ export interface LoadedKubeconfig {
   /** Sent with every request, beside what client-node sends. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
   /** Why the API server may refuse these credentials, by their kind; null: nothing is known. */
-  readonly doubt: string | null;
+  readonly authHint: string | null;
   readonly warnings: readonly string[];
   /** For redaction. */
   readonly secrets: readonly string[];
@@ -91,7 +91,7 @@ const toLoaded = (chosen: ChosenContext, options: KubeconfigOptions): Omit<Loade
     context: chosen.name,
     own,
     headers: impersonation(user),
-    doubt: own === null && hasOnlyPassword(user) ? NO_PASSWORDS : null,
+    authHint: own === null && hasOnlyPassword(user) ? NO_PASSWORDS : null,
     warnings: chosen.warnings,
     secrets: credentialsIn({ cluster, user, proxy }),
   };

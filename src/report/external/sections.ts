@@ -17,7 +17,7 @@ import { versions } from '../subject.ts';
 import { stepTable } from '../table.ts';
 
 const MOST_CHECKS = 30;
-const SIGNS: Readonly<Record<ControllerCheck['verdict'], string>> = {
+const ICONS: Readonly<Record<ControllerCheck['verdict'], string>> = {
   pass: '✅',
   pending: '⚪',
   held: '⏸️',
@@ -28,7 +28,7 @@ const SIGNS: Readonly<Record<ControllerCheck['verdict'], string>> = {
 const checkTable = (checks: readonly ControllerCheck[], title: string): string | null => {
   const rows = checks
     .slice(0, MOST_CHECKS)
-    .map(({ verdict, name, explanation }) => [say`${SIGNS[verdict]}`, code(name), prose(explanation)]);
+    .map(({ verdict, name, explanation }) => [say`${ICONS[verdict]}`, code(name), prose(explanation)]);
   if (rows.length === 0) return null;
   const head = [say``, say`check of ${title}`, say`what it says`];
   return markdownTable(

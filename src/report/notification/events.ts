@@ -6,7 +6,7 @@ import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import { type Inline, say, toPlain } from '../inline.ts';
-import { besideText, deploymentIn, versions, wasAborted } from '../subject.ts';
+import { deploymentIn, extraTrafficText, versions, wasAborted } from '../subject.ts';
 
 const started = (at: Ms, line: Inline): ReleaseEvent => ({
   key: 'started',
@@ -42,7 +42,7 @@ export const rolloutEvents = (rollout: Rollout, headline: string, now: Ms): read
   const { from, to } = versions(plan);
   const steps = rollout.steps.flatMap(({ weight, verifiedAt: at }, index): readonly ReleaseEvent[] => {
     const step = { number: index + 1, weight: weight / 100 };
-    const share = say`${formatWeight(weight)} of traffic on ${to}${besideText(plan.steps[index] ?? {})}`;
+    const share = say`${formatWeight(weight)} of traffic on ${to}${extraTrafficText(plan.steps[index] ?? {})}`;
     const text = toPlain(say`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);
     return at === null ? [] : [{ key: `step-${step.number}`, kind: 'step', at, text, calls: false, step }];
   });
@@ -73,11 +73,11 @@ const standing = (rollout: Rollout, text: string, now: Ms): readonly ReleaseEven
   if (phase === 'halted') return [{ ...ended(phase, at, text), key: `halted-${rollout.asked.length}` }];
   if (rollout.followed !== undefined) return followedWaits(rollout, text);
   const waitsFor = (kind: string): boolean => phase === 'left' || rollout.waits.some((wait) => wait.kind === kind);
-  const moments: ReleaseEvent[] = [];
+  const events: ReleaseEvent[] = [];
   if (paused !== null && waitsFor('paused')) {
     // After `until` the workflow goes on, and who said `pause` knows of it. After a cancel nobody comes.
     const calls = reason?.code === 'cancelled';
-    moments.push({
+    events.push({
       key: `${calls ? 'kept' : 'paused'}-${paused.since}`,
       kind: 'paused',
       at: paused.since,
@@ -86,6 +86,6 @@ const standing = (rollout: Rollout, text: string, now: Ms): readonly ReleaseEven
     });
   }
   if (approval !== null && waitsForApproval(rollout) && waitsFor('approval'))
-    moments.push({ key: `approval-${approval.step + 1}`, kind: 'approval', at: approval.since, text, calls: true });
-  return moments;
+    events.push({ key: `approval-${approval.step + 1}`, kind: 'approval', at: approval.since, text, calls: true });
+  return events;
 };

@@ -5,10 +5,10 @@ const text = z.string();
 /** Within what a Date can say. */
 const time = z.number().min(0).max(8e15);
 const named = { namespace: text, deployment: text };
-const told = { ...named, standing: z.enum(WORST_FIRST), text, runUrl: text.nullable() };
+const reported = { ...named, standing: z.enum(WORST_FIRST), text, runUrl: text.nullable() };
 
 const OPEN = z.object({
-  ...told,
+  ...reported,
   /** `1.4.1 → 1.4.2`; '': not known. */
   versions: text,
   /** Share of users on the new version; null: not known. */
@@ -17,7 +17,7 @@ const OPEN = z.object({
   savedAt: time.nullable(),
 });
 
-const PAST = z.object({ ...told, cluster: text, at: time, commit: text, title: text });
+const PAST = z.object({ ...reported, cluster: text, at: time, commit: text, title: text });
 
 const HISTORY = z.object({
   /** The run and the repositories that it was read for: further steps need not ask GitHub again. */

@@ -1,3 +1,4 @@
+// Mistakes in a pod template that the API server accepts: memory units, probe ports, image names.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { writtenTemplate } from '../../kube/objects/manifest.ts';
