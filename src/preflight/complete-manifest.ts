@@ -1,10 +1,9 @@
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, hasErrors } from '../findings/finding.ts';
-import type { ObjectCache, Request } from '../kube/objects/objects.ts';
-import { refText } from '../kube/objects/objects.ts';
+import { asKind } from '../kube/objects/built-in.ts';
+import { type ObjectCache, type Request, refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import { fieldsOf } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
 
 export interface Completed {
@@ -40,6 +39,6 @@ export const completeManifest = async (
     return { request, creation, findings: [...findings, refused] };
   }
   // It comes from the API server, so it is JSON.
-  const template = fieldsOf(fieldsOf(answer.value['spec'])['template']) as Json;
+  const template = (asKind('Deployment', answer.value).spec?.template ?? {}) as Json;
   return { request: { ...request, version: { ...version, template } }, creation, findings };
 };

@@ -1,7 +1,9 @@
 // Adds to a rejection the errors that the next run would hit, so that all are fixed at once.
+
 import { allowing } from '../findings/allow.ts';
 import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
+import { asKind } from '../kube/objects/built-in.ts';
 import { MANAGED_BY, MANAGER } from '../kube/objects/managed.ts';
 import { DEPLOYMENT, type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../kube/objects/objects.ts';
 import { mergeCaches, readAll } from '../kube/objects/read.ts';
@@ -12,7 +14,6 @@ import type { Workload } from '../ports/workload.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import { fittingWeights, tooCoarse } from '../rollout/model/pod-share.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { countOf, fieldsOf, textOf } from '../util/shape.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { withRoutes } from './choose-route.ts';
 import type { Chosen } from './find-route.ts';
@@ -48,7 +49,7 @@ export const routeToTakenName = async (
 const withAliases = (finding: Finding, discovered: ObjectCache, namespace: string, name: string | null): Finding => {
   const isTarget = (host: ServiceHost | null): boolean => host?.name === name && host.namespace === namespace;
   const alias = servicesIn(discovered, namespace).find((service) =>
-    isTarget(serviceOfHost((textOf(fieldsOf(service['spec'])['externalName']) ?? '').replace(/\.$/, ''), namespace)),
+    isTarget(serviceOfHost((asKind('Service', service).spec?.externalName ?? '').replace(/\.$/, ''), namespace)),
   );
   if (finding.code !== 'route-not-found' || finding.where !== 'route' || alias === undefined) return finding;
   return {
@@ -86,7 +87,7 @@ const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, p
 
 const stablePods = (discovered: ObjectCache, namespace: string, name: string): number => {
   const stable = listIn(discovered, listRef(DEPLOYMENT, namespace)).find(({ metadata }) => metadata.name === name);
-  return countOf(fieldsOf(stable?.['spec'])['replicas']) ?? 0;
+  return (stable && asKind('Deployment', stable).spec?.replicas) ?? 0;
 };
 
 /** Why no route was chosen. Where it is open which Service is meant, that is the reason, and is told already. */

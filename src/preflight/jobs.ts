@@ -1,6 +1,8 @@
 // Validates the Jobs in `checks`.
+
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
+import { asKind } from '../kube/objects/built-in.ts';
 import { checkJobCreation } from '../kube/objects/check-job.ts';
 import { DEPLOYMENT, objectIn, objectRef, POD, type Request, SERVICE } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
@@ -86,10 +88,10 @@ const selectorOf = ({ plan: { target }, seen }: Ready, labels: Fields): string |
   const service = objectIn(seen, objectRef(SERVICE, target.namespace, target.service ?? ''));
   const deployment = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.deployment));
   const found = [
-    fieldsOf(service?.['spec'])['selector'],
-    fieldsOf(fieldsOf(deployment?.['spec'])['selector'])['matchLabels'],
+    service && asKind('Service', service).spec?.selector,
+    deployment && asKind('Deployment', deployment).spec?.selector?.matchLabels,
   ]
-    .flatMap((one) => [fieldsOf(one), { ...fieldsOf(one), ...target.relabel }])
+    .flatMap((one) => [one ?? {}, { ...one, ...target.relabel }])
     .map(Object.entries)
     .find((pairs) => pairs.length > 0 && pairs.every(([key, value]) => labels[key] === value));
   return found?.map((pair) => pair.join('=')).join(', ') ?? null;

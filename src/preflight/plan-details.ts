@@ -28,26 +28,8 @@ const PAST_MS: Ms = 3 * 3_600_000;
  * What `command: plan` reports: the plan, what stable's past tells about it, and everything that carrying it out would
  * touch. Reading the past takes 20 s at most and is never an error.
  */
-export const planDetails = async (ready: Ready, parts: DetailParts): Promise<PlanDetails> =>
-  detailsOf(ready, parts, await readForecast(ready, parts));
-
-export interface DetailParts {
-  readonly cluster: Cluster;
-  readonly workload: Workload;
-  readonly watchdog: Watchdog | null;
-  readonly source: MetricsProvider | null;
-  readonly now: Ms;
-  readonly signal: AbortSignal;
-}
-
-const readForecast = async ({ plan, seen }: Ready, parts: DetailParts): Promise<Forecast | null> => {
-  const { source, workload, now, signal } = parts;
-  const queries = bindQueries(plan.metrics, workload, seen, plan.target, { windowMs: PAST_MS, arms: ['stable'] });
-  const samples = source === null ? [] : await readHistory(source, queries, now - PAST_MS, now, signal);
-  return foresee(plan, samples, PAST_MS);
-};
-
-const detailsOf = (ready: Ready, parts: DetailParts, foresight: Forecast | null): PlanDetails => {
+export const planDetails = async (ready: Ready, parts: DetailParts): Promise<PlanDetails> => {
+  const foresight = await readForecast(ready, parts);
   const { plan, findings, router, seen, permissions } = ready;
   const guard = guardOf(plan.target.namespace, plan.target.deployment, 'plan', plan.target.rolloutId);
   const { requests } = plannedWrites({ ...parts, router, guard, seen, plan });
@@ -68,13 +50,28 @@ const detailsOf = (ready: Ready, parts: DetailParts, foresight: Forecast | null)
   };
 };
 
+export interface DetailParts {
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly watchdog: Watchdog | null;
+  readonly source: MetricsProvider | null;
+  readonly now: Ms;
+  readonly signal: AbortSignal;
+}
+
+const readForecast = async ({ plan, seen }: Ready, parts: DetailParts): Promise<Forecast | null> => {
+  const { source, workload, now, signal } = parts;
+  const queries = bindQueries(plan.metrics, workload, seen, plan.target, { windowMs: PAST_MS, arms: ['stable'] });
+  const samples = source === null ? [] : await readHistory(source, queries, now - PAST_MS, now, signal);
+  return foresee(plan, samples, PAST_MS);
+};
+
 /** Of a route, its adapter says in the route's own words which fields of the spec it owns. */
 const touchOf = (request: Request, declared: Readonly<Record<string, readonly string[]>>): Touch => {
   const fields = fieldsOfRequest(request);
   const known = declared[refKey(request.ref)];
-  const owned = known === undefined ? [] : known;
   const rest = known === undefined ? fields : fields.filter((field) => !field.startsWith('spec.'));
-  return { object: refText(request.ref), action: request.verb, fields: [...owned, ...rest] };
+  return { object: refText(request.ref), action: request.verb, fields: [...(known ?? []), ...rest] };
 };
 
 /** One line an object and action. */

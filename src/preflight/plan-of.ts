@@ -4,7 +4,7 @@ import { isListRef, type ObjectCache, type ObjectRef, objectIn, refKey } from '.
 import { routeOwners, standingTime } from '../kube/objects/owner.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload } from '../ports/workload.ts';
-import { makePlan, type Planned } from '../rollout/machine/make-plan.ts';
+import { makePlan } from '../rollout/machine/make-plan.ts';
 import type { Plan, Run, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { refsOf } from '../rollout/reconciler/observe.ts';
@@ -52,18 +52,13 @@ export const planOf = (
     readsPerLook: lightReads.length,
     smoke: plannedChecks(spec, target, cache),
   });
-  return planned.ok ? ready(planned.value) : { plan: null, findings: [planned.problem] };
+  return planned.ok ? planned.value : { plan: null, findings: [planned.problem] };
 };
 
 const heldMinimum = ({ autoscaler }: Target): number | null => {
   const held = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.held;
   return typeof held === 'number' ? held : null;
 };
-
-const ready = ({ plan, findings }: Planned): { readonly plan: Plan; readonly findings: readonly Finding[] } => ({
-  plan,
-  findings,
-});
 
 const uidsOf = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
   Object.fromEntries(

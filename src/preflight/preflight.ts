@@ -10,7 +10,7 @@ import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
-import type { ClusterRule, PathKind, Situation } from '../ports/rule.ts';
+import type { ClusterRule, Situation } from '../ports/rule.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
@@ -62,6 +62,8 @@ export interface PreflightInput extends Routing, Partial<Pick<Dependencies, 'clo
   readonly now: number;
   readonly signal: AbortSignal;
 }
+
+type Input = PreflightInput & Pick<Situation, 'paths'>;
 
 export type Preflight =
   | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }
@@ -130,7 +132,7 @@ interface Discovered {
 
 /** With Deployment and Service found, the route is chosen. */
 const withRoute = async (
-  input: PreflightInput & Pick<Situation, 'paths'>,
+  input: Input,
   { request, discovered, first, ofManifest, permissions }: Discovered,
 ): Promise<Preflight> => {
   const { spec } = input;
@@ -210,7 +212,7 @@ const permissionsFor = ({
 
 /** The second half: with everything found, the routes are understood, the plan is made, metrics answer, writes are sent dry. */
 const withTarget = async (
-  input: PreflightInput & Pick<Situation, 'paths'>,
+  input: Input,
   given: Target,
   { router, routes, lists = new Map() }: Chosen,
   discovered: ObjectCache,
@@ -279,21 +281,11 @@ const withTarget = async (
       };
 };
 
-interface Adapters {
-  readonly spec: Pick<Spec, 'workload'>;
-  readonly routers: readonly TrafficRouter[];
-  readonly checks: readonly ClusterRule[];
-  readonly cluster: Cluster;
-  readonly signal: AbortSignal;
-}
-
 /**
  * With the routers and checks for what is released alone, and the kinds of route that these routers know. What splits its
  * traffic itself has a router of its own, which leads to nothing else.
  */
-const withAdaptersOfWorkload = async <Given extends Adapters>(
-  given: Given,
-): Promise<Given & { readonly paths: readonly PathKind[] }> => {
+const withAdaptersOfWorkload = async (given: PreflightInput): Promise<Input> => {
   const { workload } = given.spec;
   const routers = given.routers.filter((router) => router.workload === workload);
   const checks = given.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);

@@ -1,7 +1,7 @@
 import { type Finding, finding } from '../findings/finding.ts';
+import { asKind, type PodTemplate } from '../kube/objects/built-in.ts';
 import { repositoryOf } from '../kube/objects/image-name.ts';
 import { DEPLOYMENT, listRef } from '../kube/objects/objects.ts';
-import { fieldsOf, listOf, textOf } from '../util/shape.ts';
 import type { TemplateInput } from './validate-template.ts';
 
 /** What `helm template` calls a release that was given no name: helm/helm, pkg/cmd/template.go, `client.ReleaseName`. */
@@ -9,10 +9,7 @@ const UNNAMED = /^release-name(?:-|$)/;
 const MOST_NAMED = 3;
 
 /** The first container is the app; sidecars are the same for many. */
-const appOf = (template: unknown): string => {
-  const [first] = listOf(fieldsOf(fieldsOf(template)['spec'])['containers']);
-  return repositoryOf(textOf(fieldsOf(first)['image']) ?? '');
-};
+const appOf = (template: PodTemplate | undefined): string => repositoryOf(template?.spec?.containers[0]?.image ?? '');
 
 /**
  * A first release of what runs under another name: a worker beside its web app, or a manifest that was rendered with other
@@ -23,9 +20,11 @@ export const runningAlready = async (
   deployment: string,
   template: unknown,
 ): Promise<readonly Finding[]> => {
+  // The dry run has validated it.
+  const app = appOf(template as PodTemplate);
   const listed = await cluster.list(listRef(DEPLOYMENT, namespace), signal);
   const names = (listed.kind === 'ok' ? listed.value : [])
-    .filter(({ spec }) => appOf(fieldsOf(spec)['template']) === appOf(template))
+    .filter((one) => appOf(asKind('Deployment', one).spec?.template) === app)
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return [];
   const isUnnamed = UNNAMED.test(deployment) && !names.some((name) => UNNAMED.test(name));

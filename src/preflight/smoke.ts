@@ -1,6 +1,8 @@
 // Plans the HTTP checks in `checks`, and tries them on stable.
+
 import { type Finding, finding } from '../findings/finding.ts';
 import { predictingRollback } from '../findings/rollback-risk.ts';
+import { asKind, type PodTemplate, type ServicePort } from '../kube/objects/built-in.ts';
 import { CHECK_JOB_PERMISSION } from '../kube/objects/check-job.ts';
 import {
   DEPLOYMENT,
@@ -18,7 +20,6 @@ import type { Plan, PlannedCheck, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { askPods } from '../rollout/reconciler/smoke.ts';
 import { systemClock } from '../util/clock.ts';
-import { countOf, type Fields, fieldsOf, listOf, textOf } from '../util/shape.ts';
 
 const PERMISSION: Permission = {
   group: '',
@@ -40,27 +41,24 @@ interface Place {
 /** Ports of these names have what browsers and curl ask for. */
 const OF_USERS = /^(?:https?|web)(?:-|$)/;
 
-const portText = (value: unknown): string | null => {
-  const number = countOf(value);
-  return number === null ? textOf(value) : String(number);
-};
-
 /** Where users are served: by the Service's port for them, or its first; without a Service by the first of the containers'. */
 const placeOf = ({ namespace, service, deployment, template, succeeds }: Target, cache: ObjectCache): Place | null => {
   const stable = objectIn(cache, objectRef(DEPLOYMENT, namespace, deployment));
-  const pods = fieldsOf(template ?? succeeds?.released ?? fieldsOf(stable?.['spec'])['template']);
+  // A released template has been through the API server.
+  const pods =
+    ((template ?? succeeds?.released) as PodTemplate | undefined) ??
+    (stable && asKind('Deployment', stable).spec?.template);
   const object = service === null ? null : objectIn(cache, objectRef(SERVICE, namespace, service));
-  const ports = listOf(fieldsOf(object?.['spec'])['ports']).map(fieldsOf);
-  const containers = listOf(fieldsOf(pods['spec'])['containers']).map(fieldsOf);
-  const declared = containers.flatMap(({ ports: own }) => listOf(own).map(fieldsOf));
-  const [first] = [...ports.filter(({ name }) => OF_USERS.test(textOf(name) ?? '')), ...ports, ...declared];
-  const port = first === undefined ? null : portText(first['targetPort'] ?? first['port'] ?? first['containerPort']);
-  return first === undefined || port === null ? null : { port, scheme: schemeOf(first) };
+  const ports = (object && asKind('Service', object).spec?.ports) ?? [];
+  const served = ports.find(({ name = '' }) => OF_USERS.test(name)) ?? ports[0];
+  if (served !== undefined) return { port: String(served.targetPort ?? served.port), scheme: schemeOf(served) };
+  const [declared] = pods?.spec?.containers.flatMap(({ ports: own = [] }) => own) ?? [];
+  return declared === undefined ? null : { port: String(declared.containerPort), scheme: schemeOf(declared) };
 };
 
 /** https://kubernetes.io/docs/concepts/services-networking/service/#application-protocol */
-const schemeOf = ({ name, appProtocol }: Fields): PlannedCheck['scheme'] =>
-  appProtocol === 'https' || /^https(?:-|$)/.test(textOf(name) ?? '') ? 'https' : 'http';
+const schemeOf = ({ name = '', appProtocol }: Pick<ServicePort, 'name' | 'appProtocol'>): PlannedCheck['scheme'] =>
+  appProtocol === 'https' || /^https(?:-|$)/.test(name) ? 'https' : 'http';
 
 const planned = (check: SmokeCheck, place: Place | null): PlannedCheck | null => {
   const port = check.port ?? place?.port ?? null;

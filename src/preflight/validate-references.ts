@@ -1,5 +1,6 @@
 import { distance } from 'fastest-levenshtein';
 import { type Finding, finding } from '../findings/finding.ts';
+import { asKind } from '../kube/objects/built-in.ts';
 import { CONFIG_MAP, type KubeObject, listRef, objectRef, SECRET } from '../kube/objects/objects.ts';
 import { type Reference, referencesOf } from '../kube/objects/references.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
@@ -135,7 +136,8 @@ const nearest = (name: string, names: readonly string[]): string | null => {
 /** Of ConfigMaps only: the keys of a Secret are not read. */
 const keyFindings = ({ reference, answer }: Answer, checked: CheckedTemplate): readonly Finding[] => {
   if (answer.kind !== 'ok' || reference.kind === 'Secret') return [];
-  const known = Object.keys({ ...fieldsOf(answer.value['data']), ...fieldsOf(answer.value['binaryData']) });
+  const { data, binaryData } = asKind('ConfigMap', answer.value);
+  const known = Object.keys({ ...data, ...binaryData });
   const lacking = reference.keys.filter((key) => !known.includes(key));
   if (lacking.length === 0) return [];
   const near = nearest(lacking[0] ?? '', known);
