@@ -1,4 +1,3 @@
-import { nameOf } from '../../github/report-target.ts';
 import type { Ms } from '../../util/units.ts';
 import { STANDINGS, WORST_FIRST } from '../clusters.ts';
 import { safeUrl } from '../escape.ts';
@@ -20,6 +19,9 @@ export interface PageParts {
 type Placed<Value> = Value & { readonly cluster: string };
 
 const MOST_PAST = 300;
+
+const nameOf = ({ namespace, deployment }: Open | Past): string =>
+  namespace === null ? deployment : `${namespace}/${deployment}`;
 
 const timeOf = (at: Ms): Html => html`<time datetime="${isoTime(at)}">${instant(at, 0)}</time>`;
 
