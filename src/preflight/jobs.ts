@@ -1,5 +1,6 @@
 // Validates the Jobs in `checks`.
 
+import { withoutAcknowledged } from '../findings/allow.ts';
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { asKind } from '../kube/objects/built-in.ts';
@@ -15,14 +16,14 @@ import type { Preflight } from './preflight.ts';
 type Ready = Extract<Preflight, { kind: 'ready' }>;
 
 interface Input {
-  readonly spec: Pick<Spec, 'command' | 'jobs'>;
+  readonly spec: Pick<Spec, 'command' | 'jobs' | 'surroundings'>;
   readonly cluster: Cluster;
   readonly cancelled: AbortSignal;
 }
 
 /** With the Jobs in `checks`, each tried as a dry run. The way back to the old version goes without one that cannot run. */
 export const withJobs = async (input: Input, checked: Preflight): Promise<Preflight> => {
-  const { jobs = [], command } = input.spec;
+  const { jobs = [], command, surroundings } = input.spec;
   if (checked.kind !== 'ready' || jobs.length === 0) return checked;
   const found = await Promise.all(jobs.map((job) => findingsOf(input, checked, job)));
   const mistakes = found.flat();
@@ -31,10 +32,11 @@ export const withJobs = async (input: Input, checked: Preflight): Promise<Prefli
   const planned = jobs
     .filter((_, index) => found[index]?.length === 0)
     .map(({ file, withinMs, at }): PlannedWorkflow => ({ file, withinMs, at, ref: '' }));
+  const warnings = mistakes.map((one): Finding => ({ ...one, severity: 'warning' }));
   return {
     ...checked,
     plan: { ...checked.plan, workflows: [...(checked.plan.workflows ?? []), ...planned] },
-    findings: [...checked.findings, ...mistakes.map((one): Finding => ({ ...one, severity: 'warning' }))],
+    findings: [...checked.findings, ...withoutAcknowledged(warnings, surroundings.allow)],
   };
 };
 

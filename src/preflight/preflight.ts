@@ -1,5 +1,5 @@
 import type { FirstReady } from '../commands/first-release/create.ts';
-import { allowing, unusedAllowances } from '../findings/allow.ts';
+import { allowing, unusedAllowances, withoutAcknowledged } from '../findings/allow.ts';
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, hasErrors } from '../findings/finding.ts';
 import { copyPermissions } from '../kube/objects/copied-kinds.ts';
@@ -84,7 +84,15 @@ const MOST_BYPASS_PATHS = 20;
 
 /** Reads and checks everything before any write. Any doubt is an error finding, and all of them are reported at once. */
 export const preflight = async (given: PreflightInput): Promise<Preflight> => {
-  const input = await withAdaptersOfWorkload({ ...given, cluster: rememberServed(given.cluster) });
+  const checked = await checkAll(await withAdaptersOfWorkload({ ...given, cluster: rememberServed(given.cluster) }));
+  // Last, because the plan is also made from warnings.
+  const { allow } = given.spec.surroundings;
+  return checked.kind === 'unchanged'
+    ? { ...checked, left: withoutAcknowledged(checked.left, allow) }
+    : { ...checked, findings: withoutAcknowledged(checked.findings, allow) };
+};
+
+const checkAll = async (input: Input): Promise<Preflight> => {
   const { spec, workload, namespace, cluster, signal } = input;
   const permissions = [...permissionsFor(input), ...pathPermissions(input.paths)];
   const ofRbac = await checkRbac(cluster, permissions, namespace, signal);

@@ -1,4 +1,5 @@
 // Validates the workflows in `checks`.
+import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, finding, hasErrors } from '../findings/finding.ts';
 import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
 import { INPUT_NAMES, type PlannedWorkflow, type WorkflowCheck, type WorkflowFile } from '../rollout/model/checks.ts';
@@ -7,7 +8,7 @@ import { nearest, someOf } from '../util/nearest.ts';
 import type { Preflight } from './preflight.ts';
 
 interface Input {
-  readonly spec: Pick<Spec, 'command' | 'workflows'>;
+  readonly spec: Pick<Spec, 'command' | 'workflows' | 'surroundings'>;
   /** Absent: there is no token to ask with. */
   readonly workflows?: Workflows;
 }
@@ -19,7 +20,8 @@ interface Checked {
 
 /** What was checked of the cluster, with the workflows that test the canary: their mistakes are told with all others. */
 export const withWorkflows = async (input: Input, preflight: Promise<Preflight>): Promise<Preflight> => {
-  const [checked, { planned, findings }] = await Promise.all([preflight, checkWorkflows(input)]);
+  const [checked, { planned, findings: found }] = await Promise.all([preflight, checkWorkflows(input)]);
+  const findings = withoutAcknowledged(found, input.spec.surroundings.allow);
   if (checked.kind === 'rejected') return { ...checked, findings: [...checked.findings, ...findings] };
   if (checked.kind !== 'ready') return checked;
   const all = [...checked.findings, ...findings];

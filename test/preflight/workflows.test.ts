@@ -1,9 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import type { RuleId } from '../../src/findings/catalog/index.ts';
+import { finding } from '../../src/findings/finding.ts';
 import type { WorkflowFound, Workflows } from '../../src/ports/workflows.ts';
 import type { Preflight } from '../../src/preflight/preflight.ts';
 import { checkWorkflows, withWorkflows } from '../../src/preflight/workflows.ts';
 import type { WorkflowFile } from '../../src/rollout/model/checks.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
+import { aSpec } from '../fakes/spec.ts';
 
 const SMOKE = { file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' } as const;
 
@@ -25,10 +28,7 @@ const github = (found: WorkflowFound, changes: Partial<Workflows> = {}): Workflo
   ...changes,
 });
 
-const spec = (command: Spec['command'] = 'run'): Pick<Spec, 'command' | 'workflows'> => ({
-  command,
-  workflows: [SMOKE],
-});
+const spec = (command: Spec['command'] = 'run'): Spec => aSpec({ command, workflows: [SMOKE] });
 
 describe('a workflow that tests the canary is planned', () => {
   test('with the branch that it runs on', async () => {
@@ -58,45 +58,41 @@ describe('a workflow that tests the canary is planned', () => {
 });
 
 describe('a release is refused', () => {
-  const refusals: readonly (readonly [why: string, workflows: Workflows | null, words: RegExp])[] = [
-    ['there is no token', null, /no `github-token`/],
-    ['its token lacks the right', github(there(declaring()), { lack: async () => 'GitHub answered 403' }), /403/],
+  const refusals: readonly (readonly [rule: RuleId, workflows: Workflows | null, data: string])[] = [
+    ['workflow-no-token', null, '`github-token`'],
+    ['workflow-permission', github(there(declaring()), { lack: async () => 'GitHub answered 403' }), '403'],
+    ['workflow-missing', github({ kind: 'missing', others: ['smoke-tests.yml'] }), '`smoke-tests.yml`'],
+    ['workflow-disabled', github(there(declaring(), { isDisabled: true })), ''],
+    ['workflow-no-dispatch', github(there({ inputs: null, runName: '' })), '`workflow_dispatch`'],
     [
-      'the file is missing',
-      github({ kind: 'missing', others: ['smoke-tests.yml'] }),
-      /did you mean `smoke-tests\.yml`/,
-    ],
-    ['the workflow is disabled', github(there(declaring(), { isDisabled: true })), /disabled/],
-    ['it cannot be started', github(there({ inputs: null, runName: '' })), /no trigger `workflow_dispatch`/],
-    [
-      'it needs what nobody hands over',
+      'workflow-required-inputs',
       github(there({ inputs: [{ name: 'region', isNeeded: true }], runName: '' })),
-      /does not hand over: region;/,
+      'region',
     ],
   ];
 
-  test.each(refusals)('when %s', async (_why, workflows, words) => {
+  test.each(refusals)('by %s', async (rule, workflows, data) => {
     const { findings } = await checkWorkflows({ spec: spec(), ...(workflows === null ? {} : { workflows }) });
 
-    expect(findings).toMatchObject([{ severity: 'error', message: expect.stringMatching(words) }]);
+    expect(findings).toMatchObject([{ rule, severity: 'error', message: expect.stringContaining(data) }]);
     expect(findings[0]?.advice).not.toBeNull();
   });
 
-  test.each(refusals)('but no rollback when %s: it goes without the test', async (_why, workflows) => {
+  test.each(refusals)('but no rollback by %s: it goes without the test', async (_why, workflows) => {
     const checked = await checkWorkflows({ spec: spec('rollback'), ...(workflows === null ? {} : { workflows }) });
 
     expect(checked).toMatchObject({ planned: [], findings: [{ severity: 'warning' }] });
   });
 
   test('with what was found in the cluster, all at once', async () => {
-    const finding = { severity: 'error', code: 'route-not-found', where: 'route', message: 'no route', advice: null };
-    const rejected = { kind: 'rejected', findings: [finding] } as Preflight;
+    const found = finding('route-none-found', 'route', 'no route');
+    const rejected: Preflight = { kind: 'rejected', findings: [found] };
     const missing = github({ kind: 'missing', others: [] });
     const checked = await withWorkflows({ spec: spec(), workflows: missing }, Promise.resolve(rejected));
 
     expect(checked).toMatchObject({
       kind: 'rejected',
-      findings: [finding, { where: '.github/workflows/smoke-test.yml' }],
+      findings: [found, { where: '.github/workflows/smoke-test.yml' }],
     });
   });
 });
