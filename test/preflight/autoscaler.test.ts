@@ -8,6 +8,7 @@ import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
 import { deployment, object, service, targetIn } from '../workloads/deployment/world.ts';
+import { naming } from './input.ts';
 
 const OBJECTS = [deployment(), service('checkout', { app: 'checkout' })];
 const HPA = object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
@@ -35,8 +36,12 @@ describe('the rights for an autoscaler', () => {
     const [finding, ...others] = await findings([HPA], ({ verb }) => verb !== 'patch' && verb !== 'delete');
 
     expect(others).toEqual([]);
-    expect(finding).toMatchObject({ severity: 'error', code: 'autoscaler' });
-    expect(finding?.message).toContain('may not patch, delete horizontalpodautoscalers in the namespace shop');
+    expect(finding).toMatchObject({
+      rule: 'rbac-autoscaler',
+      severity: 'error',
+      code: 'autoscaler',
+      message: naming('patch, delete horizontalpodautoscalers', 'shop'),
+    });
     expect(finding?.advice).toContain('resources: ["horizontalpodautoscalers"], verbs: [patch, delete] }');
     expect(finding?.advice).toContain('kind: RoleBinding');
   });

@@ -11,6 +11,7 @@ import { deployment, request, service, targetIn } from '../workloads/deployment/
 
 const STABLE = deployment();
 const OBJECTS = [STABLE, service('checkout', { app: 'checkout' })];
+const ADAPTERS = { router, workload: deploymentWorkload, watchdog: null, guard };
 const LABELS = { app: 'checkout' };
 
 const withImage = (object: KubeObject, image: string, template: Record<string, unknown> = {}): KubeObject => {
@@ -41,10 +42,7 @@ const findings = async (cluster: Cluster, template: KubeObject | null = null) =>
   const refs = [...deploymentWorkload.reads(plan.target, true), ...deploymentWorkload.surveys(request())];
   const read = await readAll(cluster, [...refs, ROUTE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
-  return dryRun(
-    { cluster, router, workload: deploymentWorkload, watchdog: null, guard, seen: read.seen, plan },
-    signal(),
-  );
+  return dryRun({ ...ADAPTERS, cluster, seen: read.seen, plan }, signal());
 };
 
 describe('an API server that changes what it is told', () => {
@@ -54,8 +52,12 @@ describe('an API server that changes what it is told', () => {
     const [finding, ...others] = await findings(rewriting(mirrored));
 
     expect(others).toEqual([]);
-    expect(finding).toMatchObject({ severity: 'error', code: 'refused-by-cluster', where: 'Deployment shop/checkout' });
-    expect(finding?.message).toContain('changes what promotion would write');
+    expect(finding).toMatchObject({
+      rule: 'admission-rewrites-template',
+      severity: 'error',
+      code: 'refused-by-cluster',
+      where: 'Deployment shop/checkout',
+    });
   });
 
   test('is found out when it adds to the pod template that is released', async () => {
@@ -97,12 +99,7 @@ describe('a route that keeps its weights in an annotation', () => {
     if (read.kind === 'failed') throw new Error(read.what);
     const plan = { ...aPlan(), target, original: skipper.original(read.seen, target) };
 
-    expect(
-      await dryRun(
-        { cluster, router: skipper, workload: deploymentWorkload, watchdog: null, guard, seen: read.seen, plan },
-        signal(),
-      ),
-    ).toEqual([]);
+    expect(await dryRun({ ...ADAPTERS, cluster, router: skipper, seen: read.seen, plan }, signal())).toEqual([]);
   });
 });
 
@@ -145,15 +142,7 @@ describe('the fields of a request', () => {
     const read = await readAll(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
 
-    const { requests } = plannedWrites({
-      cluster,
-      router,
-      workload: deploymentWorkload,
-      watchdog: null,
-      guard,
-      seen: read.seen,
-      plan: aPlan({ target }),
-    });
+    const { requests } = plannedWrites({ ...ADAPTERS, cluster, seen: read.seen, plan: aPlan({ target }) });
 
     expect(requests.flatMap(fieldsOfRequest)).toContain('spec.template.spec.containers[0].image');
   });

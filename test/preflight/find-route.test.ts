@@ -1,12 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import type { Finding } from '../../src/findings/finding.ts';
 import { groupOf, type KubeObject, objectRef, type Permission } from '../../src/kube/objects/objects.ts';
 import type { RefusedRoute } from '../../src/ports/refused-route.ts';
 import type { RouteKind, TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { chooseRoute } from '../../src/preflight/choose-route.ts';
 import { routePermissions } from '../../src/preflight/rbac.ts';
+import { adviceParts } from '../../src/util/advice.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { type FakeCluster, type FakeClusterOptions, fakeCluster } from '../fakes/cluster.ts';
 import { router, signal } from '../rollout/reconciler/adapters.ts';
+import { naming } from './input.ts';
 
 const kind = (apiVersion: string, name: string, aliases: readonly string[]): RouteKind => ({
   apiVersion,
@@ -101,6 +104,11 @@ const find = async (
   return { chosen, calls, problem: chosen.ok ? null : chosen.problem };
 };
 
+const chooseIn = (cluster: FakeCluster) =>
+  chooseRoute(cluster, { routers: ROUTERS, refused: [] }, null, { namespace: 'shop', name: 'checkout' }, signal());
+
+const toPaste = (found: Finding | null): string => adviceParts(found?.advice ?? '').toPaste;
+
 describe('a route that is not named', () => {
   test('is the only one of all kinds, found with one question and one list for each kind that is served', async () => {
     const absent = [...NOT_OLD, { apiVersion: 'gw.example/v1', plural: 'grpcroutes' }];
@@ -124,11 +132,7 @@ describe('a route that is not named', () => {
 
     expect(chosen).toMatchObject({ ok: true, value: { routes: [{ name: 'checkout' }] } });
     expect(chosen.ok ? chosen.value.findings : []).toMatchObject([
-      {
-        severity: 'warning',
-        message:
-          'these credentials may not list ingresses.networking.k8s.io in the namespace shop: routes of these kinds could not be looked for',
-      },
+      { rule: 'route-kinds-unlisted', severity: 'warning', message: naming('ingresses.networking.k8s.io', 'shop') },
     ]);
   });
 
@@ -136,7 +140,7 @@ describe('a route that is not named', () => {
     const { problem } = await find({ objects: [http('checkout')], broken: ['trafficsplits'] });
 
     expect(problem).toMatchObject({ code: 'cluster-unreachable', where: 'trafficsplits in shop' });
-    expect(problem?.advice).toContain('name the route with `route: KIND/NAME`, and no other kind is asked for');
+    expect(problem?.advice).toContain('`route: KIND/NAME`');
   });
 
   test('that is nowhere is refused with the kinds that are served in versions nobody here knows', async () => {
@@ -150,20 +154,13 @@ describe('a route that is not named', () => {
       return { kind: 'ok', value };
     };
 
-    const chosen = await chooseRoute(
-      { ...cluster, discover: old },
-      { routers: ROUTERS, refused: [] },
-      null,
-      { namespace: 'shop', name: 'checkout' },
-      signal(),
-    );
+    const chosen = await chooseIn({ ...cluster, discover: old });
 
     expect(chosen).toMatchObject({
       ok: false,
       problem: {
         code: 'route-not-found',
-        message:
-          'no route leads to the Service checkout; httproutes.gw.example are served in v1beta1 only, and looked for in v1 only',
+        message: naming('checkout', 'httproutes.gw.example', 'v1beta1', ' v1 '),
       },
     });
   });
@@ -172,15 +169,15 @@ describe('a route that is not named', () => {
     const { problem } = await find({ unlisted: ['ingresses', 'httproutes'] });
 
     expect(problem).toMatchObject({ code: 'forbidden' });
-    expect(problem?.message).toContain('may not list httproutes.gw.example, ingresses.networking.k8s.io in the');
-    expect(problem?.advice).toContain('`route: replicas` splits by the number of pods');
+    expect(problem?.message).toContain('httproutes.gw.example, ingresses.networking.k8s.io');
+    expect(problem?.advice).toContain('`route: replicas`');
   });
 
   test('that is nowhere may be an object that no router takes for its own: it is told with the words', async () => {
     const { problem } = await find({ objects: [ingress('public'), ingress('admin')] });
 
-    expect(problem?.message).toBe(
-      'no route leads to the Service checkout; Ingress public names it, but does not show that it is `alb/public` or `nginx/public`; Ingress admin names it, but does not show that it is `alb/admin` or `nginx/admin`',
+    expect(problem?.message).toEqual(
+      naming('Ingress public', '`alb/public`', '`nginx/public`', 'Ingress admin', '`alb/admin`', '`nginx/admin`'),
     );
   });
 
@@ -190,13 +187,7 @@ describe('a route that is not named', () => {
       verb === 'list' && ref.plural === 'trafficsplits' ? { kind: 'unreachable', message: 'timed out' } : undefined,
     );
 
-    const chosen = await chooseRoute(
-      cluster,
-      { routers: ROUTERS, refused: [] },
-      null,
-      { namespace: 'shop', name: 'checkout' },
-      signal(),
-    );
+    const chosen = await chooseIn(cluster);
 
     expect(chosen).toMatchObject({ ok: false, problem: { code: 'cluster-unreachable' } });
   });
@@ -204,13 +195,9 @@ describe('a route that is not named', () => {
   test('is not guessed among several: they are listed by the words to write', async () => {
     const { problem } = await find({ objects: [http('checkout'), http('internal')] });
 
-    expect(problem?.code).toBe('ambiguous-route');
-    expect(problem?.message).toBe(
-      'several routes lead to the Service checkout: httproute/checkout, httproute/internal',
-    );
-    expect(problem?.advice).toBe(
-      'name those that should be split:\nroute: |\n  httproute/checkout\n  httproute/internal',
-    );
+    expect(problem).toMatchObject({ rule: 'route-ambiguous', code: 'ambiguous-route' });
+    expect(problem?.message).toEqual(naming('httproute/checkout, httproute/internal'));
+    expect(toPaste(problem)).toBe('route: |\n  httproute/checkout\n  httproute/internal');
   });
 
   describe('of a kind that yields', () => {
@@ -243,23 +230,21 @@ describe('a route that is not named', () => {
     test('is not guessed among several of them', async () => {
       const { problem } = await findAll({ objects: [later('checkout'), later('admin')] });
 
-      expect(problem?.message).toBe('several routes lead to the Service checkout: later/checkout, later/admin');
+      expect(problem).toMatchObject({ rule: 'route-ambiguous', message: naming('later/checkout, later/admin') });
     });
   });
 
   test('of several routers is told in one block for each, because a rollout goes through one', async () => {
     const { problem } = await find({ objects: [http('checkout'), ingress('public', 'alb')] });
 
-    expect(problem?.advice).toBe(
-      'name those that should be split, of one router:\nroute: |\n  httproute/checkout\n# or\nroute: |\n  alb/public',
-    );
+    expect(toPaste(problem)).toBe('route: |\n  httproute/checkout\n# or\nroute: |\n  alb/public');
   });
 
   test('that two routers take for theirs is told as one object with two words', async () => {
     const { problem } = await find({ objects: [ingress('checkout', 'alb', 'nginx')] });
 
-    expect(problem?.message).toBe(
-      'several routes lead to the Service checkout: alb/checkout, nginx/checkout; alb/checkout and nginx/checkout are the same Ingress: name it by the controller that serves it',
+    expect(problem?.message).toEqual(
+      naming('alb/checkout, nginx/checkout', 'alb/checkout', 'nginx/checkout', 'Ingress'),
     );
   });
 });
@@ -272,16 +257,14 @@ describe('what no router works with', () => {
   test('is told with its way out where it leads to the Service', async () => {
     const { problem } = await find({ objects: [old('checkout.shop.svc')], absent: [] });
 
-    expect(problem?.message).toBe(
-      'no route leads to the Service checkout; Split ours (old.example) names it, but nobody reads it any more',
-    );
+    expect(problem?.message).toEqual(naming('Split ours (old.example)', OLD.why));
     expect(problem?.advice).toContain('the old splitter: write an HTTPRoute');
   });
 
   test('is told as served where nothing of it names the Service', async () => {
     const { problem } = await find({ objects: [old('basket')], absent: [] });
 
-    expect(problem?.message).toContain('this cluster serves oldsplits.old.example, but nobody reads it any more');
+    expect(problem?.message).toEqual(naming('oldsplits.old.example', OLD.why));
   });
 
   test('is not told where it is usual in a cluster, and does not name the Service', async () => {
@@ -289,8 +272,8 @@ describe('what no router works with', () => {
     const other = await find({ objects: [old('basket')], absent: [] }, null, usual);
     const named = await find({ objects: [old('checkout')], absent: [] }, null, usual);
 
-    expect(other.problem?.message).toBe('no route leads to the Service checkout');
-    expect(named.problem?.message).toContain('Split ours (old.example) names it, but nobody reads it any more');
+    expect(other.problem).toMatchObject({ rule: 'route-none-found', message: expect.not.stringContaining(OLD.why) });
+    expect(named.problem?.message).toEqual(naming('Split ours (old.example)', OLD.why));
   });
 
   test('does not keep another route from being used', async () => {
@@ -307,8 +290,8 @@ describe('what no router works with', () => {
     expect((await find({ ...split, absent: [] }, named)).problem).toMatchObject({
       code: 'route-unsupported',
       where: 'TrafficSplit shop/checkout',
-      message: 'nobody reads it any more, and this cluster serves oldsplits.old.example',
-      advice: expect.stringMatching(/^write an HTTPRoute; where nothing of it runs any more, remove its definitions/),
+      message: naming(OLD.why, 'oldsplits.old.example'),
+      advice: naming(OLD.wayOut, 'kubectl get crd'),
     });
     expect((await find({ ...split, absent: [] })).problem).toMatchObject({ code: 'route-unsupported' });
   });

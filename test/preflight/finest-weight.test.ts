@@ -10,6 +10,7 @@ import { aSpec } from '../fakes/spec.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
 import { ingress, ingressOf, ingressWorld, path, rule } from '../routers/nginx-ingresses.ts';
 import { targetOf } from '../routers/routes.ts';
+import { naming } from './input.ts';
 
 const ALLOW = 'canary-weight-total';
 const target = targetOf([ingress()], { router: 'nginx' });
@@ -52,19 +53,17 @@ describe('weights in tenths for an Ingress', () => {
   });
 
   test.each([
-    ['the version is older', { objects: [ingressClass('1.6.4')] }, /labelled with version 1\.6\.4$/],
-    [
-      'the IngressClass may not be read',
-      { forbidden: true },
-      /nothing that can be read tells which version serves Ingress/,
-    ],
-    ['there is none', {}, /nothing that can be read tells/],
+    ['the version is older', { objects: [ingressClass('1.6.4')] }, /1\.6\.4/],
+    ['the IngressClass may not be read', { forbidden: true }, /Ingress shop\/checkout/],
+    ['there is none', {}, /Ingress shop\/checkout/],
   ])('become whole percents, with a warning, where %s', async (_name, options, reason) => {
     const { granularity, findings } = await finest([50, 500, 1250], options);
 
     expect(granularity).toBe(100);
-    expect(findings).toMatchObject([{ severity: 'warning', where: 'weights', allow: ALLOW }]);
-    expect(findings[0]?.message).toMatch(/^0\.5 % becomes 1 %, 12\.5 % becomes 13 %: ingress-nginx before 1\.7\.0/);
+    expect(findings).toMatchObject([
+      { rule: 'weight-granularity', severity: 'warning', where: 'weights', allow: ALLOW },
+    ]);
+    expect(findings[0]?.message).toEqual(naming('0.5 %', '1 %', '12.5 %', '13 %', '1.7.0'));
     expect(findings[0]?.message).toMatch(reason);
     expect(findings[0]?.advice).toContain(`\`allow: ${ALLOW}\``);
   });
@@ -73,9 +72,7 @@ describe('weights in tenths for an Ingress', () => {
     const { granularity, findings } = await finest([50], { allow: ['Canary-Weight-Total'] });
 
     expect(granularity).toBe(10);
-    expect(findings).toMatchObject([
-      { severity: 'error', allow: ALLOW, message: expect.stringMatching(/^0\.5 % is kept: /) },
-    ]);
+    expect(findings).toMatchObject([{ severity: 'error', allow: ALLOW, message: naming('0.5 %') }]);
   });
 });
 

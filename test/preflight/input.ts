@@ -1,3 +1,4 @@
+import { expect } from 'vitest';
 import type { Cluster } from '../../src/ports/cluster.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import type { PreflightInput } from '../../src/preflight/preflight.ts';
@@ -33,3 +34,7 @@ export const anInput = (cluster: Cluster, changes: Partial<PreflightInput> = {})
   signal: signal(),
   ...changes,
 });
+
+/** Matches a text that has these names and numbers, in this order, whatever the words between them. */
+export const naming = (...data: readonly string[]): unknown =>
+  expect.stringMatching(new RegExp(data.map((one) => one.replace(/\W/g, '\\$&')).join('.*'), 's'));

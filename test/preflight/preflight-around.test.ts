@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Finding } from '../../src/findings/finding.ts';
+import { type Finding, finding } from '../../src/findings/finding.ts';
 import { type KubeObject, listRef, objectIn, objectRef, POD, refKey } from '../../src/kube/objects/objects.ts';
 import type { ClusterRule } from '../../src/ports/rule.ts';
 import type { Workload } from '../../src/ports/workload.ts';
@@ -13,13 +13,8 @@ const NODES = listRef({ apiVersion: 'v1', kind: 'Node', plural: 'nodes' }, '');
 const SAMPLE = objectRef(POD, 'shop', 'checkout-canary-sample');
 const BODY = { apiVersion: 'v1', kind: 'Pod', metadata: { name: SAMPLE.name, namespace: 'shop' }, spec: {} };
 
-const told = (message: string, severity: Finding['severity'] = 'warning'): Finding => ({
-  severity,
-  code: 'deployment-not-found',
-  where: 'here',
-  message,
-  advice: null,
-});
+const told = (message: string, severity: Finding['severity'] = 'warning'): Finding =>
+  finding('stable-deleted', 'here', message, null, { severity });
 
 const checked = (cluster: FakeCluster, change: Partial<Workload>, checks: readonly ClusterRule[] = []) =>
   preflight(
@@ -89,10 +84,13 @@ describe('checks', () => {
 
   test('tell themselves what they miss of the lists that few may read', async () => {
     const forbidden: Interference = (verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined);
-    const without = messages(await checked(shop([], forbidden), {}, [looking]));
+    const without = await checked(shop([], forbidden), {}, [looking]);
 
     expect(messages(await checked(shop(), {}, [looking]))).toContain('nodes');
-    expect(without).toContain('no nodes');
-    expect(without.filter((message) => message.startsWith('not checked'))).toEqual([]);
+    expect(messages(without)).toContain('no nodes');
+    expect(without).not.toHaveProperty(
+      'findings',
+      expect.arrayContaining([expect.objectContaining({ rule: 'rbac-unreadable' })]),
+    );
   });
 });

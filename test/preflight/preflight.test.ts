@@ -6,7 +6,7 @@ import type { Spec } from '../../src/rollout/model/spec.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { aRoute, aService, router } from '../rollout/reconciler/adapters.ts';
-import { anInput, healthy } from './input.ts';
+import { anInput, healthy, naming } from './input.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 
@@ -94,7 +94,7 @@ describe('the checks before the first write', () => {
       [50, 50],
       [500, 500],
     ]);
-    expect(messages(careful)).toContain('0.5 % becomes 1 %: old ones read 50 %');
-    expect(messages(allowed)).toContain('0.5 % is kept: old ones read 50 % (allowed by `allow: tenths`)');
+    expect(messages(careful)).toContainEqual(naming('0.5 %', '1 %', 'old ones read 50 %'));
+    expect(messages(allowed)).toContainEqual(naming('0.5 %', 'old ones read 50 %', '`allow: tenths`'));
   });
 });

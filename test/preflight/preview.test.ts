@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { withPreviewAndMirror } from '../../src/preflight/preview.ts';
 import { routers } from '../../src/routers/index.ts';
 import { targetOf } from '../routers/routes.ts';
+import { naming } from './input.ts';
 
 const preview = { kind: 'header', name: 'x-canary', value: 'always' } as const;
 const own = { deployment: 'preview-checkout', service: 'preview-checkout', relabel: { app: 'preview-checkout' } };
@@ -24,8 +25,8 @@ describe('a preview', () => {
   test.each(['openshift', 'replicas'])('is refused with %s, and the routers that can are named', (name) => {
     const [finding] = seenBy(name, { preview: { cohort: preview, own } }).findings;
 
-    expect(finding?.message).toBe(`\`${name}\` cannot tell requests by the header x-canary: always`);
-    expect(finding?.advice).toMatch(/these can: `gateway-api`, `istio`/);
+    expect(finding).toMatchObject({ rule: 'preview-unsupported', message: naming(name, 'x-canary: always') });
+    expect(finding?.advice).toMatch(/: `gateway-api`, `istio`/);
   });
 
   test('is refused for a Service of Knative, instead of being left out in silence', () => {
@@ -46,6 +47,6 @@ describe('copies of requests', () => {
       target: { mirrors: true },
       findings: [{ severity: 'error', allow: 'repeated-requests' }],
     });
-    expect(seenBy('traefik', {}, 2000).findings[0]?.advice).toMatch(/these can: `gateway-api`, `istio`$/);
+    expect(seenBy('traefik', {}, 2000).findings[0]?.advice).toMatch(/: `gateway-api`, `istio`$/);
   });
 });

@@ -5,6 +5,7 @@ import { NAMESPACE, type Permission } from '../../src/kube/objects/objects.ts';
 import type { AccessQuestion, Cluster } from '../../src/ports/cluster.ts';
 import { checkRbac } from '../../src/preflight/rbac.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
+import { naming } from './input.ts';
 
 const PERMISSIONS: readonly Permission[] = [
   { group: 'example.com', resource: 'splits', verbs: ['get', 'patch'], why: 'write the weights' },
@@ -55,9 +56,7 @@ describe('checking rights', () => {
       user: 'system:serviceaccount:ci:runner',
     });
 
-    expect(findings.map(({ message }) => message)).toEqual([
-      'these credentials may not patch splits in the namespace shop',
-    ]);
+    expect(findings).toMatchObject([{ rule: 'rbac-missing', message: naming('patch splits', 'shop') }]);
     const [role, binding] = pasted(findings[0]);
     expect(role).toMatchObject({ kind: 'Role', rules: [{ resources: ['splits'], verbs: ['patch'] }] });
     expect(role?.['rules']).toHaveLength(1);
@@ -79,20 +78,20 @@ describe('checking rights', () => {
   test('says what to put in the place of an account that is not known', async () => {
     const [finding] = await found({ allowed: () => false });
 
-    expect(finding?.advice).toContain('put the account of the kubeconfig in its place');
+    expect(finding?.advice).toMatch(/# .*kubeconfig/);
     expect(pasted(finding)[1]).toMatchObject({ subjects: [{ name: 'YOUR-ACCOUNT' }] });
   });
 
   test('gives nothing to everybody, when the credentials are nobody’s', async () => {
     const findings = await found({ allowed: () => false, user: 'system:anonymous' });
 
-    expect(findings).toMatchObject([{ code: 'forbidden', where: 'kubeconfig' }]);
+    expect(findings).toMatchObject([{ rule: 'rbac-anonymous', code: 'forbidden' }]);
     expect(findings[0]?.advice).not.toContain('Role');
   });
 
   test('says in one sentence that there is no such namespace, with the one that is near', async () => {
     expect(await found({ allowed: () => false, namespace: 'shpo' })).toMatchObject([
-      { message: 'the namespace shpo does not exist', advice: 'Did you mean "shop"?' },
+      { rule: 'namespace-missing', where: 'Namespace shpo', advice: naming('"shop"') },
     ]);
   });
 
@@ -100,10 +99,7 @@ describe('checking rights', () => {
     const allowed = ({ namespace }: AccessQuestion): boolean => namespace === 'shop';
 
     expect(await found({ allowed, namespace: 'shpo', mayRead: false })).toMatchObject([
-      {
-        message: 'these credentials have no right in the namespace shpo, and have some in shop',
-        advice: 'Did you mean "shop"?',
-      },
+      { rule: 'rbac-wrong-namespace', where: 'Namespace shpo', advice: naming('"shop"') },
     ]);
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { finding } from '../../src/findings/finding.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache } from '../../src/kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../src/ports/rule.ts';
 import { runRules } from '../../src/preflight/run-rules.ts';
@@ -6,6 +7,7 @@ import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { aPlan } from '../rollout/plan.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
+import { naming } from './input.ts';
 
 const GROUP = 'example.com';
 const guards = (version: string) => ({ apiVersion: `${GROUP}/${version}`, kind: 'Guard', plural: 'guards' });
@@ -22,13 +24,9 @@ const check: ClusterRule = {
   reads: () => [listRef(GUARD, 'shop')],
   permissions: [],
   find: (_situation, seen) =>
-    listIn(seen, listRef(GUARD, 'shop')).map(({ apiVersion, metadata }) => ({
-      severity: 'error',
-      code: 'policy-mismatch',
-      where: metadata.name,
-      message: apiVersion,
-      advice: null,
-    })),
+    listIn(seen, listRef(GUARD, 'shop')).map(({ apiVersion, metadata }) =>
+      finding('api-rejected', metadata.name, apiVersion),
+    ),
 };
 
 const nothing: ObjectCache = { objects: new Map(), lists: new Map() };
@@ -36,24 +34,26 @@ const messages = async (cluster: FakeCluster, discovered: readonly string[] | 'f
   const discover: FakeCluster['discover'] = async () =>
     discovered === 'forbidden' ? FORBIDDEN : { kind: 'ok', value: [discovered] };
   const findings = await runRules({ ...cluster, discover }, [check], SITUATION, seen, signal());
-  return findings.map(({ severity, message }) => `${severity} ${message}`);
+  return findings.map(
+    ({ rule, severity, message }) => `${severity} ${rule === 'rbac-unreadable' ? rule : 'found'} ${message}`,
+  );
 };
 const forbidding = (): FakeCluster => {
   const cluster = fakeCluster({ objects: [object('v2')] });
   cluster.interfere((verb) => (verb === 'list' ? FORBIDDEN : undefined));
   return cluster;
 };
-const NOT_CHECKED = 'warning not checked, because they cannot be read (forbidden): Guard';
+const NOT_CHECKED = naming('warning rbac-unreadable', 'forbidden', 'Guard');
 
 describe('kinds that are looked into', () => {
   test('are read where they are served', async () => {
-    expect(await messages(fakeCluster({ objects: [object('v2')] }), [])).toEqual(['error example.com/v2']);
+    expect(await messages(fakeCluster({ objects: [object('v2')] }), [])).toEqual(['error found example.com/v2']);
   });
 
   test('are read in the version that is served, where it is another', async () => {
     const cluster = fakeCluster({ objects: [object('v1')], absent: [GUARD] });
 
-    expect(await messages(cluster, [`${GROUP}/v1`])).toEqual(['error example.com/v1']);
+    expect(await messages(cluster, [`${GROUP}/v1`])).toEqual(['error found example.com/v1']);
   });
 
   test('are told as not checked where they are served and may not be read', async () => {
@@ -75,6 +75,6 @@ describe('kinds that are looked into', () => {
       lists: new Map([[`${GUARD.apiVersion}/Guard/shop?`, [object('v2')]]]),
     };
 
-    expect(await messages(forbidding(), [], seen)).toEqual(['error example.com/v2']);
+    expect(await messages(forbidding(), [], seen)).toEqual(['error found example.com/v2']);
   });
 });

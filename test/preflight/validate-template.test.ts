@@ -5,6 +5,7 @@ import type { ManifestObject } from '../../src/rollout/model/spec.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { aManifest } from '../fakes/manifest.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
+import { naming } from './input.ts';
 
 const configMap = (name: string, data: Readonly<Record<string, string>> = {}): KubeObject => ({
   ...CONFIG_MAP,
@@ -37,7 +38,9 @@ const check = async (
   const manifest = others === null ? null : aManifest({}, { others });
   const input = { cluster, spec: { manifest }, namespace: 'shop', signal: signal() };
   const findings = await checkTemplate(input, template as never);
-  return findings.map(({ severity, code, message, advice }) => `${severity} ${code}: ${message} (${advice})`);
+  return findings.map(
+    ({ rule, severity, code, message, advice }) => `${severity} ${code}: ${rule} ${message} (${advice})`,
+  );
 };
 
 const other = (kind: string, name: string, content: ManifestObject['content'] = null): ManifestObject => ({
@@ -61,11 +64,11 @@ describe('what a pod template names', () => {
     const keyless = fakeCluster({ objects: [configMap('config-7g2k', { LEVELS: 'info' }), secret('keys')] });
 
     expect(await check(cluster)).toEqual([
-      'error invalid-config: ConfigMap shop/config-7g2k does not exist, and without it no pod of the new version starts (create it before the release, or mark it `optional: true`; did you mean config-7g2m?)',
-      'error invalid-config: Secret shop/keys does not exist, and without it no pod of the new version starts (create it before the release, or mark it `optional: true`; did you mean key?)',
+      naming('error invalid-config: reference-missing', 'ConfigMap shop/config-7g2k', 'config-7g2m'),
+      naming('error invalid-config: reference-missing', 'Secret shop/keys', ' key?'),
     ]);
     expect(await check(keyless)).toEqual([
-      'error invalid-config: ConfigMap shop/config-7g2k has no key LEVEL, and without it no pod of the new version starts (did you mean LEVELS?)',
+      naming('error invalid-config: reference-key-missing', 'shop/config-7g2k', 'LEVEL', 'LEVELS'),
     ]);
   });
 
@@ -74,7 +77,7 @@ describe('what a pod template names', () => {
     const cluster = fakeCluster({ objects: [configMap('config-7g2k', { LEVEL: 'info' })] });
 
     expect(await check(cluster, [], { spec: { ...TEMPLATE.spec, volumes } })).toEqual([
-      expect.stringMatching(/^warning .*Secret shop\/keys/),
+      naming('warning invalid-config: reference-csi-secret', 'Secret shop/keys'),
     ]);
   });
 
@@ -83,16 +86,14 @@ describe('what a pod template names', () => {
       other('ConfigMap', 'config-7g2k', { data: {} }),
     ]);
 
-    expect(found[0]).toContain('k8s/checkout.yaml has it on line 12: apply it before the release');
+    expect(found[0]).toEqual(naming('reference-missing', 'k8s/checkout.yaml', '12'));
   });
 
   test('is told as not checked where it may not be read, and nothing is guessed', async () => {
     const cluster = fakeCluster({ objects: [configMap('config-7g2k', { LEVEL: 'info' })] });
     cluster.interfere((_verb, { kind }) => (kind === 'Secret' ? { kind: 'forbidden', message: 'no' } : undefined));
 
-    expect(await check(cluster)).toEqual([
-      'warning invalid-config: whether these exist was not checked, because they cannot be read: Secret keys (the right to `get` them is enough; of Secrets only the names are asked for)',
-    ]);
+    expect(await check(cluster)).toEqual([naming('warning invalid-config: reference-unchecked', 'Secret keys')]);
   });
 
   test('is asked of Secrets by name only', async () => {
@@ -145,8 +146,13 @@ describe('what else a manifest has', () => {
     const [warning, ...more] = await check(fakeCluster({ objects }), others, plain);
 
     expect(more).toEqual([]);
-    expect(warning).toContain(
-      'only the Deployment of k8s/checkout.yaml is released; not as in the cluster, and left so: Service checkout (line 12), ConfigMap config (line 12), ConfigMap new (line 12, does not exist); not compared: Ingress checkout (line 12)',
+    expect(warning).toEqual(
+      naming(
+        'manifest-unreleased-objects',
+        'k8s/checkout.yaml',
+        'Service checkout (line 12), ConfigMap config (line 12), ConfigMap new (line 12, ',
+        'Ingress checkout (line 12)',
+      ),
     );
   });
 });

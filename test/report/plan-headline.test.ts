@@ -1,18 +1,12 @@
 import { expect, test } from 'vitest';
-import type { Finding } from '../../src/findings/finding.ts';
+import { type Finding, finding } from '../../src/findings/finding.ts';
 import { predictingRollback } from '../../src/findings/rollback-risk.ts';
 import { toMarkdown } from '../../src/report/inline.ts';
 import { plannedLine } from '../../src/report/plan-headline.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 
-const warning = (code: Finding['code']): Finding => ({
-  severity: 'warning',
-  code,
-  where: '',
-  message: '',
-  advice: null,
-});
+const warning = (code: Finding['code']): Finding => finding('rbac-unreadable', '', '', null, { code });
 const HARMLESS = Array.from({ length: 4 }, () => warning('policy-mismatch'));
 const PLAN = aPlan({ metrics: [ERRORS] });
 
@@ -43,8 +37,8 @@ test.each([
   ['may', predictingRollback(warning('policy-mismatch'), 'no-series')],
   ['would', predictingRollback(warning('invalid-config'), 'pods-do-not-start', true)],
   ['would', { ...warning('metric-no-data'), cannotSucceed: true as const }],
-])('a fifth warning that predicts a rollback makes the first line say that it %s happen', (word, finding) => {
-  expect(headline([...HARMLESS, finding])).toContain(`${word} be rolled back`);
+])('a fifth warning that predicts a rollback makes the first line say that it %s happen', (word, found) => {
+  expect(headline([...HARMLESS, found])).toContain(`${word} be rolled back`);
 });
 
 test('a certain rollback comes before a possible one', () => {

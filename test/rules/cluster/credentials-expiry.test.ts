@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { credentialsEnd, sourceCredentialsEnd } from '../../../src/rules/cluster/credentials-expiry.ts';
+import { naming } from '../../preflight/input.ts';
 import { aPlan } from '../../rollout/reconciler/adapters.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
@@ -8,37 +9,24 @@ const MINUTE = 60_000;
 const NEEDED = 90_000 + 2_000 + 10_000 + 120_000;
 
 const found = (left: number) =>
-  credentialsEnd(NOW + left, NOW, aPlan()).map(({ severity, code, message }) => ({ severity, code, message }));
+  credentialsEnd(NOW + left, NOW, aPlan()).map(({ rule, severity, message }) => [rule, severity, message]);
 
 describe('credentials', () => {
   test('that end before the shortest rollout does are refused, with both times', () => {
-    expect(found(3 * MINUTE)).toEqual([
-      {
-        severity: 'error',
-        code: 'credentials-expire',
-        message:
-          'the cluster credentials end in 3 min, the rollout needs about 3 min 42 s: nobody could finish it or roll it back then',
-      },
-    ]);
+    expect(found(3 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming('3 min', '3 min 42 s')]]);
   });
 
   test('that have ended already are refused', () => {
-    expect(found(-5 * MINUTE)[0]?.message).toContain('the cluster credentials end in 0 s');
+    expect(found(-5 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming(' 0 s')]]);
   });
 
   test('are refused by the last millisecond, and not after it', () => {
-    expect(found(NEEDED - 1).map(({ severity }) => severity)).toEqual(['error']);
-    expect(found(NEEDED).map(({ severity }) => severity)).toEqual(['warning']);
+    expect(found(NEEDED - 1).map(([, severity]) => severity)).toEqual(['error']);
+    expect(found(NEEDED).map(([, severity]) => severity)).toEqual(['warning']);
   });
 
   test('that end after the shortest rollout but before its timeout are a warning', () => {
-    expect(found(31 * MINUTE)).toEqual([
-      {
-        severity: 'warning',
-        code: 'credentials-expire',
-        message: 'the cluster credentials end in 31 min, and the rollout may take up to 1 h (`timeout`)',
-      },
-    ]);
+    expect(found(31 * MINUTE)).toEqual([['kubeconfig-expiry', 'warning', naming('31 min', '1 h')]]);
   });
 
   test('that outlive the timeout, or do not tell when they end, are fine', () => {
@@ -49,7 +37,7 @@ describe('credentials', () => {
   test('come with the ways to longer ones', () => {
     const [finding] = credentialsEnd(NOW, NOW, aPlan());
 
-    expect(finding?.advice).toMatch(/--duration.*exec.*tokenFile.*shorter/);
+    expect(finding?.advice).toMatch(/--duration.*exec.*tokenFile/);
   });
 });
 
@@ -60,5 +48,7 @@ test.each([
   const end = { where: 'prometheus-login', at: NOW + MINUTE, isKnown, from: 'login', advice: '' } as const;
   const source = { credentialEnds: () => [end] };
 
-  expect(sourceCredentialsEnd({ source, now: NOW }, aPlan(), false)).toMatchObject([{ severity }]);
+  expect(sourceCredentialsEnd({ source, now: NOW }, aPlan(), false)).toMatchObject([
+    { rule: 'provider-credentials-expiry', code: 'credentials-expire', severity },
+  ]);
 });
