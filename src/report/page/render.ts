@@ -20,8 +20,8 @@ type Placed<Value> = Value & { readonly cluster: string };
 
 const MOST_PAST = 300;
 
-const nameOf = ({ namespace, deployment }: Open | Past): string =>
-  namespace === null ? deployment : `${namespace}/${deployment}`;
+const nameOf = ({ namespace, deployment }: Pick<Open, 'namespace' | 'deployment'>): string =>
+  `${namespace}/${deployment}`;
 
 const timeOf = (at: Ms): Html => html`<time datetime="${isoTime(at)}">${instant(at, 0)}</time>`;
 
