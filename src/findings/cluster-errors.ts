@@ -18,6 +18,9 @@ export const errorFinding = (
   advice,
 });
 
+/** What failed on the runner, before the API server was called. */
+export type LocalFault = 'credential-plugin' | 'kubeconfig-file';
+
 const RULE_OF: Readonly<Record<CallProblem['kind'], RuleId>> = {
   conflict: 'api-rejected',
   missing: 'api-rejected',
@@ -36,11 +39,10 @@ const isOfAdmission = ({ kind, message }: CallProblem): boolean =>
 const OWN_MACHINE = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0)(?::|\/|$)/;
 
 /** Nobody is sent to look at the network where the server has answered, or was never asked. */
-const reachable = (server: string, { kind, message }: CallProblem): string => {
+const reachable = (server: string, { kind, local }: CallProblem & { readonly local?: LocalFault }): string => {
   if (kind === 'unauthorised') return `is ${server} the right cluster, and are the credentials still valid?`;
-  if (message.includes('the credential plugin')) return `see to the login, without which ${server} was not asked`;
-  if (message.includes('a file that the kubeconfig names'))
-    return `see to the kubeconfig, without which ${server} was not asked`;
+  if (local === 'credential-plugin') return `see to the login, without which ${server} was not asked`;
+  if (local === 'kubeconfig-file') return `see to the kubeconfig, without which ${server} was not asked`;
   return kind === 'unreachable' && OWN_MACHINE.test(server)
     ? `${server} is an address of the machine that this job runs on: if the cluster is elsewhere, write the one that others reach it by as its \`server\` into the kubeconfig`
     : `is ${server} the right cluster, can this runner reach it, and are the credentials still valid?`;

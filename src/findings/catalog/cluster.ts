@@ -26,6 +26,50 @@ export const CLUSTER_CATALOG = {
     'route-unsupported',
     "A cluster default or a webhook changes the canary's route object, such as its class. Add the same field to your own route.",
   ),
+  'kubeconfig-missing': error(
+    'cluster-unreachable',
+    'No kubeconfig was found in the input, `$KUBECONFIG`, `~/.kube/config` or the pod. Pass its content or path as `kubeconfig`, and check that the secret is not empty.',
+  ),
+  'kubeconfig-unreadable': error(
+    'cluster-unreachable',
+    'The kubeconfig cannot be read or parsed, often because it was truncated or mangled. Store it from the file: `gh secret set KUBECONFIG < FILE`.',
+  ),
+  'kubeconfig-wrong-content': error(
+    'cluster-unreachable',
+    'The text is YAML, but not a usable kubeconfig. Pass the output of `kubectl config view --raw --flatten --minify`.',
+  ),
+  'kubeconfig-no-context': error(
+    'cluster-unreachable',
+    'The kubeconfig has no context, or no current one. Set `context`, or check that the file is complete.',
+  ),
+  'kubeconfig-unknown-context': error(
+    'cluster-unreachable',
+    'The kubeconfig does not have the requested context. Set `context` to one that the message lists.',
+  ),
+  'kubeconfig-incomplete': error(
+    'cluster-unreachable',
+    'The context names a cluster or user that the kubeconfig does not have. Pass the whole file.',
+  ),
+  'kubeconfig-server': error(
+    'cluster-unreachable',
+    "The cluster's `server` is empty or not an HTTP URL. Check the step that writes the kubeconfig.",
+  ),
+  'kubeconfig-plain-http': error(
+    'cluster-unreachable',
+    'The `server` uses plain HTTP to another machine, which exposes the credentials. Use HTTPS.',
+  ),
+  'kubeconfig-credentials': error(
+    'cluster-unreachable',
+    'The credentials are redacted, an unexpanded variable, or still in base64. Write the real value into the kubeconfig.',
+  ),
+  'kubeconfig-no-user': warning(
+    'cluster-unreachable',
+    'The context names no user, so no credentials are sent. Set its `user`.',
+  ),
+  'kubeconfig-duplicate-name': warning(
+    'cluster-unreachable',
+    "Two different clusters or users share a name, and the first wins. Rename one, or pass only this cluster's file.",
+  ),
   'kubeconfig-expiry': error(
     'credentials-expire',
     'The cluster credentials expire before the rollout can end (error) or before `timeout` (warning). Use longer-lived credentials, an `exec` plugin or a `tokenFile`.',

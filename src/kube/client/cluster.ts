@@ -1,8 +1,9 @@
 // The `Cluster` port over HTTP.
+import { warningText } from '../../findings/finding.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
-import type { Json, Result } from '../../util/units.ts';
-import { ok } from '../../util/units.ts';
+import { type Json, ok, type Result } from '../../util/units.ts';
 import { shown } from '../kubeconfig/context.ts';
+import type { Problem } from '../kubeconfig/document.ts';
 import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
 import { asGoWrites } from '../objects/json-patch.ts';
 import {
@@ -34,7 +35,7 @@ export interface ConnectedCluster extends Cluster {
 }
 
 /** A client of the API server that the kubeconfig names. Sends nothing yet; its calls never reject. */
-export const connect = (options: ClusterOptions): Result<ConnectedCluster, { readonly message: string }> => {
+export const connect = (options: ClusterOptions): Result<ConnectedCluster, Problem> => {
   const created = createSender(options);
   if (!created.ok) return created;
   const sender = created.value;
@@ -43,7 +44,7 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, { rea
     defaultNamespace: sender.session().loaded.namespace,
     server: sender.session().loaded.server,
     chosenBy: chosenBy(sender.session().loaded),
-    warnings: sender.session().loaded.warnings,
+    warnings: sender.session().loaded.warnings.map(warningText),
     read: async (ref, signal) =>
       nameOf(asObject(await requestJson(get(objectPath(ref), acceptFor(ref)), signal), ref), ref),
     list: (ref, signal) => listAll(requestJson, ref, signal),
@@ -76,9 +77,9 @@ const chosenBy = ({ server, context, origin }: LoadedKubeconfig): string =>
 
 const callJson = async (sender: Sender, call: Call, signal: AbortSignal): ReturnType<RequestJson> => {
   const outcome = await sender.send(call, signal);
-  if (outcome.kind === 'unreachable')
-    return { kind: 'unreachable', message: outcome.message, ...(!outcome.transient && { isLasting: true }) };
-  return jsonOf(call, outcome.answer, sender.session().redact);
+  if (outcome.kind === 'answer') return jsonOf(call, outcome.answer, sender.session().redact);
+  const { transient, ...problem } = outcome;
+  return { ...problem, ...(!transient && { isLasting: true }) };
 };
 
 /** Items of a list come without kind and apiVersion: both are put back. An object without a name is a Status: a delete's. */

@@ -27,8 +27,10 @@ export interface Credential {
 
 /** Says in words fit for the user why no credential could be had. */
 export class CredentialError extends Error {
-  constructor(message: string) {
+  readonly isOfPlugin: boolean;
+  constructor(message: string, isOfPlugin = true) {
     super(message);
+    this.isOfPlugin = isOfPlugin;
     this.name = 'CredentialError';
   }
 }
@@ -86,7 +88,7 @@ export const useCredential = (loaded: LoadedKubeconfig, credential: () => Promis
 /** Its path is not quoted: people put the token itself there. */
 const readTokenFile = ({ path, spare }: OwnCredential & { readonly kind: 'token-file' }): Credential => {
   const token = contentOf(path) || spare;
-  if (token === null) throw new CredentialError('the tokenFile of the kubeconfig cannot be read, or is empty');
+  if (token === null) throw new CredentialError('the tokenFile of the kubeconfig cannot be read, or is empty', false);
   return { token, cert: null, key: null, expiresAt: null };
 };
 

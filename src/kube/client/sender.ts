@@ -1,8 +1,11 @@
 // Sends API requests with retries, and reloads the kubeconfig when credentials expire.
+
+import type { LocalFault } from '../../findings/cluster-errors.ts';
 import { tokenExpiresAt } from '../../util/jwt.ts';
 import { redactor } from '../../util/redact.ts';
 import { ok, type Result } from '../../util/units.ts';
 import { credentialsIn } from '../kubeconfig/credentials.ts';
+import type { Problem } from '../kubeconfig/document.ts';
 import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../kubeconfig/load.ts';
 import { certificateExpiresAt, credentialReader, useCredential } from './credentials.ts';
 import { type Answer, type Call, exchange, TransportError } from './transport.ts';
@@ -27,7 +30,12 @@ export interface ClusterOptions extends KubeconfigOptions {
 
 export type Outcome =
   | { readonly kind: 'answer'; readonly answer: Answer }
-  | { readonly kind: 'unreachable'; readonly message: string; readonly transient: boolean };
+  | {
+      readonly kind: 'unreachable';
+      readonly message: string;
+      readonly transient: boolean;
+      readonly local?: LocalFault;
+    };
 
 export interface Session {
   readonly loaded: LoadedKubeconfig;
@@ -42,7 +50,7 @@ export interface Sender {
   send(call: Call, signal: AbortSignal): Promise<Outcome>;
 }
 
-export const createSender = (options: ClusterOptions): Result<Sender, { readonly message: string }> => {
+export const createSender = (options: ClusterOptions): Result<Sender, Problem> => {
   const first = openSession(options);
   if (!first.ok) return first;
   let session = first.value;
@@ -79,7 +87,7 @@ export const createSender = (options: ClusterOptions): Result<Sender, { readonly
  * When credentials end is known of static tokens and client certificates. A plugin or a token file gives new ones: the
  * end of what they gave last is not the end.
  */
-const openSession = (options: ClusterOptions): Result<Session, { readonly message: string }> => {
+const openSession = (options: ClusterOptions): Result<Session, Problem> => {
   const result = loadKubeconfig(options);
   if (!result.ok) return result;
   const loaded = result.value;
@@ -125,7 +133,7 @@ const sendOnce = async (
   } catch (error) {
     const reason = error instanceof TransportError ? error : new TransportError('the connection failed', true);
     const message = session.redact(`${session.loaded.server}: ${reason.message}`);
-    return { kind: 'unreachable', message, transient: reason.transient };
+    return { kind: 'unreachable', message, transient: reason.transient, ...(reason.local && { local: reason.local }) };
   }
 };
 

@@ -1,6 +1,8 @@
 // One HTTP request to the API server.
+
 import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
 import { type RequestOptions, request as requestHttps } from 'node:https';
+import type { LocalFault } from '../../findings/cluster-errors.ts';
 import { retryAfterMs } from '../../util/retry-after.ts';
 import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
 import { CredentialError } from './credentials.ts';
@@ -46,10 +48,12 @@ export interface Answer {
 export class TransportError extends Error {
   /** Whether trying again can help. */
   readonly transient: boolean;
-  constructor(message: string, transient: boolean) {
+  readonly local: LocalFault | undefined;
+  constructor(message: string, transient: boolean, local?: LocalFault) {
     super(message);
     this.name = 'TransportError';
     this.transient = transient;
+    this.local = local;
   }
 }
 
@@ -142,7 +146,8 @@ const LEGACY_AUTH_PROVIDER =
 
 const asTransportError = (error: unknown, signal: AbortSignal): TransportError => {
   if (error instanceof TransportError) return error;
-  if (error instanceof CredentialError) return new TransportError(error.message, false);
+  if (error instanceof CredentialError)
+    return new TransportError(error.message, false, error.isOfPlugin ? 'credential-plugin' : undefined);
   if (signal.aborted) {
     const isDeadline = signal.reason instanceof DOMException && signal.reason.name === 'TimeoutError';
     return new TransportError(isDeadline ? 'no answer in time' : 'the call was given up', isDeadline);
@@ -158,6 +163,7 @@ const asTransportError = (error: unknown, signal: AbortSignal): TransportError =
     return new TransportError(
       `a file that the kubeconfig names cannot be read (${code}); \`kubectl config view --raw --flatten --minify\` prints one that has everything in it, and content belongs under a key with \`-data\`, such as \`certificate-authority-data\``,
       false,
+      'kubeconfig-file',
     );
   }
   if (error.message.startsWith('Bad response: ')) {

@@ -1,7 +1,9 @@
 // Selects the context, with its cluster and user.
+
 import { isDeepStrictEqual } from 'node:util';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { type Fields, fields, type KubeconfigDocument, type Problem, textOf } from './document.ts';
+import { type Fields, fields, invalid, type KubeconfigDocument, type Problem, textOf } from './document.ts';
 
 export interface ChosenContext {
   readonly name: string;
@@ -10,7 +12,7 @@ export interface ChosenContext {
   readonly namespace: string;
   readonly server: URL;
   /** Of what is in the kubeconfig, and is passed over. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Finding[];
 }
 
 const MOST_NAMES = 20;
@@ -30,16 +32,19 @@ export const chooseContext = (document: KubeconfigDocument, wanted: string | nul
   const name = wanted ?? document.currentContext ?? (isNameless(document) ? '' : null);
   const known = knownNames(document);
   if ((name === null && !document.contexts.some(isWhole)) || endsInItsCluster(document))
-    return problem({ message: NO_CONTEXT });
+    return invalid('kubeconfig-no-context', NO_CONTEXT);
   if (name === null) {
-    return problem({ message: `the kubeconfig has no current context: set the input context to one of: ${known}` });
+    return invalid(
+      'kubeconfig-no-context',
+      `the kubeconfig has no current context: set the input context to one of: ${known}`,
+    );
   }
   const entry = name === '' && isNameless(document) ? {} : named(document.contexts, name);
   if (entry === undefined) {
-    const asked = wanted === null ? 'the current context that it names' : `context${shown(wanted)}`;
+    const which = wanted === null ? 'the current context that it names' : `context${shown(wanted)}`;
     const advice = 'Set `context` to the one that is meant; if none is, this is the kubeconfig of another cluster';
-    const message = `the kubeconfig does not have ${asked}; it has: ${known}`;
-    return problem(document.contexts.some(isWhole) ? { message, advice } : { message });
+    const message = `the kubeconfig does not have ${which}; it has: ${known}`;
+    return problem({ rule: 'kubeconfig-unknown-context', message, ...(document.contexts.some(isWhole) && { advice }) });
   }
   const context = fields(entry['context']);
   const found = { cluster: textOf(context['cluster']), user: textOf(context['user']) };
@@ -60,20 +65,32 @@ export const chooseContext = (document: KubeconfigDocument, wanted: string | nul
       ...hiding(document.clusters, cluster, 'cluster'),
       ...hiding(document.users, user, 'user'),
       ...(user === undefined && document.users.length > 0
-        ? [`${where} of the kubeconfig names no user, so no credentials are sent → set its \`user\``]
+        ? [
+            finding(
+              'kubeconfig-no-user',
+              'kubeconfig',
+              `${where} of the kubeconfig names no user, so no credentials are sent`,
+              'set its `user`',
+            ),
+          ]
         : []),
     ],
   });
 };
 
 /** kubeadm and k3s give every cluster the same names: https://github.com/kubernetes/kubectl/issues/795 */
-const hiding = (list: readonly Fields[], first: Fields | undefined, what: string): readonly string[] => {
+const hiding = (list: readonly Fields[], first: Fields | undefined, what: string): readonly Finding[] => {
   const name = textOf(first?.['name']);
   return list.some(
     (entry) => textOf(entry['name']) === name && first !== undefined && !isDeepStrictEqual(entry[what], first[what]),
   )
     ? [
-        `the kubeconfig has the ${what}${shown(name)} twice, and the first counts → if the other is meant, give each a name of its own, or give only the file of this cluster`,
+        finding(
+          'kubeconfig-duplicate-name',
+          'kubeconfig',
+          `the kubeconfig has the ${what}${shown(name)} twice, and the first counts`,
+          'if the other is meant, give each a name of its own, or give only the file of this cluster',
+        ),
       ]
     : [];
 };
@@ -101,7 +118,7 @@ const isWhole = (entry: Fields): boolean =>
   textOf(entry['name']) !== '' && textOf(fields(entry['context'])['cluster']) !== '';
 
 const notThere = (where: string, what: string, name: string): Result<never, Problem> =>
-  problem({ message: `${where} names the ${what}${shown(name)}, which is not there` });
+  invalid('kubeconfig-incomplete', `${where} names the ${what}${shown(name)}, which is not there`);
 
 /** Nothing for a name that may be a piece of something else. */
 export const shown = (name: string): string => (USUAL_NAME.test(name) ? ` "${name}"` : '');
@@ -119,16 +136,18 @@ const knownNames = ({ contexts }: KubeconfigDocument): string => {
 const serverOf = (cluster: Fields, where: string): Result<URL, Problem> => {
   const text = textOf(cluster['server']);
   if (text === '')
-    return problem({
-      message: `${where} has no server; if a step has written the kubeconfig, a secret or variable that it needed was empty`,
-    });
+    return invalid(
+      'kubeconfig-server',
+      `${where} has no server; if a step has written the kubeconfig, a secret or variable that it needed was empty`,
+    );
   if (!URL.canParse(text) || !/^https?:$/.test(new URL(text).protocol)) {
-    return problem({ message: `the server of ${where} is not an http or https URL` });
+    return invalid('kubeconfig-server', `the server of ${where} is not an http or https URL`);
   }
   const server = new URL(text);
   // Credentials over plain http only to this machine, or where the file says that TLS does not matter.
   const isOpen = server.protocol === 'http:' && !isLoopback(server) && cluster['insecure-skip-tls-verify'] !== true;
-  if (isOpen) return problem({ message: `${server.origin} is plain http: credentials would travel unencrypted` });
+  if (isOpen)
+    return invalid('kubeconfig-plain-http', `${server.origin} is plain http: credentials would travel unencrypted`);
   // client-go v0.36.3, tools/clientcmd/client_config.go, `ClientConfig`, drops these two.
   Object.assign(server, { username: '', password: '', search: '', hash: '' });
   return ok(server);

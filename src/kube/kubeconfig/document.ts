@@ -1,6 +1,8 @@
 // Parses and merges kubeconfig documents.
+
 import { isAbsolute, join, sep } from 'node:path';
 import { isMap, parseAllDocuments } from 'yaml';
+import type { RuleId } from '../../findings/catalog/index.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -15,10 +17,13 @@ export interface KubeconfigDocument {
 }
 
 export interface Problem {
+  readonly rule: RuleId;
   readonly message: string;
   /** Absent: what leads on from a cluster that cannot be reached. */
   readonly advice?: string;
 }
+
+export const invalid = (rule: RuleId, message: string): Result<never, Problem> => problem({ rule, message });
 
 export const fields = (value: unknown): Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : {};
@@ -38,16 +43,17 @@ export const readKubeconfigDocument = (
   where: string,
 ): Result<KubeconfigDocument, Problem> => {
   const content = parsed(text);
-  if (!content.ok) return problem({ message: `${where} is not YAML${content.problem}` });
+  if (!content.ok) return invalid('kubeconfig-unreadable', `${where} is not YAML${content.problem}`);
   const { first, hasMore } = content.value;
   if (first !== null && typeof first !== 'object') {
-    return problem({ message: `${where} is not a kubeconfig: there is nothing but a word in it` });
+    return invalid('kubeconfig-wrong-content', `${where} is not a kubeconfig: there is nothing but a word in it`);
   }
   const root = fields(first);
   if (root['kind'] === 'Secret' && root['clusters'] === undefined) {
-    return problem({
-      message: `${where} is a Secret of Kubernetes, and no kubeconfig: write one that has its token, as the quick start does, or take the one out that is in its \`data\``,
-    });
+    return invalid(
+      'kubeconfig-wrong-content',
+      `${where} is a Secret of Kubernetes, and no kubeconfig: write one that has its token, as the quick start does, or take the one out that is in its \`data\``,
+    );
   }
   return ok({
     clusters: entries(root['clusters']).map((entry) => changed(entry, 'cluster', clusterPaths(directory))),

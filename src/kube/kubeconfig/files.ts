@@ -1,9 +1,11 @@
 // Finds and reads the kubeconfig files.
+
 import { existsSync, readFileSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { ok, problem, type Result } from '../../util/units.ts';
+import { ok, type Result } from '../../util/units.ts';
 import {
+  invalid,
   isEmptyDocument,
   type KubeconfigDocument,
   mergedDocuments,
@@ -55,7 +57,7 @@ export const findKubeconfig = (sources: Sources): Found => {
   const inCluster = namesContext ? null : fromServiceAccount(sources);
   if (inCluster !== null) return ok(inCluster);
   return home === null || isEmptyDocument(home.value.document)
-    ? problem({ message: noneIn(sources.environment) })
+    ? invalid('kubeconfig-missing', noneIn(sources.environment))
     : home;
 };
 
@@ -78,13 +80,15 @@ const fromGiven = (given: string, origin: string, sources: Sources): Found => {
   const value = name === undefined ? undefined : sources.environment[name];
   if (name !== undefined && value) return fromGiven(value, `$${name}`, { ...sources, environment: {} });
   if (name !== undefined)
-    return problem({
-      message: `${origin} is the name of a variable, and none of that name is set: write \`\${{ secrets.NAME }}\``,
-    });
+    return invalid(
+      'kubeconfig-missing',
+      `${origin} is the name of a variable, and none of that name is set: write \`\${{ secrets.NAME }}\``,
+    );
   const lines = pathsOnLines(given, sources.environment);
   if (lines !== null) return fromPaths(lines.join(delimiter), origin, sources);
   const text = kubeconfigText(given);
-  if (text.kind === 'damaged') return problem({ message: `${origin} cannot be read: ${text.why}. ${HOW_TO_STORE}` });
+  if (text.kind === 'damaged')
+    return invalid('kubeconfig-unreadable', `${origin} cannot be read: ${text.why}. ${HOW_TO_STORE}`);
   if (text.kind === 'path') return fromPaths(text.path, origin, sources);
   const document = readKubeconfigDocument(text.text, null, origin);
   return document.ok ? named(document.value, origin) : document;
@@ -105,7 +109,7 @@ const named = (document: KubeconfigDocument, origin: string): Found => {
   const why = isEmptyDocument(document)
     ? '. If it is empty, a step before did not write it, or a secret was empty: workflows of forks get none'
     : '';
-  return problem({ message: `${origin} is not a kubeconfig: it names no clusters${why}` });
+  return invalid('kubeconfig-wrong-content', `${origin} is not a kubeconfig: it names no clusters${why}`);
 };
 
 const fromPaths = (given: string, origin: string, sources: Sources): Found => {
@@ -113,7 +117,7 @@ const fromPaths = (given: string, origin: string, sources: Sources): Found => {
   const paths = existsSync(whole) ? [whole] : given.split(delimiter).filter((path) => path.trim() !== '');
   if (paths.every((path) => path === devNull)) {
     const inCluster = fromServiceAccount(sources);
-    return inCluster === null ? problem({ message: NONE }) : ok(inCluster);
+    return inCluster === null ? invalid('kubeconfig-missing', NONE) : ok(inCluster);
   }
   const documents: KubeconfigDocument[] = [];
   for (const [index, path] of paths.entries()) {
@@ -127,21 +131,22 @@ const fromPaths = (given: string, origin: string, sources: Sources): Found => {
   const what = paths.length === 1 ? 'a path' : `${paths.length} paths`;
   const message = `${origin} (${given.length} characters) was taken for ${what}, and no file is there`;
   if (/^(?:\$?\{*\s*secrets\.\w+\s*\}*|[A-Z][A-Z0-9_]*)$/.test(given))
-    return problem({ message: `${message}. If it is the name of a secret, write \`\${{ secrets.NAME }}\`` });
+    return invalid('kubeconfig-missing', `${message}. If it is the name of a secret, write \`\${{ secrets.NAME }}\``);
   if (origin === '$KUBECONFIG' && /^\/[\w./-]+$/.test(given))
-    return problem({
-      message: `${message}. See that the step that logs in has written it, in this job and not inside a container`,
-    });
-  return problem({ message: `${message}. Check the path, or give the content. ${HOW_TO_STORE}` });
+    return invalid(
+      'kubeconfig-missing',
+      `${message}. See that the step that logs in has written it, in this job and not inside a container`,
+    );
+  return invalid('kubeconfig-missing', `${message}. Check the path, or give the content. ${HOW_TO_STORE}`);
 };
 
 /** null: it is not there, which is no mistake in a list. Any other reason is: client-go v0.36.3, loader.go, `Load`. */
 const readFile = (path: string, where: string): Result<KubeconfigDocument, Problem> | null => {
   const bytes = readBytes(path);
   if (bytes === null) return null;
-  if (typeof bytes === 'string') return problem({ message: `${where} cannot be read (${bytes})` });
+  if (typeof bytes === 'string') return invalid('kubeconfig-unreadable', `${where} cannot be read (${bytes})`);
   const text = kubeconfigText(decodedText(bytes) ?? bytes.toString('utf8'));
-  if (text.kind === 'damaged') return problem({ message: `${where} cannot be read: ${text.why}` });
+  if (text.kind === 'damaged') return invalid('kubeconfig-unreadable', `${where} cannot be read: ${text.why}`);
   return readKubeconfigDocument(text.kind === 'path' ? text.path : text.text, dirname(resolve(path)), where);
 };
 

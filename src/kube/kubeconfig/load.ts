@@ -1,8 +1,9 @@
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
+import type { Finding } from '../../findings/finding.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { type ChosenContext, chooseContext, onlyContext } from './context.ts';
 import { credentialsIn } from './credentials.ts';
-import { type Fields, fields, type Problem, textOf } from './document.ts';
+import { type Fields, fields, invalid, type Problem, textOf } from './document.ts';
 import { findKubeconfig, HOME_CONFIG, type Sources } from './files.ts';
 import { impersonation, type OwnCredential, ownCredential, tokenOf } from './user.ts';
 
@@ -24,7 +25,7 @@ export interface LoadedKubeconfig {
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
   /** Why the API server may refuse these credentials, by their kind; null: nothing is known. */
   readonly authHint: string | null;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Finding[];
   /** For redaction. */
   readonly secrets: readonly string[];
 }
@@ -44,15 +45,16 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
     return problem({ ...chosen.problem, advice: [ONE_DOCUMENT, chosen.problem.advice ?? []].flat().join('. ') });
   if (!chosen.ok) return chosen;
   const omitted = leftOut(chosen.value);
-  if (omitted !== null) return problem({ message: omitted });
+  if (omitted !== null) return invalid('kubeconfig-credentials', omitted);
   if (isStillEncoded(tokenOf(chosen.value.user)))
-    return problem({
-      message: `the token of the kubeconfig is still in base64, as its Secret has it: write what \`base64 --decode\` makes of it`,
-    });
+    return invalid(
+      'kubeconfig-credentials',
+      `the token of the kubeconfig is still in base64, as its Secret has it: write what \`base64 --decode\` makes of it`,
+    );
   try {
     return ok({ ...toLoaded(chosen.value, options), origin });
   } catch {
-    return problem({ message: 'the kubeconfig cannot be used: its cluster or user has a wrong form' });
+    return invalid('kubeconfig-wrong-content', 'the kubeconfig cannot be used: its cluster or user has a wrong form');
   }
 };
 

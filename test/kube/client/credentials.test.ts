@@ -38,7 +38,7 @@ const messageOf = (options: Partial<Parameters<typeof connect>[0]>): string => {
     proxyFor: () => null,
     ...options,
   });
-  return result.ok ? 'connected' : result.problem.message;
+  return result.ok ? 'connected' : `${result.problem.rule}: ${result.problem.message}`;
 };
 
 const jwt = (claims: object): string => `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.c2ln`;
@@ -83,7 +83,7 @@ describe('the kubeconfig', () => {
     writeFileSync(join(home, '.kube', 'config'), kubeconfigFor('https://home.example'));
     writeFileSync(join(home, 'other'), kubeconfigFor('https://other.example'));
 
-    expect(before).toContain('no kubeconfig');
+    expect(before).toContain('kubeconfig-missing');
     expect(connected({ environment }).server).toBe('https://home.example');
     expect(connected({ environment: { ...environment, KUBECONFIG: join(home, 'other') } }).server).toBe(
       'https://other.example',
@@ -100,13 +100,13 @@ describe('the kubeconfig', () => {
     [
       'an unknown context names the known ones',
       { kubeconfig: kubeconfigFor('https://a.example'), context: 'x' },
-      'it has: main, other',
+      'main, other',
     ],
-    ['a path that is not there', { kubeconfig: 'no/such/file' }, 'was taken for a path, and no file is there'],
-    ['something that is no kubeconfig', { kubeconfig: 'a: 1\nb: 2\n' }, 'names no clusters'],
-    ['something that is no YAML', { kubeconfig: '{ token: "s3cr3t"\n: [' }, 'is not YAML'],
-    ['a server that is no URL', { kubeconfig: kubeconfigFor('k8s') }, 'not an http or https URL'],
-    ['plain http to another machine', { kubeconfig: kubeconfigFor('http://k8s.example') }, 'unencrypted'],
+    ['a path that is not there', { kubeconfig: 'no/such/file' }, 'kubeconfig-missing'],
+    ['something that is no kubeconfig', { kubeconfig: 'a: 1\nb: 2\n' }, 'kubeconfig-wrong-content'],
+    ['something that is no YAML', { kubeconfig: '{ token: "s3cr3t"\n: [' }, 'kubeconfig-unreadable'],
+    ['a server that is no URL', { kubeconfig: kubeconfigFor('k8s') }, 'kubeconfig-server'],
+    ['plain http to another machine', { kubeconfig: kubeconfigFor('http://k8s.example') }, 'kubeconfig-plain-http'],
   ])('is refused with words: %s', (_name, options, words) => {
     const message = messageOf(options);
 
@@ -207,7 +207,8 @@ describe('credentials', () => {
 
     expect(await cluster.read(REF, signal)).toMatchObject({
       kind: 'unreachable',
-      message: expect.stringContaining('no-such-plugin-anywhere cannot be started'),
+      local: 'credential-plugin',
+      message: expect.stringContaining('no-such-plugin-anywhere'),
     });
   });
 

@@ -29,7 +29,7 @@ const loaded = (options: Partial<KubeconfigOptions>): LoadedKubeconfig => {
 };
 const refusal = (options: Partial<KubeconfigOptions>): string => {
   const result = load(options);
-  return result.ok ? `connected to ${result.value.server}` : result.problem.message;
+  return result.ok ? `connected to ${result.value.server}` : `${result.problem.rule}: ${result.problem.message}`;
 };
 
 const HEAD = 'apiVersion: v1\nkind: Config\n';
@@ -192,31 +192,31 @@ describe('where a kubeconfig comes from', () => {
 
     expect(loaded({ serviceAccount, environment: { ...pod, HOME } }).namespace).toBe('runners');
     expect(loaded({ serviceAccount, environment: { ...pod, HOME }, context: 'main' }).namespace).toBe('home');
-    expect(refusal({ environment: { HOME } })).toContain('set the input context to one of: main');
+    expect(refusal({ environment: { HOME } })).toMatch(/^kubeconfig-no-context: .*: main$/);
   });
 
-  test.each<[string, Readonly<Record<string, string>>, string]>([
-    ['is missing', {}, 'no file is there'],
-    ['is empty', { file: '' }, 'names no clusters. If it is empty, a step before did not write it'],
-    ['is broken', { file: `${HEAD}clusters: [` }, 'the file of $KUBECONFIG is not YAML (line 3)'],
+  test.each<[string, Readonly<Record<string, string>>, RegExp]>([
+    ['is missing', {}, /^kubeconfig-missing: /],
+    ['is empty', { file: '' }, /^kubeconfig-wrong-content: .*empty/],
+    ['is broken', { file: `${HEAD}clusters: [` }, /^kubeconfig-unreadable: .*\$KUBECONFIG.*line 3/],
   ])('a file of $KUBECONFIG that %s never makes a release go to the own cluster of the pod', (_name, files, words) => {
     const serviceAccount = folderWith(mounted);
     const environment = { ...pod, KUBECONFIG: join(folderWith(files), 'file') };
 
-    expect(refusal({ serviceAccount, environment })).toContain(words);
+    expect(refusal({ serviceAccount, environment })).toMatch(words);
   });
 
   test('KUBECONFIG=/dev/null asks for the own cluster of the pod', () => {
     const environment = { ...pod, HOME: folderWith(home), KUBECONFIG: devNull };
 
     expect(loaded({ serviceAccount: folderWith(mounted), environment }).server).toBe('https://10.0.0.1');
-    expect(refusal({ environment: { KUBECONFIG: devNull } })).toContain('no kubeconfig');
+    expect(refusal({ environment: { KUBECONFIG: devNull } })).toContain('kubeconfig-missing');
   });
 
   test('a file that is there and cannot be read is told, and not passed over', () => {
     const HOME = folderWith({ '.kube/config/file': '' });
 
-    expect(refusal({ environment: { HOME } })).toBe('~/.kube/config cannot be read (EISDIR)');
+    expect(refusal({ environment: { HOME } })).toMatch(/^kubeconfig-unreadable: ~\/\.kube\/config.*EISDIR/);
   });
 
   test.each(['~/.kube/config', '$HOME/.kube/config', `\${HOME}/.kube/config`])(
@@ -265,22 +265,20 @@ test('the only context is meant where none is current', () => {
 });
 
 test('a kubeconfig without a context is told to be one, for there is none to choose', () => {
-  expect(refusal({ kubeconfig: HEAD + cluster('c', 'a') })).toContain(
-    'the kubeconfig has no context: it may have been cut off',
-  );
+  expect(refusal({ kubeconfig: HEAD + cluster('c', 'a') })).toContain('base64 -w0');
 });
 
 test('the Secret of a service account is told to be no kubeconfig, without a word of it', () => {
   const secret = 'apiVersion: v1\nkind: Secret\ndata:\n  token: c2VjcmV0LXNlY3JldA==\n';
 
-  expect(refusal({ kubeconfig: secret })).toContain('is a Secret of Kubernetes, and no kubeconfig');
+  expect(refusal({ kubeconfig: secret })).toMatch(/^kubeconfig-wrong-content: .*Secret/);
   expect(refusal({ kubeconfig: secret })).not.toContain('c2VjcmV0');
 });
 
 test.each(['contexts:\n- name: prod\n', 'contexts:\n- name: prod\n  cont'])(
   'a kubeconfig that ends within its contexts is told to be cut off, and none is offered: %j',
   (end) => {
-    expect(refusal({ kubeconfig: HEAD + cluster('c', 'a') + end })).toContain('it may have been cut off');
+    expect(refusal({ kubeconfig: HEAD + cluster('c', 'a') + end })).toContain('cut off');
   },
 );
 
@@ -288,7 +286,7 @@ test('a token that is still in base64 is told so, and not shown', () => {
   const token = Buffer.from('eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJkZXBsb3kifQ.c2lnbmF0dXJl').toString('base64');
   const message = refusal({ kubeconfig: whole('a').replace('a-token', token) });
 
-  expect(message).toContain('still in base64');
+  expect(message).toMatch(/^kubeconfig-credentials: .*base64 --decode/);
   expect(message).not.toContain(token);
 });
 
@@ -313,6 +311,6 @@ test('a kubeconfig that was printed without its credentials says how to print th
 test('names are listed where the kubeconfig is sound, and only there', () => {
   const odd = `${HEAD}${cluster('c', 'a')}contexts:\n- name: 7aKsecretsecretsecret\n`;
 
-  expect(refusal({ kubeconfig: whole('a'), context: 'x' })).toContain('context "x"; it has: main');
+  expect(refusal({ kubeconfig: whole('a'), context: 'x' })).toMatch(/^kubeconfig-unknown-context: .*"x".*main/);
   expect(refusal({ kubeconfig: odd })).not.toContain('7aKsecret');
 });
