@@ -7,9 +7,9 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.cache/compiled');
 
 /** Whole releases. */
-const ACCEPTANCE = 'test/{acceptance,explore,situations}/**/*.test.ts';
-/** All of them, which are more with every fault that somebody meets: `npm run situations`. `npm test` plays some. */
-const SITUATIONS = 'test/situations/part-*.test.ts';
+const ACCEPTANCE = 'test/{acceptance,explore,scenarios}/**/*.test.ts';
+/** All of them, which are more with every fault that somebody meets: `npm run scenarios`. `npm test` plays some. */
+const SCENARIOS = 'test/scenarios/part-*.test.ts';
 /** They need a real process: its post step, its signals, its proxy, code that is loaded late. The others have the same text and a clock that jumps. */
 const PROCESSES = ['test/acceptance/{good-release,migrate,proxy}.test.ts', 'test/acceptance/cancel.posix.test.ts'];
 /** The sandbox itself: its world runs on the same clock. Its runner is there for real processes. */
@@ -79,14 +79,14 @@ export default defineConfig({
           ...IN_VIRTUAL_TIME,
           name: 'acceptance',
           include: [ACCEPTANCE, SANDBOX],
-          exclude: [SITUATIONS, ...PROCESSES, ...NOT_HERE],
+          exclude: [SCENARIOS, ...PROCESSES, ...NOT_HERE],
         },
       },
       {
         test: {
           ...IN_VIRTUAL_TIME,
-          name: 'situations',
-          include: [SITUATIONS],
+          name: 'scenarios',
+          include: [SCENARIOS],
           // None of them waits.
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 1 },

@@ -1,0 +1,51 @@
+scenario: an action as Argo Rollouts wrote it, with capitals and its idle Service at weight 0
+source: https://github.com/aws/eks-charts/issues/702
+with:
+  image: registry.example/web:2
+  deployment: web
+  service: web-stable
+  route: alb/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web-stable
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web-canary
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: web
+  annotations:
+    alb.ingress.kubernetes.io/target-type: 'ip'
+    alb.ingress.kubernetes.io/actions.web: '{"Type":"forward","ForwardConfig":{"TargetGroups":[{"ServiceName":"web-canary","ServicePort":"80","Weight":0},{"ServiceName":"web-stable","ServicePort":"80","Weight":100}]}}'
+spec:
+  ingressClassName: alb
+  rules:
+    - host: web.example
+      http:
+        paths:
+          - { path: "/", pathType: Prefix, backend: { service: { name: web, port: { name: use-annotation } } } }

@@ -1,0 +1,52 @@
+scenario: a Deployment that a Rollout of Argo has scaled to zero names the Rollout
+source: https://github.com/argoproj/argo-rollouts/issues/2748
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  engine: none
+ends: rejected stable-not-healthy
+shows: ['Rollout web']
+hides: ['nobody uses it now']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 0
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }
+---
+apiVersion: argoproj.io/v1alpha1
+kind: Rollout
+metadata: { name: web }
+spec:
+  replicas: 2
+  workloadRef: { apiVersion: apps/v1, kind: Deployment, name: web, scaleDown: onsuccess }
+  strategy: { canary: { steps: [{ setWeight: 20 }, { pause: {} }] } }
+---
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata:
+  name: web-6bd58f4c7
+  labels: { app: web, rollouts-pod-template-hash: 6bd58f4c7 }
+  ownerReferences: [{ apiVersion: argoproj.io/v1alpha1, kind: Rollout, name: web, uid: 0b0d4f0e-3c2f-4f55-9d0c-7f6f0a3a0f11, controller: true }]
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web, rollouts-pod-template-hash: 6bd58f4c7 } }
+  template:
+    metadata: { labels: { app: web, rollouts-pod-template-hash: 6bd58f4c7 } }
+    spec: { containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }] }

@@ -1,0 +1,31 @@
+scenario: a list of tags whose second is a variable of the shell is refused with the expression for it
+source: https://github.com/RafikFarhad/push-to-gcr-github-action/issues/29
+with:
+  image: ghcr.io/acme/web:main, $GITHUB_SHA
+  deployment: web
+users: httproute/web
+ends: rejected invalid-config
+shows:
+  - github.sha
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

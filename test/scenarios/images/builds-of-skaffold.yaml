@@ -1,0 +1,40 @@
+scenario: what skaffold build prints is refused with how to take the image out of it
+source: https://github.com/GoogleContainerTools/skaffold/issues/1153
+with:
+  image: '{"builds":[{"imageName":"web","tag":"ghcr.io/acme/web:2"}]}'
+  deployment: web
+  metrics: |
+    - preset: auto
+users: httproute/web
+ends: rejected invalid-config
+shows: ["JSON"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]

@@ -1,0 +1,35 @@
+scenario: the old repository before the equals sign, as kustomize edit takes it, is told that a container stands there
+source: https://github.com/redhat-data-and-ai/template-ui/pull/157
+with:
+  image: "ghcr.io/acme/web=ghcr.io/acme/web:2"
+  deployment: web
+  metrics: |
+    - preset: auto
+users: httproute/web
+ends: rejected invalid-config
+shows: ["container"]
+hides: ["of a branch"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,50 @@
+scenario: a Deployment whose chart has left a pull secret without a name gets a new image
+source: https://github.com/okgolove/helm-charts/pull/17
+with:
+  image: registry.example/web:2
+  deployment: shop-web
+  namespace: shop
+  metrics: |
+    - preset: auto
+users: httproute/shop-web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: shop-web
+  labels: {app.kubernetes.io/managed-by: Helm}
+  annotations: {meta.helm.sh/release-name: shop, meta.helm.sh/release-namespace: shop}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app.kubernetes.io/name: web, app.kubernetes.io/instance: shop}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: web, app.kubernetes.io/instance: shop}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {name: http, containerPort: 8080}
+      imagePullSecrets:
+      - {}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: shop-web}
+spec:
+  selector: {app.kubernetes.io/name: web, app.kubernetes.io/instance: shop}
+  ports:
+  - {name: http, port: 80, targetPort: http}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: shop-web}
+spec:
+  parentRefs:
+  - {name: web}
+  rules:
+  - backendRefs:
+    - {name: shop-web, port: 80}

@@ -1,0 +1,29 @@
+scenario: an image that was copied from a log has the stars of a secret, and is told so
+source: https://github.com/kodermax/kubectl-aws-eks/issues/33
+with:
+  image: "***.dkr.ecr.***.amazonaws.com/web:2"
+  deployment: web
+ends: rejected invalid-config
+shows: ['***', 'a log shows']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

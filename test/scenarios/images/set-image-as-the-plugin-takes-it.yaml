@@ -1,0 +1,33 @@
+scenario: the words of set image, with a pause for a person after the first weight, end the job there
+source: https://github.com/argoproj/argo-rollouts/pull/535
+with:
+  image: rollouts-demo=argoproj/rollouts-demo:yellow
+  deployment: rollouts-demo
+  route: replicas
+  weights: 20, 40, 60, 80
+  until: 20
+  metrics: |
+    - preset: auto
+users: service/rollouts-demo
+ends: paused paused
+shows: ["resume"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: rollouts-demo }
+spec:
+  replicas: 5
+  revisionHistoryLimit: 2
+  selector: { matchLabels: { app: rollouts-demo } }
+  template:
+    metadata: { labels: { app: rollouts-demo } }
+    spec:
+      containers:
+        - name: rollouts-demo
+          image: "argoproj/rollouts-demo:blue"
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: rollouts-demo }
+spec: { selector: { app: rollouts-demo }, ports: [{ name: http, port: 80, targetPort: 8080 }] }

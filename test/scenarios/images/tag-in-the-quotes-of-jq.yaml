@@ -1,0 +1,32 @@
+scenario: a tag that jq has left in quotes is refused, and shown with them
+source: https://github.com/Sage-Bionetworks/Genie/pull/584
+with:
+  image: ghcr.io/acme/web:"v16.4.0"
+  deployment: web
+users: httproute/web
+ends: rejected invalid-config
+shows:
+  - web:"v16.4.0"
+  - is not an image
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

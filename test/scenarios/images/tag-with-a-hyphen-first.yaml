@@ -1,0 +1,29 @@
+scenario: a tag that begins with a hyphen has lost what stood before it
+source: https://github.com/Bitsea/Occtet-Curator/issues/64
+with:
+  image: ghcr.io/acme/web:-02e9f5e
+  deployment: web
+ends: rejected invalid-config
+shows: ['-02e9f5e', 'empty']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,14 @@
+scenario: a variable for the token, which no shell has filled in, is named as the cause
+source: a kubeconfig written by cat <<'EOF'
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  kubeconfig: |
+    apiVersion: v1
+    kind: Config
+    clusters: [{ name: prod, cluster: { server: "{{server}}" } }]
+    users: [{ name: ci, user: { token: "${KUBE_TOKEN}" } }]
+    contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
+    current-context: prod
+ends: rejected cluster-unreachable
+shows: [variable]

@@ -1,0 +1,48 @@
+scenario: blue-green with nothing but a Service is told what it lacks, and no way that is refused next
+source: https://github.com/Azure/k8s-deploy/pull/283
+with:
+  manifest: nginx.yaml
+  image: nginx:1.27
+  strategy: blue-green
+files:
+  nginx.yaml: |
+    apiVersion: v1
+    kind: Service
+    metadata: { name: nginx-service }
+    spec: { selector: { app: nginx }, ports: [{ protocol: TCP, port: 80, targetPort: 80 }] }
+    ---
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: nginx-deployment }
+    spec:
+      replicas: 1
+      selector: { matchLabels: { app: nginx } }
+      template:
+        metadata: { labels: { app: nginx } }
+        spec:
+          containers:
+            - name: nginx
+              image: "nginx"
+              ports: [{ containerPort: 80 }]
+users: service/nginx-service
+ends: rejected route-not-found
+shows: ["blue-green"]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: nginx-service }
+spec: { selector: { app: nginx }, ports: [{ protocol: TCP, port: 80, targetPort: 80 }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: nginx-deployment }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: nginx } }
+  template:
+    metadata: { labels: { app: nginx } }
+    spec:
+      containers:
+        - name: nginx
+          image: "nginx"
+          ports: [{ containerPort: 80 }]

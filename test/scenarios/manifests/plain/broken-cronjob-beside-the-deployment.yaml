@@ -1,0 +1,62 @@
+scenario: a CronJob without an image does not hold up the Deployment beside it, and is named as not released
+source: https://github.com/Azure/k8s-deploy/issues/227
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - preset: auto
+  manifest: web.yaml
+files:
+  web.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          containers:
+            - name: web
+              image: ghcr.io/acme/web
+              ports: [{ name: http, containerPort: 8080 }]
+    ---
+    apiVersion: batch/v1
+    kind: CronJob
+    metadata: { name: tidy }
+    spec:
+      schedule: "0 3 * * *"
+      jobTemplate:
+        spec:
+          template:
+            spec:
+              restartPolicy: Never
+              containers: [{ name: tidy-up }, { name: tidy, image: ghcr.io/acme/web }]
+users: httproute/web
+ends: promoted completed
+shows: ["CronJob"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

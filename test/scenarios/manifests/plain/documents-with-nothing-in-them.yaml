@@ -1,0 +1,60 @@
+scenario: doubled dashes and documents of nothing but a comment do not disturb a bad version being found
+source: https://github.com/castai/egressd/pull/110
+with:
+  deployment: web
+  metrics: |
+    - preset: auto
+  manifest: web.yaml
+files:
+  web.yaml: |
+    ---
+    # Source: web/templates/ingress.yaml
+    ---
+    ---
+    apiVersion: v1
+    kind: Service
+    metadata: { name: web }
+    spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+    ---
+
+    ---
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          containers:
+            - name: web
+              image: ghcr.io/acme/web:2-bad50
+              ports: [{ name: http, containerPort: 8080 }]
+    ---
+users: httproute/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,23 @@
+scenario: a first release into a namespace that does not exist is told to create it
+source: https://github.com/qazz92/kubectl/issues/1
+with:
+  manifest: deployment.yaml
+  namespace: review-17
+  route: replicas
+files:
+  deployment.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          containers:
+            - name: web
+              image: "ghcr.io/acme/web:2"
+              ports: [{ name: http, containerPort: 8080 }]
+ends: rejected deployment-not-found
+shows: ["create namespace review-17"]

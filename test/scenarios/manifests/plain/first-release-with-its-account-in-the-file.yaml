@@ -1,0 +1,27 @@
+scenario: a first release whose ServiceAccount stands in the file is told to apply it
+source: helm create, default values
+with:
+  manifest: web.yaml
+files:
+  web.yaml: |
+    apiVersion: v1
+    kind: ServiceAccount
+    metadata: { name: web }
+    ---
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          serviceAccountName: web
+          containers:
+            - name: web
+              image: registry.example/web:1
+              ports: [{ name: http, containerPort: 8080 }]
+ends: rejected refused-by-cluster
+shows: [web.yaml has it on line 1]
+hides: [Change what the API server names, nothing but the canary]

@@ -1,0 +1,43 @@
+scenario: the first run of a starter workflow makes the Deployment behind a load balancer that has no pods yet
+source: actions/starter-workflows, deployments/ibm.yml
+with:
+  deployment: web
+  namespace: shop
+  manifest: k8s/app.yaml
+  route: replicas
+  prometheus: '{{store}}'
+  metrics: |
+    - preset: auto
+ends: promoted completed
+files:
+  k8s/app.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata:
+      name: web
+      creationTimestamp: null
+    spec:
+      replicas: 1
+      strategy: {}
+      selector:
+        matchLabels:
+          app: web
+      template:
+        metadata:
+          labels:
+            app: web
+        spec:
+          containers:
+          - name: web
+            image: registry.example/web:2
+            resources: {}
+    status: {}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: 80-8080, port: 80, targetPort: 8080}
+  type: LoadBalancer

@@ -1,0 +1,52 @@
+scenario: an init container without an image is refused by its name
+source: https://github.com/databus23/helm-diff/pull/417
+with:
+  deployment: web
+  metrics: |
+    - preset: auto
+  manifest: web.yaml
+files:
+  web.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          containers:
+            - name: web
+              image: ghcr.io/acme/web:2
+              ports: [{ name: http, containerPort: 8080 }]
+          initContainers:
+            - name: prepare
+              command: [sh, -c, "true"]
+users: httproute/web
+ends: rejected invalid-config
+shows: ["image", "prepare"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

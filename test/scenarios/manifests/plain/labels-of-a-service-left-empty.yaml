@@ -1,0 +1,53 @@
+scenario: a manifest whose Service has a key for labels and none below it is released without a word about it
+source: https://github.com/nginx/kubernetes-ingress/issues/885
+with:
+  manifest: ngtest.yaml
+  route: replicas
+files:
+  ngtest.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: ngtest }
+    spec:
+      replicas: 1
+      selector: { matchLabels: { app: ngtest } }
+      template:
+        metadata: { labels: { app: ngtest } }
+        spec:
+          imagePullSecrets: [{ name: registry }]
+          containers:
+            - name: ngtest
+              image: "nginx:1.27"
+              ports: [{ containerPort: 80 }]
+    ---
+    apiVersion: v1
+    kind: Service
+    metadata: { name: ngtest, labels: null }
+    spec: { selector: { app: ngtest }, ports: [{ name: http, port: 80, targetPort: 80, protocol: TCP }] }
+users: service/ngtest
+ends: promoted completed
+hides: ["differ"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: ngtest }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: ngtest } }
+  template:
+    metadata: { labels: { app: ngtest } }
+    spec:
+      imagePullSecrets: [{ name: registry }]
+      containers:
+        - name: ngtest
+          image: "nginx:latest"
+          ports: [{ containerPort: 80 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: ngtest, labels: null }
+spec: { selector: { app: ngtest }, ports: [{ name: http, port: 80, targetPort: 80, protocol: TCP }] }
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: registry }

@@ -1,0 +1,54 @@
+scenario: the address of a manifest is refused, because a file is needed
+source: https://github.com/Azure/k8s-deploy/pull/251
+with:
+  image: registry.example/web:2
+  deployment: web
+  namespace: shop
+  metrics: |
+    - preset: auto
+  manifest: https://files.example/shop/web.yaml
+users: ingress/web
+ends: rejected invalid-config
+shows:
+- manifest
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {port: 80, targetPort: 8080}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: web}
+spec:
+  ingressClassName: nginx
+  rules:
+  - host: shop.example
+    http:
+      paths:
+      - path: /
+        pathType: Prefix
+        backend:
+          service:
+            name: web
+            port: {number: 80}

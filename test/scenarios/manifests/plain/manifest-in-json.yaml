@@ -1,0 +1,54 @@
+scenario: what kubectl get -o json prints is a manifest
+source: kubectl get deployment web -o json > web.json
+with:
+  image: ghcr.io/acme/web:2
+  manifest: web.json
+  deployment: web
+files:
+  web.json: |
+    {
+        "apiVersion": "apps/v1",
+        "kind": "Deployment",
+        "metadata": {
+            "annotations": { "deployment.kubernetes.io/revision": "3" },
+            "creationTimestamp": "2026-01-05T10:00:00Z",
+            "generation": 3,
+            "name": "web",
+            "namespace": "shop",
+            "resourceVersion": "811",
+            "uid": "5b0c8f0e-0a52-4a0e-9a3c-0a7f1d9d7d11"
+        },
+        "spec": {
+            "replicas": 2,
+            "selector": { "matchLabels": { "app": "web" } },
+            "template": {
+                "metadata": { "creationTimestamp": null, "labels": { "app": "web" } },
+                "spec": { "containers": [{ "name": "web", "image": "ghcr.io/acme/web:1", "ports": [{ "name": "http", "containerPort": 8080 }], "env": [{ "name": "LOG", "value": "info" }] }] }
+            }
+        },
+        "status": { "readyReplicas": 2 }
+    }
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

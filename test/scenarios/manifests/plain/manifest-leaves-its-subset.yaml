@@ -1,0 +1,83 @@
+scenario: a manifest that raises the version label by which the subset selects is refused with the DestinationRule
+source: https://memo.mx/posts/istio-virtualservices-production
+with:
+  image: registry.example/web:2
+  deployment: web
+  route: virtualservice/web
+  manifest: k8s/web.yaml
+ends: rejected policy-mismatch
+files:
+  k8s/web.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web}
+    spec:
+      replicas: 2
+      selector:
+        matchLabels: {app: web}
+      template:
+        metadata:
+          labels: {app: web, version: v2}
+        spec:
+          containers:
+          - name: web
+            image: registry.example/web:2
+            ports:
+            - {containerPort: 8080}
+shows:
+- DestinationRule
+- v1
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web, version: v1}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: http, port: 80, targetPort: 8080}
+---
+apiVersion: networking.istio.io/v1beta1
+kind: VirtualService
+metadata: {name: web}
+spec:
+  hosts: [shop.example]
+  gateways: [istio-system/public]
+  http:
+  - timeout: 3s
+    retries: {attempts: 2, perTryTimeout: 1s, retryOn: '5xx,reset'}
+    route:
+    - destination: {host: web.shop.svc.cluster.local, subset: v1}
+      weight: 100
+    - destination: {host: web.shop.svc.cluster.local, subset: v2}
+      weight: 0
+---
+apiVersion: networking.istio.io/v1beta1
+kind: DestinationRule
+metadata: {name: web}
+spec:
+  host: web.shop.svc.cluster.local
+  subsets:
+  - name: v1
+    labels: {version: v1}
+  - name: v2
+    labels: {version: v2}
+  trafficPolicy:
+    tls: {mode: ISTIO_MUTUAL}
+    outlierDetection: {consecutive5xxErrors: 5, interval: 5s}

@@ -1,0 +1,57 @@
+scenario: a manifest that ends in yml where yaml was typed is refused with the file that there is
+source: https://github.com/Azure/k8s-deploy/issues/307
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - preset: auto
+  manifest: k8s/web.yaml
+files:
+  k8s/web.yml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata:
+          labels: { app: web }
+        spec:
+          containers:
+            - name: web
+              image: ghcr.io/acme/web:1
+              ports: [{ name: http, containerPort: 8080 }]
+users: httproute/web
+ends: rejected invalid-config
+shows: ["k8s/web.yml"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]

@@ -1,0 +1,57 @@
+scenario: a manifest with a ConfigMap in a projected volume that was not applied before
+source: https://github.com/fluxcd/flagger/issues/432
+with:
+  manifest: k8s/web.yaml
+  image: ghcr.io/acme/web:2
+  deployment: web
+files:
+  k8s/web.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          containers:
+            - name: web
+              image: ghcr.io/acme/web:1
+              ports: [{ name: http, containerPort: 8080 }]
+              volumeMounts: [{ name: config, mountPath: /etc/web }]
+          volumes:
+            - name: config
+              projected: { sources: [{ configMap: { name: web-config-h5d8t } }, { downwardAPI: { items: [{ path: labels, fieldRef: { fieldPath: metadata.labels } }] } }] }
+users: httproute/web
+ends: rejected invalid-config
+shows: ['web-config-h5d8t', 'web-config-7k2m9']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: web-config-7k2m9 }
+data: { app.yaml: "log: info" }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]

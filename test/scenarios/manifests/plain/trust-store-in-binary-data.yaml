@@ -1,0 +1,62 @@
+scenario: a manifest that mounts a key of binaryData is released
+source: https://github.com/fluxcd/flagger/issues/572
+with:
+  deployment: web
+  manifest: web.yaml
+files:
+  web.yaml: |
+    apiVersion: v1
+    kind: ConfigMap
+    metadata: { name: trust }
+    binaryData: { store.jks: /u3+7QAAAAI= }
+    ---
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          volumes:
+            - name: trust
+              configMap: { name: trust, items: [{ key: store.jks, path: cacerts }] }
+          containers:
+            - name: web
+              image: ghcr.io/acme/web:2
+              ports: [{ name: http, containerPort: 8080 }]
+              volumeMounts: [{ name: trust, mountPath: /trust }]
+users: httproute/web
+ends: promoted completed
+hides:
+  - differ
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: trust }
+binaryData: { store.jks: /u3+7QAAAAI= }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

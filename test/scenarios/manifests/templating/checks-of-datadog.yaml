@@ -1,0 +1,57 @@
+scenario: a manifest with the variables of the agent of Datadog in an annotation is released without a word about them
+source: https://github.com/open-telemetry/opentelemetry-operator/issues/426
+with:
+  deployment: web
+  manifest: web.yaml
+files:
+  web.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata:
+          labels: { app: web }
+          annotations:
+            ad.datadoghq.com/web.checks: |
+              {"openmetrics":{"instances":[{"openmetrics_endpoint":"http://%%host%%:8080/metrics","metrics":[".*"]}]}}
+        spec:
+          containers:
+            - name: web
+              image: ghcr.io/acme/web:2
+              ports: [{ name: http, containerPort: 8080 }]
+users: httproute/web
+ends: promoted completed
+hides: [placeholder]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]

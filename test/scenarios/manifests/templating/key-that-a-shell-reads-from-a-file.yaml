@@ -1,0 +1,57 @@
+scenario: a command of the shell in parentheses is no variable of Kubernetes
+source: https://github.com/jicowan/secret-sidecar/pull/2
+with:
+  manifest: k8s/web.yaml
+  deployment: web
+  metrics: |
+    - preset: auto
+files:
+  k8s/web.yaml: |
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 2
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          containers:
+            - name: web
+              image: ghcr.io/acme/web:2
+              ports: [{ name: http, containerPort: 8080 }]
+              command: [sh, -c, 'export KEY=$(cat /run/keys/API_KEY) && exec serve']
+              volumeMounts: [{ name: keys, mountPath: /run/keys }]
+          initContainers:
+            - name: fetch
+              image: registry.example/fetch:3
+              env: [{ name: MOUNT_NAME, value: API_KEY }]
+              volumeMounts: [{ name: keys, mountPath: /run/keys }]
+          volumes: [{ name: keys, emptyDir: { medium: Memory } }]
+users: httproute/web
+ends: promoted completed
+hides: ["$(cat"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,37 @@
+scenario: a good version is promoted by its apdex score
+source: https://prometheus.io/docs/practices/histograms/#apdex-score
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: apdex
+      query: |
+        (
+          sum(rate(http_request_duration_seconds_bucket{pod=~"{{pods}}", le="0.25"}[1m]))
+        +
+          sum(rate(http_request_duration_seconds_bucket{pod=~"{{pods}}", le="1"}[1m]))
+        ) / 2 / sum(rate(http_request_duration_seconds_count{pod=~"{{pods}}"}[1m]))
+      min: 0.9
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

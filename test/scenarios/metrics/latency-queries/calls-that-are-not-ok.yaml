@@ -1,0 +1,58 @@
+scenario: a bad version is found by a share of the calls whose code of gRPC is not OK
+source: https://github.com/GoogleCloudPlatform/opentelemetry-operations-go/issues/528
+with:
+  image: ghcr.io/acme/web:2-bad50
+  deployment: web
+  metrics: |
+    - name: errors
+      query: |
+        sum(rate(rpc_server_duration_count{pod=~"{{pods}}", rpc_grpc_code!='OK'}[5m]))
+        / sum(rate(rpc_server_duration_count{pod=~"{{pods}}"}[5m]))
+      max: .05
+  interval: 30s
+users: httproute/web
+relabel:
+  - source_labels:
+      - __name__
+    regex: http_requests_total
+    action: drop
+  - source_labels:
+      - __name__
+    regex: http_request_duration_seconds_(.*)
+    target_label: __name__
+    replacement: rpc_server_duration_$1
+  - source_labels:
+      - code
+    regex: 2..
+    target_label: rpc_grpc_code
+    replacement: OK
+  - source_labels:
+      - code
+    regex: 5..
+    target_label: rpc_grpc_code
+    replacement: INTERNAL
+  - regex: code|status
+    action: labeldrop
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

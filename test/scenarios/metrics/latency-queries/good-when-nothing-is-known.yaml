@@ -1,0 +1,73 @@
+scenario: queries that fall back on a good number still send a bad version back
+source: Mahmoud123759/gitops-apps, k8s/analysis-template.yaml
+with:
+  image: ghcr.io/acme/web:2-bad50
+  deployment: web
+  interval: 150s
+  metrics: |
+    - name: success
+      query: |
+        (
+          sum(rate(front_requests_total{pod=~"{{pods}}", status_code!~"5.."}[2m]))
+          /
+          sum(rate(front_requests_total{pod=~"{{pods}}"}[2m]))
+        ) or vector(1)
+      min: 0.95
+      every: 30s
+      failure-limit: 3
+    - name: p95
+      query: |
+        histogram_quantile(0.95,
+          sum(rate(front_request_duration_seconds_bucket{pod=~"{{pods}}"}[2m])) by (le)
+        ) or vector(0)
+      max: 0.5
+      every: 30s
+      failure-limit: 3
+users: httproute/web
+rps: 10
+relabel:
+- source_labels: [__name__]
+  regex: http_request(.*)
+  target_label: __name__
+  replacement: front_request$1
+- source_labels: [status]
+  target_label: status_code
+- {regex: status|code, action: labeldrop}
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers:
+      - name: web
+        image: ghcr.io/acme/web:1
+        ports:
+        - {name: http, containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+  labels: {app: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {port: 80, targetPort: http}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: web}
+spec:
+  parentRefs:
+  - {name: web}
+  rules:
+  - backendRefs:
+    - {name: web, port: 80}

@@ -1,0 +1,36 @@
+scenario: a good version is promoted by its mean latency in milliseconds
+source: https://github.com/fluxcd/flagger/issues/1685
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: latency
+      query: |
+        (sum(rate(http_request_duration_seconds_sum{pod=~"{{pods}}"}[1m]))
+        /
+        sum(rate(http_request_duration_seconds_count{pod=~"{{pods}}"}[1m]))) * 1000
+      max: 500
+      unit: ms
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

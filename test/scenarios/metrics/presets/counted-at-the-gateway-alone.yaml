@@ -1,0 +1,79 @@
+scenario: a bad version without a sidecar is found by what the gateway of Istio counts
+source: https://github.com/fluxcd/flagger/issues/1825
+with:
+  image: ghcr.io/acme/web:2-bad50
+  deployment: web
+  metrics: |
+    - preset: istio
+relabel:
+  - source_labels:
+      - __name__
+    regex: http_request_duration.*
+    action: drop
+  - source_labels:
+      - __name__
+    regex: http_requests_total
+    target_label: __name__
+    replacement: istio_requests_total
+  - source_labels:
+      - code
+    target_label: response_code
+  - source_labels:
+      - app
+    target_label: destination_service_name
+  - source_labels:
+      - app
+    target_label: destination_workload
+  - source_labels:
+      - app
+    regex: (.*)
+    target_label: destination_service
+    replacement: $1.shop.svc.cluster.local
+  - source_labels:
+      - namespace
+    target_label: destination_service_namespace
+  - source_labels:
+      - namespace
+    target_label: destination_workload_namespace
+  - source_labels:
+      - pod
+    regex: .*-(.*)
+    target_label: instance
+    replacement: gateway-$1
+  - target_label: reporter
+    replacement: source
+  - target_label: request_protocol
+    replacement: http
+  - target_label: namespace
+    replacement: istio-system
+  - regex: code|status|app|pod|kubernetes_.*|version
+    action: labeldrop
+users: virtualservice/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web, sidecar.istio.io/inject: "false" } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web }
+spec:
+  hosts: [shop.example]
+  gateways: [istio-system/public]
+  http: [{ route: [{ destination: { host: web } }] }]

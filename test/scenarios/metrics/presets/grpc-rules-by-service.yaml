@@ -1,0 +1,70 @@
+scenario: a bad version goes back on a GRPCRoute that tells two apps by the name of the gRPC service
+source: https://github.com/kubernetes-sigs/gateway-api/issues/3229
+with:
+  image: ghcr.io/acme/web:2-bad50
+  deployment: web
+  metrics: |
+    - preset: auto
+relabel:
+  - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: grpc_server_handled_total }
+  - { source_labels: [__name__], regex: http_request_duration_.*, action: drop }
+  - { source_labels: [code], target_label: grpc_code }
+  - { source_labels: [grpc_code], regex: 5.., target_label: grpc_code, replacement: Internal }
+  - { source_labels: [grpc_code], regex: 2.., target_label: grpc_code, replacement: OK }
+  - { regex: code|status, action: labeldrop }
+users: grpcroute/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: grpc, port: 80, targetPort: http, appProtocol: kubernetes.io/h2c }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: stock }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: stock } }
+  template:
+    metadata:
+      labels: { app: stock }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/stock:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: stock }
+spec:
+  selector: { app: stock }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: GRPCRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]
+    - matches: [{ method: { service: acme.stock.v1.Stock } }]
+      backendRefs: [{ name: stock, port: 80 }]

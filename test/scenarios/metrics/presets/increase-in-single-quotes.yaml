@@ -1,0 +1,41 @@
+scenario: a bad version is found by increases that are summed by workload, with single quotes
+source: https://github.com/iter8-tools/iter8-analytics/issues/114
+with:
+  image: ghcr.io/acme/web:2-bad50
+  deployment: web
+  interval: 20s
+  metrics: |
+    - name: errors
+      requests: sum(increase(istio_requests_total{reporter='source',destination_workload='{{deployment}}'}[{{window}}])) by (destination_service_namespace,destination_workload)
+      failures: sum(increase(istio_requests_total{reporter='source',destination_workload='{{deployment}}',response_code=~'5..'}[{{window}}])) by (destination_service_namespace,destination_workload)
+relabel:
+  - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: istio_requests_total }
+  - { target_label: reporter, replacement: source }
+  - { source_labels: [pod], regex: "(.*)-[^-]+-[^-]+", target_label: destination_workload, replacement: $1 }
+  - { target_label: destination_workload_namespace, replacement: shop }
+  - { target_label: destination_service_namespace, replacement: shop }
+  - { source_labels: [code], target_label: response_code }
+  - { regex: code|status, action: labeldrop }
+users: virtualservice/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web }
+spec: { hosts: [web], http: [{ route: [{ destination: { host: web } }] }] }

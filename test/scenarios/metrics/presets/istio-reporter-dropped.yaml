@@ -1,0 +1,51 @@
+scenario: where the store drops Istio's label reporter, the lines that judge without it are given
+source: https://github.com/fluxcd/flagger/issues/1365
+with:
+  image: registry.example/web:2-bad50
+  deployment: web
+  interval: 15s
+  metrics: |
+    - preset: auto
+relabel:
+  - { source_labels: [__name__], regex: http_request_duration_.*, action: drop }
+  - { source_labels: [__name__], regex: "http_requests_total", target_label: __name__, replacement: "istio_requests_total" }
+  - { target_label: request_protocol, replacement: http }
+  - { source_labels: [pod], regex: "(.*)-[^-]+-[^-]+", target_label: destination_workload, replacement: "$1" }
+  - { source_labels: [pod], regex: "(.*)-[^-]+-[^-]+", target_label: destination_service_name, replacement: "$1" }
+  - { source_labels: [namespace], target_label: destination_workload_namespace }
+  - { source_labels: [namespace], target_label: destination_service_namespace }
+  - { source_labels: [code], target_label: response_code }
+  - { regex: "code|status", action: labeldrop }
+users: virtualservice/web
+ends: rejected metric-not-found
+shows: ['requests: istio_requests_total{']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: networking.istio.io/v1beta1
+kind: VirtualService
+metadata:
+  name: web
+spec:
+  hosts: [shop.example]
+  gateways: [istio-system/public]
+  http:
+    - route: [{ destination: { host: web } }]

@@ -1,0 +1,98 @@
+scenario: counters of an old ingress-nginx, which a ServiceMonitor has relabelled, are refused with what they lack
+source: https://github.com/fluxcd/flagger/issues/382
+with:
+  image: registry.example/web:2-bad50
+  deployment: web
+  route: nginx/web
+  interval: 30s
+  metrics: |
+    - preset: nginx
+users: ingress/web
+ends: rejected invalid-config
+shows: ['lack the label `method`']
+relabel:
+- source_labels:
+  - __name__
+  regex: http_request_duration_.*
+  action: drop
+- source_labels:
+  - __name__
+  regex: http_requests_total
+  target_label: __name__
+  replacement: nginx_ingress_controller_requests
+- source_labels:
+  - pod
+  regex: web-canary-.*
+  target_label: canary
+  replacement: shop-web-canary-80
+- source_labels:
+  - pod
+  regex: .*-([^-]+)
+  target_label: controller_pod
+  replacement: controller-$1
+- source_labels:
+  - controller_pod
+  regex: (.*)
+  target_label: pod
+  replacement: $1
+- target_label: ingress
+  replacement: web
+- target_label: exported_namespace
+  replacement: shop
+- target_label: exported_service
+  replacement: web
+- target_label: namespace
+  replacement: ingress-nginx
+- target_label: service
+  replacement: ingress-nginx-controller-metrics
+- target_label: controller_class
+  replacement: k8s.io/ingress-nginx
+- regex: code|app|version|pod_template_hash|kubernetes_.*
+  action: labeldrop
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: http, port: 80, targetPort: 8080}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: web
+  annotations:
+    nginx.ingress.kubernetes.io/server-snippet: |
+      proxy_intercept_errors on;
+      error_page 500 502 503 @sorry;
+      location @sorry { proxy_pass http://errors.example; }
+spec:
+  ingressClassName: nginx
+  rules:
+  - host: shop.example
+    http:
+      paths:
+      - path: /
+        pathType: Prefix
+        backend:
+          service:
+            name: web
+            port: {number: 80}

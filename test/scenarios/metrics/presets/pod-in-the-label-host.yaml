@@ -1,0 +1,43 @@
+scenario: "a bad version is found where the app itself writes its pod into the label host"
+source: https://github.com/elastic/beats/issues/36317
+with:
+  image: registry.example/web:2-bad50
+  deployment: web
+  metrics: |
+    - name: errors
+      requests: http_server_requests_seconds_count{application="web", host=~"{{pods}}"}
+      failures: http_server_requests_seconds_count{application="web", host=~"{{pods}}", exception!="None"}
+relabel:
+  - { source_labels: [__name__], regex: "http_requests_total", action: drop }
+  - { source_labels: [__name__], regex: "http_request_duration_seconds_(.*)", target_label: __name__, replacement: "http_server_requests_seconds_$1" }
+  - { regex: "code", action: labeldrop }
+  - { source_labels: [pod], target_label: host }
+  - { target_label: application, replacement: "web" }
+  - { target_label: exception, replacement: "None" }
+  - { source_labels: [status], regex: "5..", target_label: exception, replacement: "IllegalStateException" }
+  - { regex: "pod|namespace|kubernetes_.*|pod_template_hash|app|version", action: labeldrop }
+users: httproute/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,0 +1,41 @@
+scenario: a metric that only has the name of a series and a limit is refused with the keys that read it
+source: https://github.com/fluxcd/flagger/issues/1581
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: http_requests_total
+      min: 99
+users: httproute/web
+ends: rejected invalid-config
+shows: [query]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]

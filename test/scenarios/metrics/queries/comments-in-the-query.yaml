@@ -1,0 +1,40 @@
+scenario: comments in a query are as in Prometheus, also behind its end
+source: https://github.com/facetoe/promformat/issues/11
+with:
+  image: registry.example/web:2
+  deployment: web
+  metrics: |
+    - name: failed share
+      query: |
+        # of all requests
+        sum(rate(http_requests_total{
+          pod=~"{{pods}}", # this version's
+          code=~"5.."
+        }[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) # a share
+      max: 0.05
+      every: 1s
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,0 +1,34 @@
+scenario: a difference to the primary of Flagger is refused with the key that compares with stable
+source: https://github.com/fluxcd/flagger/issues/739
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: errors
+      query: |
+        sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) - sum(rate(http_requests_total{pod=~"{{deployment}}-primary-.*", code=~"5.."}[1m]))
+      max: 2
+users: httproute/web
+ends: rejected invalid-config
+shows: ["max-increase"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

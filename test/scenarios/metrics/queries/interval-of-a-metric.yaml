@@ -1,0 +1,35 @@
+scenario: the interval of a metric of Flagger is told the key that it is here
+source: https://github.com/fluxcd/flagger/issues/1004
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: errors
+      query: |
+        100 * sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
+      max: 10
+      interval: 1m
+users: httproute/web
+ends: rejected invalid-config
+shows: ["every"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

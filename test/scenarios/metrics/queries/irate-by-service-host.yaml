@@ -1,0 +1,53 @@
+scenario: a bad version is found by the irate of what callers count for the full host name of each Service
+source: https://github.com/argoproj/argo-rollouts/issues/1591
+with:
+  image: registry.example/web:2-bad50
+  deployment: web
+  interval: 60s
+  metrics: |
+    - name: success-rate
+      query: |
+        sum(irate(istio_requests_total{reporter="source", destination_service=~"{{service}}.{{namespace}}.svc.cluster.local", response_code!~"5.*"}[40s]))
+        / sum(irate(istio_requests_total{reporter="source", destination_service=~"{{service}}.{{namespace}}.svc.cluster.local"}[40s]))
+      min: 0.90
+      every: 20s
+relabel:
+  - { source_labels: [__name__], regex: http_request_duration_.*, action: drop }
+  - { source_labels: [__name__], regex: "http_requests_total", target_label: __name__, replacement: "istio_requests_total" }
+  - { target_label: reporter, replacement: source }
+  - { source_labels: [pod], regex: "(.*)-[^-]+-[^-]+", target_label: destination_service, replacement: "$1.shop.svc.cluster.local" }
+  - { source_labels: [code], target_label: response_code }
+  - { source_labels: [pod], target_label: instance }
+  - { regex: "code|status|pod|kubernetes_pod_name|app", action: labeldrop }
+users: virtualservice/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: networking.istio.io/v1beta1
+kind: VirtualService
+metadata:
+  name: web
+spec:
+  hosts: [shop.example]
+  gateways: [istio-system/public]
+  http:
+    - route: [{ destination: { host: web } }]

@@ -1,0 +1,35 @@
+scenario: a wish to pause without data is told the word that waits
+source: https://github.com/argoproj/argo-rollouts/issues/1905
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: errors
+      query: |
+        sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
+      max: 0.01
+      on-no-data: pause
+users: httproute/web
+ends: rejected invalid-config
+shows: ["wait"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,34 @@
+scenario: a good version is promoted between a least and a greatest number of series
+source: https://github.com/fluxcd/flagger/pull/424
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: database connections
+      query: |
+        count(count by (pod) (http_requests_total{pod=~"{{pods}}"}))
+      min: 1
+      max: 120
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,40 @@
+scenario: rejected requests by the label of the app, which the canary does not have, are refused with the placeholder
+source: https://github.com/fluxcd/flagger/issues/402
+with:
+  image: ghcr.io/acme/web:2-bad50
+  deployment: web
+  weights: 25, 50
+  interval: 15s
+  metrics: |
+    - name: "rejected requests"
+      query: |
+        sum(rate(rejected_requests{app="web"}[2m]))
+      max: 10
+      failed-checks: 1
+relabel:
+  - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: rejected_requests }
+users: virtualservice/web
+ends: rejected invalid-config
+shows:
+  - "{{pods}}"
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web }
+spec: { hosts: [web], http: [{ route: [{ destination: { host: web } }] }] }

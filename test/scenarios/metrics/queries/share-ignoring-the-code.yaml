@@ -1,0 +1,33 @@
+scenario: a good version without any error is promoted by the greatest share that ignores the code
+source: https://github.com/grafana/grafana/pull/43116
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: errors
+      query: |
+        max(100 * rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m]) / ignoring (code, status) sum without (code, status) (rate(http_requests_total{pod=~"{{pods}}"}[1m])))
+      max: 5
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,43 @@
+scenario: a good version is promoted by the increase of one code that never came, against all requests
+source: https://example-a.com/answer/74532062
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: errors
+      query: |
+        100 * sum(increase(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code="503"}[{{window}}]))
+        / scalar(sum(increase(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[{{window}}])))
+      max: 30
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]

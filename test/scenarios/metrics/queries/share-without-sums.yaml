@@ -1,0 +1,36 @@
+scenario: a share without sums divides each failure by itself, and is refused
+source: https://github.com/fluxcd/flagger/issues/610
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: errors
+      query: |
+        rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m]) / rate(http_requests_total{pod=~"{{pods}}"}[5m])
+      max: 0.05
+users: httproute/web
+ends: rejected metric-invalid
+shows: [sum(…) / sum(…)]
+rps: 10
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

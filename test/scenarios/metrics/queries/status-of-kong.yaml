@@ -1,0 +1,45 @@
+scenario: "a bad version is found by what Kong counts for each Service, without a label for its pods"
+source: https://github.com/fluxcd/flagger/issues/795
+with:
+  image: registry.example/web:2-bad50
+  deployment: web
+  metrics: |
+    - name: success
+      query: |
+        sum(rate(kong_http_status{job="kong", service="{{namespace}}.{{service}}.80", code="200"}
+          [1m]))
+        / sum(rate(kong_http_status{job="kong", service="{{namespace}}.{{service}}.80"}
+          [1m])) * 100
+      min: 95
+relabel:
+  - { source_labels: [__name__], regex: "http_requests_total", target_label: __name__, replacement: "kong_http_status" }
+  - { source_labels: [__name__], regex: "http_request_duration_seconds.*", action: drop }
+  - { source_labels: [pod], regex: "(.*)-[^-]+-[^-]+", target_label: service, replacement: "shop.$1.80" }
+  - { target_label: job, replacement: "kong" }
+  - { source_labels: [pod], target_label: instance }
+  - { regex: "pod|namespace|kubernetes_.*|pod_template_hash|app|version|status", action: labeldrop }
+users: httproute/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

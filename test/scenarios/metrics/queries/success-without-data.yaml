@@ -1,0 +1,37 @@
+scenario: a success rate that is 1 without data still shows a bad version
+source: https://github.com/opendatahub-io/models-as-a-service/pull/854
+with:
+  image: registry.example/web:2-bad50
+  deployment: web
+  metrics: |
+    - name: success rate
+      query: |
+        ((sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.."}[{{window}}]))
+          / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))) >= 0) OR vector(1)
+      min: 0.95
+      every: 1s
+users: httproute/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

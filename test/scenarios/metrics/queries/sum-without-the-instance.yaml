@@ -1,0 +1,46 @@
+scenario: a share that sums without the instance and the class of the status passes a good version
+source: https://github.com/alphagov/prometheus-aws-configuration-beta/pull/463
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  interval: 1m
+  metrics: |
+    - name: errors
+      query: |
+        sum without(instance, pod, kubernetes_pod_name, status_range) (rate(requests{pod=~"{{pods}}", status_range="5xx"}[5m]))
+        / sum without(instance, pod, kubernetes_pod_name, status_range) (rate(requests{pod=~"{{pods}}"}[5m]))
+      max: 0.25
+users: httproute/web
+relabel:
+  - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: requests }
+  - { source_labels: [code], regex: 2.., target_label: status_range, replacement: 2xx }
+  - { source_labels: [code], regex: 5.., target_label: status_range, replacement: 5xx }
+  - { regex: code|status, action: labeldrop }
+ends: promoted completed
+hides: [was not judged, no data from]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: "ghcr.io/acme/web:1"
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,0 +1,42 @@
+scenario: the timeout of a provider of Argo Rollouts is refused as no key of a metric
+source: https://github.com/argoproj/argo-rollouts/issues/2892
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - name: successes
+      query: |
+        sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code!~"5.."}[5m])) / sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[5m]))
+      min: 0.95
+      failure-limit: 3
+      timeout: 40
+users: httproute/web
+ends: rejected invalid-config
+shows:
+  - timeout
+hides:
+  - "`within`"
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,44 @@
+scenario: one Service with a port for HTTP and one for gRPC, each with its route
+source: https://github.com/fluxcd/flagger/issues/1087
+with:
+  image: ghcr.io/acme/maps:2
+  deployment: maps
+  route: |
+    httproute/maps
+    grpcroute/maps
+  metrics: |
+    - preset: auto
+users: httproute/maps
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: maps }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: maps } }
+  template:
+    metadata: { labels: { app: maps } }
+    spec:
+      containers: [{ name: maps, image: "ghcr.io/acme/maps:1", ports: [{ name: http, containerPort: 8080 }, { name: grpc, containerPort: 9000 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: maps }
+spec: { selector: { app: maps }, ports: [{ name: http, port: 80, targetPort: http }, { name: grpc, port: 9000, targetPort: grpc }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: maps }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: maps, port: 80 }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: GRPCRoute
+metadata: { name: maps }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: maps, port: 9000 }]

@@ -1,0 +1,61 @@
+scenario: an HTTPRoute with a rule that shares its requests with a static site, and one for the app alone
+source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/pull/226
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: app
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: static }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: static } }
+  template:
+    metadata: { labels: { app: static } }
+    spec:
+      containers:
+        - name: app
+          image: nginx:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: static }
+spec:
+  selector: { app: static }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - name: live
+      backendRefs: [{ name: web, port: 80, weight: 70 }, { name: static, port: 80, weight: 30 }]
+    - name: reserved
+      matches: [{ path: { type: PathPrefix, value: /next } }]
+      backendRefs: [{ name: web, port: 80, weight: 100 }]

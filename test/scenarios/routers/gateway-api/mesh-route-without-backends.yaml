@@ -1,0 +1,48 @@
+scenario: a route in a mesh that leaves out its backends, because its parent is the Service, is told to write them
+source: https://github.com/kubernetes-sigs/gateway-api/pull/1426
+with:
+  image: registry.example/web:2
+  deployment: web
+  route: httproute/web
+ends: rejected route-not-found
+shows:
+- backendRefs
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+      annotations: {linkerd.io/inject: enabled}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: http, port: 80, targetPort: 8080}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: web
+  annotations: {sandbox/controller: linkerd.io/policy-controller}
+spec:
+  parentRefs:
+  - {group: core, kind: Service, name: web, port: 80}
+  rules:
+  - matches:
+    - path: {type: PathPrefix, value: /}
+    timeouts: {request: 5s}

@@ -1,0 +1,47 @@
+scenario: an HTTPRoute with a path that leads out of the cluster by an ExternalName
+source: https://github.com/fluxcd/flagger/pull/372
+# Without users: those of the sandbox call every rule, and it plays only Services with pods.
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: blog }
+spec:
+  type: ExternalName
+  externalName: blog.example
+  ports: [{ port: 443 }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]
+    - matches: [{ path: { type: PathPrefix, value: /blog } }]
+      backendRefs: [{ name: blog, port: 443 }]

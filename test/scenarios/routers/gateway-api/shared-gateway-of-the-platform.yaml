@@ -1,0 +1,85 @@
+scenario: an HTTPRoute at the Gateway of a platform, whose port 80 only takes a redirect of that namespace
+source: https://github.com/cilium/cilium/issues/46359
+with:
+  image: registry.example/web:2
+  deployment: web
+  route: httproute/web
+  weights: 5, 20, 50
+  interval: 30s
+  metrics: |
+    - preset: auto
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: http, port: 80, targetPort: 8080}
+---
+apiVersion: v1
+kind: Namespace
+metadata: {name: platform}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: shared, namespace: platform}
+spec:
+  gatewayClassName: cilium
+  listeners:
+  - name: http
+    port: 80
+    protocol: HTTP
+    allowedRoutes:
+      namespaces: {from: Same}
+  - name: https
+    port: 443
+    protocol: HTTPS
+    tls:
+      certificateRefs:
+      - {name: wildcard}
+    allowedRoutes:
+      namespaces: {from: All}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: to-https, namespace: platform}
+spec:
+  parentRefs:
+  - {name: shared, sectionName: http}
+  rules:
+  - filters:
+    - type: RequestRedirect
+      requestRedirect: {scheme: https}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: web
+  annotations: {sandbox/controller: io.cilium/gateway-controller}
+spec:
+  parentRefs:
+  - {name: shared, namespace: platform}
+  hostnames: [shop.example]
+  rules:
+  - backendRefs:
+    - {name: web, port: 80}

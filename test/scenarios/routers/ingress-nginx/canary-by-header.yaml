@@ -1,0 +1,56 @@
+scenario: an Ingress of the user that sends testers to another version by a header
+source: https://github.com/fluxcd/flagger/issues/1838
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+users: ingress/web
+ends: rejected route-unsupported
+shows: ['web-testers']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web-next }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: web-next } }
+  template:
+    metadata: { labels: { app: web-next } }
+    spec:
+      containers: [{ name: web-next, image: "ghcr.io/acme/web-next:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-next }
+spec: { selector: { app: web-next }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web }
+spec:
+  ingressClassName: nginx
+  rules:
+    - { host: shop.example.com, http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }] } }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web-testers, annotations: { nginx.ingress.kubernetes.io/canary: "true", nginx.ingress.kubernetes.io/canary-by-header: X-Tester } }
+spec:
+  ingressClassName: nginx
+  rules:
+    - { host: shop.example.com, http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: web-next, port: { number: 80 } } } }] } }

@@ -1,0 +1,81 @@
+scenario: a canary Ingress that repeats the root path to move another one is refused by its name
+source: https://github.com/kubernetes/ingress-nginx/issues/5327
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+ends: rejected route-unsupported
+shows:
+  - rewritten
+hides:
+  - meet the canary too
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: feature }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: feature } }
+  template:
+    metadata: { labels: { app: feature } }
+    spec:
+      containers:
+        - name: feature
+          image: ghcr.io/acme/feature:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: feature }
+spec: { selector: { app: feature }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web }
+spec:
+  ingressClassName: nginx
+  rules:
+    - host: shop.example
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend: { service: { name: web, port: { number: 80 } } }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: rewritten
+  annotations:
+    nginx.ingress.kubernetes.io/canary: "true"
+    nginx.ingress.kubernetes.io/canary-by-header: new
+spec:
+  ingressClassName: nginx
+  rules:
+    - host: shop.example
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend: { service: { name: web, port: { number: 80 } } }
+          - path: /feature/a
+            pathType: Prefix
+            backend: { service: { name: feature, port: { number: 80 } } }

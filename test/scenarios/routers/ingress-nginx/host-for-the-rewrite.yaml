@@ -1,0 +1,68 @@
+scenario: one Ingress with a host for the app and one for its rewrite, which is another Deployment
+source: https://github.com/kubernetes/ingress-nginx/issues/9458
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - preset: auto
+users: ingress/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web-next }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web-next } }
+  template:
+    metadata:
+      labels: { app: web-next }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web-next:7
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-next }
+spec:
+  selector: { app: web-next }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web }
+spec:
+  ingressClassName: nginx
+  rules:
+    - host: web.example
+      http:
+        paths:
+          - { path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }
+    - host: next.web.example
+      http:
+        paths:
+          - { path: /, pathType: Prefix, backend: { service: { name: web-next, port: { number: 80 } } } }

@@ -1,0 +1,45 @@
+scenario: an app that only an oauth2-proxy of its own Deployment calls is refused with the way that is left
+source: https://github.com/oauth2-proxy/oauth2-proxy/issues/1202
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+users: service/web
+ends: rejected route-not-found
+shows: ['route: replicas']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: oauth2-proxy }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: oauth2-proxy } }
+  template:
+    metadata: { labels: { app: oauth2-proxy } }
+    spec:
+      containers: [{ name: oauth2-proxy, image: "quay.io/oauth2-proxy/oauth2-proxy:v7.12.0", ports: [{ name: http, containerPort: 4180 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: oauth2-proxy }
+spec: { selector: { app: oauth2-proxy }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: oauth2-proxy }
+spec: { ingressClassName: nginx, rules: [{ host: web.example.com, http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: oauth2-proxy, port: { number: 80 } } } }] } }] }

@@ -1,0 +1,44 @@
+scenario: an Ingress with an exact path and all below it, to the same Service
+source: https://github.com/argoproj/argo-rollouts/issues/3541
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+users: ingress/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: docs }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: docs } }
+  template:
+    metadata: { labels: { app: docs } }
+    spec:
+      containers: [{ name: docs, image: "ghcr.io/acme/docs:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: docs }
+spec: { selector: { app: docs }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web }
+spec: { ingressClassName: nginx, rules: [{ host: web.example.com, http: { paths: [{ path: /docs, pathType: Prefix, backend: { service: { name: docs, port: { number: 80 } } } }, { path: /login, pathType: Exact, backend: { service: { name: web, port: { number: 80 } } } }, { path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }] } }] }

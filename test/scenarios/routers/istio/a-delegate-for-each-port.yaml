@@ -1,0 +1,57 @@
+scenario: two delegates of one VirtualService, one for each port of the Service, are split together
+source: https://github.com/argoproj/argo-rollouts/issues/1276
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  route: virtualservice/web-80, virtualservice/web-81
+  metrics: |
+    - preset: auto
+users: virtualservice/web-80
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }, { name: admin, containerPort: 8081 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }, { name: http-admin, port: 81, targetPort: admin }]
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web }
+spec:
+  hosts: [web]
+  http:
+    - { match: [{ port: 80 }], delegate: { name: web-80, namespace: shop } }
+    - { match: [{ port: 81 }], delegate: { name: web-81, namespace: shop } }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web-80 }
+spec:
+  http:
+    - route:
+        - destination: { host: web, port: { number: 80 } }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web-81 }
+spec:
+  http:
+    - route:
+        - destination: { host: web, port: { number: 81 } }

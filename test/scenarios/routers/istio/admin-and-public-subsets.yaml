@@ -1,0 +1,63 @@
+scenario: a public and an admin Deployment behind one Service, each with its subset and path, of which the public one is released
+source: https://github.com/argoproj/argo-rollouts/issues/2010
+with:
+  image: registry.example/web:2
+  deployment: web
+  route: virtualservice/web
+ends: promoted completed
+hides: ['Select metrics by']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web, role: public } }
+  template:
+    metadata: { labels: { app: web, role: public } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web-admin
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: web, role: admin } }
+  template:
+    metadata: { labels: { app: web, role: admin } }
+    spec:
+      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: networking.istio.io/v1beta1
+kind: DestinationRule
+metadata:
+  name: web
+spec:
+  host: web
+  subsets:
+    - { name: admin, labels: { role: admin } }
+    - { name: public, labels: { role: public } }
+---
+apiVersion: networking.istio.io/v1beta1
+kind: VirtualService
+metadata:
+  name: web
+spec:
+  hosts: [shop.example]
+  gateways: [istio-system/public]
+  http:
+    - match: [{ uri: { prefix: /admin/ } }]
+      route: [{ destination: { host: web, subset: admin } }]
+    - match: [{ uri: { prefix: /pages/ } }]
+      route: [{ destination: { host: web, subset: public } }]

@@ -1,0 +1,68 @@
+scenario: a caller whose Sidecar lists the host alone follows the VirtualService to the canary
+source: https://github.com/banzaicloud/istio-operator/issues/929
+with:
+  image: ghcr.io/acme/web:2-bad50
+  deployment: web
+  metrics: |
+    - preset: auto
+users: virtualservice/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: cart }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: cart } }
+  template:
+    metadata: { labels: { app: cart } }
+    spec:
+      containers:
+        - name: cart
+          image: ghcr.io/acme/cart:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: cart }
+spec: { selector: { app: cart }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.istio.io/v1
+kind: Sidecar
+metadata: { name: cart }
+spec:
+  workloadSelector: { labels: { app: cart } }
+  egress: [{ hosts: [istio-system/*, shop/web.shop.svc.cluster.local] }]
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web }
+spec:
+  hosts: [web]
+  gateways: [mesh]
+  http:
+    - retries:
+        attempts: 5
+        perTryTimeout: 60s
+        retryOn: gateway-error,connect-failure,refused-stream
+      timeout: 300s
+      route: [{ destination: { host: web } }]

@@ -1,0 +1,58 @@
+scenario: a Service that is exported to the gateway shares its rule with one on another port
+source: https://github.com/argoproj/argo-rollouts/pull/4332
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - preset: auto
+users: virtualservice/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web, annotations: { networking.istio.io/exportTo: ".,istio-system" } }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: alpha }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: alpha } }
+  template:
+    metadata: { labels: { app: alpha } }
+    spec:
+      containers:
+        - name: alpha
+          image: ghcr.io/acme/alpha:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: alpha, annotations: { networking.istio.io/exportTo: ".,istio-system" } }
+spec: { selector: { app: alpha }, ports: [{ name: http, port: 90, targetPort: http }] }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web }
+spec:
+  hosts: [shop.example]
+  gateways: [istio-system/public]
+  http:
+    - route:
+        - { destination: { host: web, port: { number: 80 } }, weight: 80 }
+        - { destination: { host: alpha, port: { number: 90 } }, weight: 20 }

@@ -1,0 +1,44 @@
+scenario: half and then all go to the canary, where the VirtualService still has an idle host of that name
+source: https://github.com/argoproj/argo-rollouts/issues/4642
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  service: web-stable
+  weights: 50, 100
+  metrics: |
+    - preset: auto
+users: virtualservice/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 4
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-stable }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-canary }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web }
+spec:
+  hosts: [shop.example]
+  gateways: [web]
+  http:
+    - name: primary
+      route:
+        - { destination: { host: web-stable, port: { number: 80 } }, weight: 100 }
+        - { destination: { host: web-canary, port: { number: 80 } }, weight: 0 }

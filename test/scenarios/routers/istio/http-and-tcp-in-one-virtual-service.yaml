@@ -1,0 +1,67 @@
+scenario: a VirtualService leads to three ports of one Service, two by path and one by TCP
+source: https://github.com/istio/istio/issues/39811
+with:
+  image: registry.example/web:2
+  deployment: web
+  metrics: |
+    - preset: auto
+users: virtualservice/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 8080}
+        - {containerPort: 4400}
+        - {containerPort: 5500}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: http, port: 80, targetPort: 8080}
+  - {name: http-agents, port: 4400, targetPort: 4400}
+  - {name: tcp, port: 5500, targetPort: 5500}
+---
+apiVersion: networking.istio.io/v1beta1
+kind: VirtualService
+metadata: {name: web}
+spec:
+  hosts: [shop.example]
+  gateways: [istio-system/public]
+  http:
+  - name: agents
+    match:
+    - uri: {exact: /connect}
+    route:
+    - destination:
+        host: web
+        port: {number: 4400}
+  - name: pages
+    match:
+    - uri: {prefix: /}
+    route:
+    - destination:
+        host: web
+        port: {number: 80}
+  tcp:
+  - match:
+    - {port: 5500}
+    route:
+    - destination:
+        host: web
+        port: {number: 5500}

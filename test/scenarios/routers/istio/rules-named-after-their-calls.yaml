@@ -1,0 +1,63 @@
+scenario: a VirtualService for its own namespace, with rules named after method and path and headers on a destination
+source: https://github.com/istio/istio/issues/38934
+with:
+  image: registry.example/web:2
+  deployment: web
+  route: vs/web
+  metrics: |
+    - preset: auto
+users: virtualservice/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 8080}
+        - {containerPort: 8079}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: http, port: 8080, targetPort: 8080}
+  - {name: http-health, port: 8079, targetPort: 8079}
+---
+apiVersion: networking.istio.io/v1beta1
+kind: VirtualService
+metadata: {name: web}
+spec:
+  exportTo: [.]
+  hosts: [web.shop.svc.cluster.local]
+  http:
+  - name: GET-/v1/cart
+    match:
+    - method: {exact: GET}
+      uri: {exact: /v1/cart}
+    timeout: 6s
+    retries: {attempts: 2, retryOn: retriable-status-codes}
+    route:
+    - destination:
+        host: web.shop.svc.cluster.local
+        port: {number: 8080}
+      headers:
+        request:
+          add: {x-envoy-retriable-status-codes: '408,429'}
+  - name: others
+    route:
+    - destination:
+        host: web.shop.svc.cluster.local
+        port: {number: 8080}

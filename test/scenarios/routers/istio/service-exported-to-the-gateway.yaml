@@ -1,0 +1,48 @@
+scenario: a Service, a rule and a route that Istio shows only to their namespace and that of the gateway
+source: https://github.com/argoproj/argo-rollouts/issues/3141
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+users: virtualservice/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: app
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+  annotations:
+    networking.istio.io/exportTo: '.,ingress-system'
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: networking.istio.io/v1
+kind: DestinationRule
+metadata: { name: web }
+spec:
+  host: web
+  exportTo: [., ingress-system]
+  subsets: [{ name: stable, labels: { app: web } }]
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: web }
+spec:
+  exportTo: [., ingress-system]
+  hosts: [frontend.shop.svc.cluster.local]
+  http:
+    - { name: http-primary, route: [{ destination: { host: web, subset: stable }, weight: 100 }] }

@@ -1,0 +1,36 @@
+scenario: a VirtualService for the short name of the Service, bound to a gateway alone, is released
+source: https://github.com/KanishJebaMathewM/Truxify/pull/3594
+with:
+  image: ghcr.io/acme/api:2-bad50
+  deployment: api
+  metrics: |
+    - preset: auto
+users: virtualservice/api
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: api }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: api } }
+  template:
+    metadata: { labels: { app: api } }
+    spec:
+      containers: [{ name: api, image: ghcr.io/acme/api:1, ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: api-service }
+spec: { selector: { app: api }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: api }
+spec:
+  hosts: [api-service]
+  gateways: [edge]
+  http:
+    - route: [{ destination: { host: api-service, port: { number: 80 } } }]
+      timeout: 30s
+      retries: { attempts: 3, perTryTimeout: 10s }

@@ -1,0 +1,35 @@
+scenario: a VirtualService that leads to a subset which no DestinationRule defines is told so
+source: https://github.com/istio/istio/issues/6335
+with:
+  image: ghcr.io/acme/details-v1:2
+  deployment: details-v1
+ends: promoted completed
+shows: ["DestinationRule"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: details-v1 }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: details, version: v1 } }
+  template:
+    metadata: { labels: { app: details, version: v1 } }
+    spec:
+      containers:
+        - name: details
+          image: "ghcr.io/acme/details-v1:1"
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: details }
+spec: { selector: { app: details }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: { name: details-test-delay }
+spec:
+  hosts: [details]
+  http:
+    - fault: { delay: { fixedDelay: 2s, percent: 100 } }
+      route: [{ destination: { host: details, subset: v1 } }]

@@ -1,0 +1,33 @@
+scenario: a Mapping whose service begins with https:// is found and split
+source: https://github.com/argoproj/argo-rollouts/issues/3593
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  weights: 40, 90
+ends: promoted completed
+shows:
+  - mapping/web
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: https, port: 443, targetPort: http }] }
+---
+apiVersion: getambassador.io/v3alpha1
+kind: Mapping
+metadata: { name: web }
+spec: { hostname: "*", prefix: /id/, rewrite: /, service: https://web.shop:443 }

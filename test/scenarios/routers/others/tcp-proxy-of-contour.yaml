@@ -1,0 +1,44 @@
+scenario: an HTTPProxy that passes connections on over TLS is planned, and says that connections are split
+source: https://github.com/projectcontour/contour/issues/2188
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  command: plan
+ends: planned planned
+shows:
+  - httpproxy/web
+  - connections
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web, annotations: { projectcontour.io/upstream-protocol.tls: "443" } }
+spec: { selector: { app: web }, ports: [{ name: https, port: 443, targetPort: http }] }
+---
+apiVersion: projectcontour.io/v1
+kind: HTTPProxy
+metadata: { name: web }
+spec:
+  virtualhost: { fqdn: shop.example, tls: { secretName: web-tls } }
+  tcpproxy: { services: [{ name: web, port: 443, protocol: tls }] }
+status:
+  currentStatus: valid
+  conditions:
+    - type: Valid
+      status: "True"
+      reason: Valid
+      message: Valid HTTPProxy
+      observedGeneration: 1

@@ -1,0 +1,44 @@
+scenario: the canary that a chart makes is refused with what to call its only container
+source: gruntwork-io/helm-kubernetes-services (k8s-service), canary.enabled
+with:
+  image: registry.example/web:2
+  deployment: web
+  route: replicas
+  canary-deployment: web-canary
+  weights: '25'
+users: service/web
+ends: rejected invalid-config
+shows: ['"web" too; or remove that Deployment']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 3
+  selector: { matchLabels: { app: web, track: main } }
+  template:
+    metadata: { labels: { app: web, track: main } }
+    spec:
+      containers:
+        - name: web
+          image: registry.example/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web-canary }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: web, track: canary } }
+  template:
+    metadata: { labels: { app: web, track: canary } }
+    spec:
+      containers:
+        - name: web-canary
+          image: registry.example/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }

@@ -1,0 +1,83 @@
+scenario: an app behind an Ingress of Traefik is released by its pods, and its migration is named
+source: ARCircle/Kojirer, k8s/overlays/prod/deployment-patch.yaml
+with:
+  image: web:4f2a9c1
+  deployment: web
+  route: replicas
+ends: promoted completed
+shows: [db-migrate]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers:
+      - name: web
+        image: web:latest
+        ports:
+        - {containerPort: 52600}
+      initContainers:
+      - name: db-migrate
+        image: web:latest
+        command: [sh, -lc, migrate]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: studio}
+spec:
+  replicas: 1
+  selector:
+    matchLabels: {app: studio}
+  template:
+    metadata:
+      labels: {app: studio}
+    spec:
+      containers:
+      - name: studio
+        image: web:latest
+        ports:
+        - {containerPort: 5555}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: http, port: 80, targetPort: 52600}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: studio}
+spec:
+  selector: {app: studio}
+  ports:
+  - {name: http, port: 5555, targetPort: 5555}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: web
+  annotations: {traefik.ingress.kubernetes.io/router.middlewares: shop-https@kubernetescrd}
+spec:
+  ingressClassName: traefik
+  tls:
+  - hosts: [shop.example]
+    secretName: web-tls
+  rules:
+  - host: shop.example
+    http:
+      paths:
+      - path: /
+        pathType: Prefix
+        backend:
+          service:
+            name: web
+            port: {number: 80}

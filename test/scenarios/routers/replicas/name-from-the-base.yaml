@@ -1,0 +1,65 @@
+scenario: a Deployment named as in the base is told the name with the prefix of the overlay
+source: kubernetes-sigs/kustomize, examples/helloWorld/README.md
+with:
+  image: registry.example/web:2
+  deployment: storefront
+  namespace: shop
+  metrics: |
+    - preset: auto
+  route: replicas
+users: service/production-service
+ends: rejected deployment-not-found
+shows:
+- production-storefront
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: staging-storefront}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web, variant: staging}
+  template:
+    metadata:
+      labels: {app: web, variant: staging}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {name: http, containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: staging-service}
+spec:
+  selector: {app: web, variant: staging}
+  ports:
+  - {name: http, port: 80, targetPort: http}
+  type: LoadBalancer
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: production-storefront}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web, variant: production}
+  template:
+    metadata:
+      labels: {app: web, variant: production}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {name: http, containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: production-service}
+spec:
+  selector: {app: web, variant: production}
+  ports:
+  - {name: http, port: 80, targetPort: http}
+  type: LoadBalancer

@@ -1,0 +1,46 @@
+scenario: a Deployment that k8s-deploy has named -stable, behind the Service of the app and one of its own, is released
+source: Azure/k8s-deploy, src/strategyHelpers/canary/canaryHelper.ts
+with:
+  image: registry.example/web:2
+  deployment: web-stable
+  namespace: shop
+  metrics: |
+    - preset: auto
+  route: replicas
+  service: web
+users: service/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web-stable}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web, workflow/version: stable}
+  template:
+    metadata:
+      labels: {app: web, workflow/version: stable}
+      annotations: {workflow/version: stable}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {port: 80, targetPort: 8080}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web-stable}
+spec:
+  selector: {app: web, workflow/version: stable}
+  ports:
+  - {port: 80, targetPort: 8080}

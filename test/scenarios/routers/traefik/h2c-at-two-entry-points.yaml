@@ -1,0 +1,60 @@
+scenario: two IngressRoutes to a gRPC server, with and without TLS, are named as a list with dashes
+source: https://github.com/traefik/traefik/issues/7552
+with:
+  image: registry.example/web:2
+  deployment: web
+  route: |
+    - ingressroute/web-tls
+    - ingressroute/web-plain
+ends: promoted completed
+shows:
+- web-tls
+- web-plain
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: web}
+  template:
+    metadata:
+      labels: {app: web}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {containerPort: 5000}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec:
+  selector: {app: web}
+  ports:
+  - {name: grpc, port: 5000, targetPort: 5000}
+---
+apiVersion: traefik.io/v1alpha1
+kind: IngressRoute
+metadata: {name: web-tls}
+spec:
+  entryPoints: [websecure]
+  tls: {certResolver: default}
+  routes:
+  - kind: Rule
+    match: Host(`api.example`)
+    services:
+    - {kind: Service, name: web, port: 5000, scheme: h2c}
+---
+apiVersion: traefik.io/v1alpha1
+kind: IngressRoute
+metadata: {name: web-plain}
+spec:
+  entryPoints: [web]
+  routes:
+  - kind: Rule
+    match: Host(`api.example`)
+    services:
+    - {kind: Service, name: web, port: 5000, scheme: h2c}

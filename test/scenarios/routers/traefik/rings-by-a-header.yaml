@@ -1,0 +1,72 @@
+scenario: an IngressRoute that strips a prefix, and sends one ring of users to another Deployment
+source: https://github.com/microsoft/bedrock/issues/823
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+ends: promoted completed
+shows: [ingressroute/web]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web-dev }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: web-dev } }
+  template:
+    metadata:
+      labels: { app: web-dev }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:dev
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-dev }
+spec:
+  selector: { app: web-dev }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: traefik.io/v1alpha1
+kind: Middleware
+metadata: { name: strip }
+spec:
+  stripPrefix: { prefixes: [/shop] }
+---
+apiVersion: traefik.io/v1alpha1
+kind: IngressRoute
+metadata: { name: web }
+spec:
+  entryPoints: [websecure]
+  routes:
+    - kind: Rule
+      match: PathPrefix(`/shop`) && Header(`Ring`, `dev`)
+      middlewares: [{ name: strip }]
+      services: [{ name: web-dev, port: 80 }]
+    - kind: Rule
+      match: PathPrefix(`/shop`)
+      middlewares: [{ name: strip }]
+      services: [{ name: web, port: 80 }]

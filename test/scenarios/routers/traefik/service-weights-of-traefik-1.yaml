@@ -1,0 +1,63 @@
+scenario: an Ingress with the weights of Traefik 1 in an annotation is refused with what splits there
+source: https://github.com/traefik/traefik/issues/4494
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+ends: rejected route-not-found
+shows: ['IngressRoute', 'route: replicas']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: app
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: other }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: other } }
+  template:
+    metadata: { labels: { app: other } }
+    spec:
+      containers:
+        - name: app
+          image: ghcr.io/acme/other:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: other }
+spec:
+  selector: { app: other }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: web
+  annotations:
+    traefik.ingress.kubernetes.io/service-weights: '{web: 30, other: 70}'
+spec:
+  rules:
+    - host: shop.example
+      http:
+        paths:
+          - { path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }
+          - { path: /, pathType: Prefix, backend: { service: { name: other, port: { number: 80 } } } }

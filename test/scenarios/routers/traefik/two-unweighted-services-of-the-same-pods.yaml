@@ -1,0 +1,50 @@
+scenario: a TraefikService that shares alike between two Services of the same pods says that one is not split
+source: https://github.com/argoproj/argo-rollouts/issues/2051
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  service: web-stable
+  route: traefikservice/web
+ends: promoted completed
+shows:
+  - web-preview
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-stable }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-preview }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: traefik.io/v1alpha1
+kind: TraefikService
+metadata: { name: web }
+spec:
+  weighted: { services: [{ name: web-stable, port: 80 }, { name: web-preview, port: 80 }] }
+---
+apiVersion: traefik.io/v1alpha1
+kind: IngressRoute
+metadata: { name: web }
+spec:
+  entryPoints: []
+  routes:
+    - kind: Rule
+      match: Host(`shop.example`)
+      services: [{ name: web, kind: TraefikService }]

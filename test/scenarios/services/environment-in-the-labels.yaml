@@ -1,0 +1,44 @@
+scenario: an app whose Service selects by its name and its environment
+source: https://github.com/fluxcd/flagger/issues/1227
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+users: ingress/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web, environment: production } }
+  template:
+    metadata: { labels: { app: web, environment: production } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web, environment: production }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web-staging }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web, environment: staging } }
+  template:
+    metadata: { labels: { app: web, environment: staging } }
+    spec:
+      containers: [{ name: web-staging, image: "ghcr.io/acme/web:2-rc1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-staging }
+spec: { selector: { app: web, environment: staging }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web }
+spec: { ingressClassName: nginx, rules: [{ host: web.example.com, http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }] } }] }

@@ -1,0 +1,33 @@
+scenario: a Service, a Deployment, a container and a label that all have names of their own
+source: https://github.com/fluxcd/flagger/pull/685
+with:
+  image: ghcr.io/acme/frontend-server:2
+  deployment: storefront-v3
+  metrics: |
+    - preset: auto
+users: httproute/public
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: storefront-v3 }
+spec:
+  replicas: 2
+  selector: { matchLabels: { component: shop-ui } }
+  template:
+    metadata: { labels: { component: shop-ui } }
+    spec:
+      containers: [{ name: server, image: "ghcr.io/acme/frontend-server:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: www }
+spec: { selector: { component: shop-ui }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: public }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: www, port: 80 }]

@@ -1,0 +1,33 @@
+scenario: who has no route hears in the same run that the volume and the strategy are in the way too
+source: bitnami/charts (tomcat) and stefanprodan/podinfo, default values
+with:
+  image: registry.example/web:2
+  deployment: web
+ends: rejected route-not-found
+shows: ['route: replicas', ReadWriteOnce, Recreate]
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: web }
+spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 1
+  strategy: { type: Recreate }
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      volumes: [{ name: data, persistentVolumeClaim: { claimName: web } }]
+      containers:
+        - name: web
+          image: registry.example/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }

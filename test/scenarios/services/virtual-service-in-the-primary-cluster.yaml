@@ -1,0 +1,39 @@
+scenario: a remote cluster of a mesh, which does not know VirtualServices, is told so and what else splits
+source: https://github.com/argoproj/argo-rollouts/issues/1410
+with:
+  image: registry.example/helloworld:2
+  deployment: helloworld-v0
+  route: virtualservice/helloworld
+lacks:
+- VirtualService
+- DestinationRule
+ends: rejected route-not-found
+shows:
+- does not serve virtualservices
+- right cluster
+- 'route: replicas'
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: helloworld-v0}
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: helloworld}
+  template:
+    metadata:
+      labels: {app: helloworld}
+    spec:
+      containers:
+      - name: helloworld-v0
+        image: registry.example/helloworld:1
+        ports:
+        - {containerPort: 5000}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: helloworld}
+spec:
+  selector: {app: helloworld}
+  ports:
+  - {name: http, port: 5000, targetPort: 5000}

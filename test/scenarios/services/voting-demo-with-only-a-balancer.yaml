@@ -1,0 +1,37 @@
+scenario: a demo with one pod behind a load balancer and no route is told the split by pods
+source: BuoyantIO/emojivoto, kustomize/deployment/web.yml
+with:
+  image: buoyantio/emojivoto-web:v9
+  deployment: web
+  weights: ""
+users: service/web-svc
+ends: rejected route-not-found
+shows:
+  - "route: replicas"
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: web }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: web-svc } }
+  template:
+    metadata: { labels: { app: web-svc } }
+    spec:
+      serviceAccountName: web
+      containers:
+        - name: web-svc
+          image: buoyantio/emojivoto-web:v8
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web-svc }
+spec:
+  selector: { app: web-svc }
+  ports: [{ name: http, port: 80, targetPort: 8080 }]
+  type: LoadBalancer

@@ -1,0 +1,53 @@
+scenario: a Service with weights for a network load balancer is refused with the split by pods
+source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/pull/4455
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+ends: rejected route-not-found
+shows:
+  - "route: replicas"
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: legacy }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: legacy } }
+  template:
+    metadata: { labels: { app: legacy } }
+    spec:
+      containers:
+        - name: legacy
+          image: ghcr.io/acme/legacy:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: legacy }
+spec: { selector: { app: legacy }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: web
+  annotations:
+    service.beta.kubernetes.io/aws-load-balancer-type: external
+    service.beta.kubernetes.io/actions.TCP-80: '{"type":"forward","forwardConfig":{"baseServiceWeight":80,"targetGroups":[{"serviceName":"legacy","servicePort":80,"weight":20}]}}'
+spec:
+  type: LoadBalancer
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]

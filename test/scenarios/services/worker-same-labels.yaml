@@ -1,0 +1,40 @@
+scenario: a worker Deployment with the labels of the web one, whose pods have no port
+source: Rails and Django charts, one set of labels for web and worker
+with:
+  image: ghcr.io/acme/app:2
+  deployment: app-web
+users: httproute/app
+ends: promoted completed
+shows: ['set image deployment/app-worker worker="$(kubectl -n shop get deployment/app-web']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: app-web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: app, process: web } }
+  template:
+    metadata: { labels: { app: app, process: web } }
+    spec: { containers: [{ name: web, image: "ghcr.io/acme/app:1", ports: [{ name: http, containerPort: 3000 }] }] }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: app-worker }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: app, process: worker } }
+  template:
+    metadata: { labels: { app: app, process: worker } }
+    spec: { containers: [{ name: worker, image: "ghcr.io/acme/app:1", command: [bundle, exec, sidekiq] }] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: app }
+spec: { selector: { app: app }, ports: [{ port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: app }
+spec:
+  parentRefs: [{ name: web }]
+  rules: [{ backendRefs: [{ name: app, port: 80 }] }]

@@ -1,0 +1,29 @@
+scenario: the word that GitHub makes of a list is no weight, and is told what makes one of it
+source: https://docs.github.com/actions/reference/workflows-and-actions/expressions
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  weights: Array
+ends: rejected invalid-config
+shows: ["toJSON"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,31 @@
+scenario: weights that take longer than the whole may are refused with both times
+source: https://docs.flagger.app/usage/how-it-works
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  weights: 5, 20, 50
+  interval: 10m
+  timeout: 20m
+ends: rejected invalid-config
+shows: ["30m", "20m"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,47 @@
+scenario: a ScaledObject, and the autoscaler that KEDA makes of it
+source: https://github.com/fluxcd/flagger/issues/1118
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - preset: auto
+users: httproute/web
+ends: promoted completed
+shows: ['ScaledObject']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata: { name: web, uid: 7d1f3a52-0000-4000-8000-000000000001 }
+spec: { scaleTargetRef: { name: web }, minReplicaCount: 2, maxReplicaCount: 10, triggers: [{ type: cpu, metricType: Utilization, metadata: { value: "60" } }] }
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: keda-hpa-web
+  labels: { app.kubernetes.io/managed-by: keda-operator, scaledobject.keda.sh/name: web }
+  ownerReferences: [{ apiVersion: keda.sh/v1alpha1, kind: ScaledObject, name: web, uid: 7d1f3a52-0000-4000-8000-000000000001, controller: true, blockOwnerDeletion: true }]
+spec: { minReplicas: 2, maxReplicas: 10, scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: web }, metrics: [{ type: Resource, resource: { name: cpu, target: { type: Utilization, averageUtilization: 60 } } }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]

@@ -1,0 +1,25 @@
+scenario: a worker that KEDA has scaled to zero says who scaled it
+source: https://github.com/fluxcd/flagger/issues/1869
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  route: replicas
+  weights: 25, 50
+ends: rejected stable-not-healthy
+shows: ['ScaledObject web']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 0
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1" }]
+---
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata: { name: web, uid: 7d1f3a52-0000-4000-8000-000000000001 }
+spec: { scaleTargetRef: { name: web }, minReplicaCount: 0, maxReplicaCount: 10, triggers: [{ type: cpu, metricType: Utilization, metadata: { value: "60" } }] }

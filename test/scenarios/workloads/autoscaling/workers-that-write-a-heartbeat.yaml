@@ -1,0 +1,24 @@
+scenario: a queue worker with a probe and an autoscaler of KEDA, by the number of pods
+source: https://github.com/fluxcd/flagger/issues/1368
+with:
+  image: ghcr.io/acme/web:2
+  deployment: worker
+  route: replicas
+ends: promoted completed
+shows: ['does not scale']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: worker }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: worker } }
+  template:
+    metadata: { labels: { app: worker } }
+    spec:
+      containers: [{ name: worker, image: "ghcr.io/acme/web:1" }]
+---
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata: { name: worker }
+spec: { scaleTargetRef: { name: worker }, minReplicaCount: 2, maxReplicaCount: 20, triggers: [{ type: rabbitmq, metadata: { queueName: jobs, mode: QueueLength, value: "20" } }] }

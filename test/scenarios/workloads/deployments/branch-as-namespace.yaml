@@ -1,0 +1,39 @@
+scenario: a branch with a slash is no namespace, and is refused with what a name may have
+source: https://github.com/chainflip-io/chainflip-backend/issues/403
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  namespace: release/next
+users: httproute/web
+ends: rejected invalid-config
+shows: [namespace, release/next, lower]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]

@@ -1,0 +1,16 @@
+scenario: a chart that was told to make a DaemonSet is refused with that kind
+source: https://github.com/traefik/traefik-helm-chart/issues/645
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+ends: rejected deployment-not-found
+shows: ['DaemonSet', 'kubectl']
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: web }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec: { hostNetwork: true, containers: [{ name: app, image: "ghcr.io/acme/web:1" }] }

@@ -1,0 +1,34 @@
+scenario: two Deployments in the braces of a shell are no name
+source: https://github.com/kubernetes/kubectl/issues/554
+with:
+  image: ghcr.io/acme/web:2
+  deployment: "deployment/{web,api}"
+  metrics: |
+    - preset: auto
+users: httproute/web
+ends: rejected invalid-config
+shows: ["{web,api}", "not a name"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,54 @@
+scenario: a bad version behind four patterns that share a rewrite is rolled back
+source: https://github.com/kubernetes/ingress-nginx/issues/5689
+with:
+  image: ghcr.io/acme/web:2-bad50
+  deployment: web
+  metrics: |
+    - preset: auto
+users: ingress/web
+ends: rolled-back metric-failed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 9543, targetPort: http }] }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: web
+  annotations:
+    nginx.ingress.kubernetes.io/rewrite-target: /app/$2
+    nginx.ingress.kubernetes.io/use-regex: "true"
+spec:
+  ingressClassName: nginx
+  rules:
+    - host: shop.example
+      http:
+        paths:
+          - path: /a(/|$)(.*)
+            pathType: ImplementationSpecific
+            backend: { service: { name: web, port: { number: 9543 } } }
+          - path: /b(/|$)(.*)
+            pathType: ImplementationSpecific
+            backend: { service: { name: web, port: { number: 9543 } } }
+          - path: /c(/|$)(.*)
+            pathType: ImplementationSpecific
+            backend: { service: { name: web, port: { number: 9543 } } }
+          - path: /d(/|$)(.*)
+            pathType: ImplementationSpecific
+            backend: { service: { name: web, port: { number: 9543 } } }

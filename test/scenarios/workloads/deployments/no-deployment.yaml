@@ -1,0 +1,10 @@
+scenario: a namespace without a Deployment says so, and suggests nothing
+source: https://kubernetes.io/docs/reference/kubectl/quick-reference/
+with:
+  image: registry.example/web:2
+  deployment: web
+ends: rejected deployment-not-found
+shows:
+  - "Deployment shop/web does not exist → The namespace shop has no Deployment"
+hides:
+  - undefined

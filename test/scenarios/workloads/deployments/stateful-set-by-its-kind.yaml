@@ -1,0 +1,34 @@
+scenario: a StatefulSet that is named with its kind is told that Deployments are released
+source: https://github.com/nytimes/drone-gke/pull/125
+with:
+  image: ghcr.io/acme/web:2
+  deployment: statefulset/cache
+  metrics: |
+    - preset: auto
+users: httproute/web
+ends: rejected invalid-config
+shows: ["StatefulSet", "Deployment"]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      containers:
+        - name: web
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,0 +1,14 @@
+scenario: a typo in the namespace is one sentence, with the one that is near
+source: https://kubernetes.io/docs/reference/kubectl/quick-reference/
+with:
+  image: registry.example/web:2
+  deployment: web
+  namespace: shpo
+ends: rejected deployment-not-found
+shows:
+  - "nothing was touched: the namespace shpo does not exist"
+  - 'the namespace shpo does not exist → Did you mean "shop"?'
+hides:
+  - "kind: Role"
+  - undefined
+  - may not

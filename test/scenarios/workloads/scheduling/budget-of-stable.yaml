@@ -1,0 +1,35 @@
+scenario: a budget that selects by the app's label is kept for the new pods too
+source: https://github.com/fluxcd/flagger/issues/1604
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  metrics: |
+    - preset: auto
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app.kubernetes.io/name: web, app.kubernetes.io/instance: web } }
+  template:
+    metadata: { labels: { app.kubernetes.io/name: web, app.kubernetes.io/instance: web } }
+    spec:
+      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec: { selector: { app.kubernetes.io/name: web, app.kubernetes.io/instance: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: web }
+spec: { minAvailable: 1, selector: { matchLabels: { app.kubernetes.io/name: web, app.kubernetes.io/instance: web } } }
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

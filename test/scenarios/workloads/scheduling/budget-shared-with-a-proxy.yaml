@@ -1,0 +1,64 @@
+scenario: a budget that covers the app and the nginx of the same chart
+source: https://github.com/jfrog/charts/issues/613
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+users: httproute/web
+ends: promoted completed
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: store, release: shop, component: web } }
+  template:
+    metadata: { labels: { app: store, release: shop, component: web } }
+    spec:
+      containers:
+        - name: app
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: store, release: shop, component: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: proxy }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: store, release: shop, component: nginx } }
+  template:
+    metadata: { labels: { app: store, release: shop, component: nginx } }
+    spec:
+      containers:
+        - name: app
+          image: nginx:1
+          ports: [{ name: http, containerPort: 8080 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: proxy }
+spec:
+  selector: { app: store, release: shop, component: nginx }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: { name: web }
+spec:
+  parentRefs: [{ name: web }]
+  rules:
+    - backendRefs: [{ name: web, port: 80 }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: store }
+spec:
+  minAvailable: 1
+  selector: { matchLabels: { app: store, release: shop } }

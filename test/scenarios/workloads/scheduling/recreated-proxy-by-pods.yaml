@@ -1,0 +1,54 @@
+scenario: a proxy that its chart recreates is refused by the number of pods, although Recreate is allowed
+source: jupyterhub/zero-to-jupyterhub-k8s, jupyterhub/templates/proxy/deployment.yaml
+with:
+  image: registry.example/web:2
+  deployment: proxy
+  namespace: shop
+  metrics: |
+    - preset: auto
+  service: proxy-public
+  route: replicas
+  allow: Recreate
+users: service/proxy-public
+ends: rejected unsafe-strategy
+shows:
+- Recreate
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: proxy
+  labels: {app.kubernetes.io/managed-by: Helm}
+  annotations: {meta.helm.sh/release-name: shop, meta.helm.sh/release-namespace: shop}
+spec:
+  replicas: 1
+  strategy: {type: Recreate}
+  selector:
+    matchLabels: {app: notebooks, component: proxy, release: shop}
+  template:
+    metadata:
+      labels: {app: notebooks, component: proxy, release: shop}
+    spec:
+      containers:
+      - name: web
+        image: registry.example/web:1
+        ports:
+        - {name: http, containerPort: 8000}
+        - {name: api, containerPort: 8001}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: proxy-public}
+spec:
+  selector: {component: proxy, release: shop}
+  ports:
+  - {name: http, port: 80, targetPort: http}
+  type: LoadBalancer
+---
+apiVersion: v1
+kind: Service
+metadata: {name: proxy-api}
+spec:
+  selector: {component: proxy, release: shop}
+  ports:
+  - {port: 8001, targetPort: api}

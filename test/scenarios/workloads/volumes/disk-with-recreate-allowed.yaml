@@ -1,0 +1,50 @@
+scenario: an app with SQLite on its disk, whose owner has allowed Recreate, is still told of the disk
+source: https://github.com/n8n-io/n8n-hosting/issues/106
+with:
+  image: ghcr.io/acme/web:2
+  deployment: web
+  allow: Recreate
+ends: rejected unsafe-strategy
+shows: ['web-data', 'ReadWriteOnce']
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 1
+  strategy: { type: Recreate }
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      volumes: [{ name: data, persistentVolumeClaim: { claimName: web-data } }]
+      containers:
+        - name: app
+          image: ghcr.io/acme/web:1
+          ports: [{ name: http, containerPort: 8080 }]
+          volumeMounts: [{ name: data, mountPath: /data }]
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: web-data }
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: { requests: { storage: 1Gi } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: web }
+spec:
+  selector: { app: web }
+  ports: [{ name: http, port: 80, targetPort: http }]
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: web }
+spec:
+  ingressClassName: nginx
+  rules:
+    - host: shop.example
+      http:
+        paths:
+          - { path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }
