@@ -6,7 +6,7 @@ import type { Call } from '../../sandbox/cluster/requests.ts';
 import type { Sandbox, SandboxOptions } from '../../sandbox/index.ts';
 import { startSandbox } from '../../sandbox/index.ts';
 import { LAST_RELEASE } from '../../sandbox/last-release.ts';
-import type { RunOptions, RunResult } from '../../sandbox/runner/index.ts';
+import { type RunOptions, type RunResult, runAction } from '../../sandbox/runner/index.ts';
 import type { ShopOptions as AppOptions } from '../../sandbox/shop.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
 
@@ -128,12 +128,12 @@ const textOf = (result: RunResult): string =>
     ...Object.values(result.outputs),
   ].join('\n');
 
-const finished = (shop: Sandbox, result: RunResult): Release => {
+const finished = (violations: readonly unknown[], result: RunResult): Release => {
   const path = result.outputs['report-path'] ?? '';
   const report = path !== '' && existsSync(path) ? readFileSync(path, 'utf8') : '';
   rmSync(result.temp, { recursive: true, force: true });
   expect([result.leaks, result.post?.leaks ?? []], 'masked values shown').toEqual([[], []]);
-  expect(shop.github.violations, "GitHub's contract").toEqual([]);
+  expect(violations, "GitHub's contract").toEqual([]);
   expect([result.timedOut, result.post?.timedOut ?? false], 'had to be ended').toEqual([false, false]);
   expect(`${result.stdout}\n${result.post?.stdout ?? ''}`).not.toMatch(/internal error|UnhandledPromise/);
   const everything = `${textOf(result)}\n${report}`;
@@ -171,13 +171,18 @@ export const openShop = async (options: ShopOptions = {}): Promise<Shop> => {
     release: async (inputs = {}, run = {}) => {
       const given = { ...INPUTS, prometheus: sandbox.prometheus.url, ...inputs };
       const skipPost = options.post !== true;
-      return finished(
-        sandbox,
-        await sandbox.run({ bundle: BUNDLE, actionFile: ACTION, skipPost, ...run, inputs: given }),
-      );
+      const result = await sandbox.run({ bundle: BUNDLE, actionFile: ACTION, skipPost, ...run, inputs: given });
+      return finished(sandbox.github.violations, result);
     },
   };
 };
+
+/** One run of the action with no kubeconfig, Prometheus or GitHub. */
+export const releaseWithoutCluster: Shop['release'] = async (inputs = {}, run = {}) =>
+  finished(
+    [],
+    await runAction({ bundle: BUNDLE, actionFile: ACTION, skipPost: true, ...run, inputs: { ...INPUTS, ...inputs } }),
+  );
 
 /** A test's body in a shop of its own, which is closed whatever happens. */
 export const inShop =

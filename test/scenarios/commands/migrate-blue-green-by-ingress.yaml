@@ -1,6 +1,9 @@
 scenario: a workflow of k8s-deploy with blue-green by an Ingress and a wait before the switch is translated
 source: Azure/k8s-deploy, README.md
+base: [deployment, service, ingress]
 with:
+  image: ""
+  deployment: ""
   namespace: shop
   command: migrate
   weights: ''
@@ -107,16 +110,9 @@ shows:
 - 'deployment: web'
 - version-switch-buffer
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -124,26 +120,7 @@ spec:
         ports:
         - {containerPort: 8080}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {port: 80, targetPort: 8080}
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata: {name: web}
-spec:
-  ingressClassName: nginx
-  rules:
-  - host: shop.example
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: web
-            port: {number: 80}

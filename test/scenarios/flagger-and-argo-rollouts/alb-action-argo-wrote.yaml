@@ -1,23 +1,10 @@
 scenario: an action as Argo Rollouts wrote it, with capitals and its idle Service at weight 0
 source: https://github.com/aws/eks-charts/issues/702
+base: [deployment-own-registry]
 with:
-  image: registry.example/web:2
-  deployment: web
   service: web-stable
   route: alb/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
 ---
 apiVersion: v1
 kind: Service

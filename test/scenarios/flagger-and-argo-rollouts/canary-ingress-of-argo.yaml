@@ -1,35 +1,9 @@
 scenario: a canary Ingress that Argo Rollouts left behind is named, because there can be no second one
 source: https://github.com/argoproj/argo-rollouts/issues/4751
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service, ingress]
 users: ingress/web
 ends: rejected route-unsupported
 shows: ['web-web-canary']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata: { name: web }
-spec:
-  ingressClassName: nginx
-  rules: [{ host: shop.example, http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }] } }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,32 +1,18 @@
 scenario: an Ingress of nginx, and the canary Service that a chart still declares for Argo Rollouts, is told what to do with that one
 source: https://github.com/argoproj/argo-rollouts/issues/2524
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: rejected object-exists
 shows: ['web-canary', 'kubectl']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
   strategy: { rollingUpdate: { maxSurge: 50%, maxUnavailable: 25% } }
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,32 +1,19 @@
 scenario: an HTTPRoute that still sends a header to the canary Service of Argo Rollouts is refused with that rule
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/pull/115
+base: [deployment, service]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: httproute/web
 ends: rejected object-exists
 shows: ['web-canary', 'rules[1]']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,13 +1,12 @@
 scenario: a VirtualService with rules for HTTP and TLS, each with the two Services of Argo Rollouts, is released through
 source: https://github.com/openshift/openshift-docs/pull/81007
+base: [auto-metrics]
 with:
   image: argoproj/rollouts-demo:yellow
   deployment: rollouts-demo
   service: rollouts-demo-stable
   route: virtualservice/rollouts-demo-vsvc
   weights: 20, 40, 60
-  metrics: |
-    - preset: auto
 users: virtualservice/rollouts-demo-vsvc
 ends: promoted completed
 ---

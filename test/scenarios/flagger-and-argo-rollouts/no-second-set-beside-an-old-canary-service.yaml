@@ -1,13 +1,12 @@
 scenario: a Service with the name that the canary needs, left by Argo Rollouts, is named with the way to remove it
 source: https://github.com/argoproj/argo-rollouts/issues/3372
+base: [auto-metrics]
 with:
   image: nginx:1.25.2
   deployment: site
   service: site
   promote-at: last-step
   weights: 25, 75
-  metrics: |
-    - preset: auto
 users: ingress/site
 ends: rejected object-exists
 shows: ["delete service site-canary"]

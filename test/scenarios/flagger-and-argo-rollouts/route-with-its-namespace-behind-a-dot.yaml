@@ -1,29 +1,11 @@
 scenario: a VirtualService of another namespace, named as Argo Rollouts takes it, is told where a route has to be
 source: https://github.com/argoproj/argo-rollouts/issues/1096
+base: [deployment-own-registry]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: virtualservice/rollout-vsvc.vsvc-ns
 ends: rejected route-not-found
 shows:
 - has to move to shop
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
 ---
 apiVersion: v1
 kind: Service

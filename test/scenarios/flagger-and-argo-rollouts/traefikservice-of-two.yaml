@@ -1,27 +1,8 @@
 scenario: a TraefikService with a second Service at weight 0, as Argo Rollouts wanted it
 source: https://github.com/argoproj/argo-rollouts/issues/516
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: promoted completed
 shows: ['traefikservice/web']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: v1
 kind: Service

@@ -1,28 +1,13 @@
 scenario: an HTTPRoute with a rewrite and two Services on the same pods without weights, as the plugin of Argo Rollouts wanted it
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/87
+base: [deployment-own-registry, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   service: web-stable-service
   route: httproute/web
   interval: 20s
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 shows: ["web-canary-service"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,34 +1,15 @@
 scenario: a Deployment that a Rollout of Argo has scaled to zero names the Rollout
 source: https://github.com/argoproj/argo-rollouts/issues/2748
+base: [deployment, service, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   engine: none
 ends: rejected stable-not-healthy
 shows: ['Rollout web']
 hides: ['nobody uses it now']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 0
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }
 ---
 apiVersion: argoproj.io/v1alpha1
 kind: Rollout

@@ -1,11 +1,10 @@
 scenario: a Deployment that the first Flux has applied is told that the next sync would undo the promotion
 source: https://github.com/fluxcd/flagger/issues/708
+base: [auto-metrics]
 with:
   image: registry.example/stubapi:2
   deployment: stubapi
   route: nginx/stubapi
-  metrics: |
-    - preset: auto
 users: ingress/stubapi
 ends: promoted completed
 shows:

@@ -1,10 +1,9 @@
 scenario: an HTTPRoute that Argo CD compares with git is split, and the lines that make it leave the weights alone are given
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/208
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/echo:2
   deployment: echo
-  metrics: |
-    - preset: auto
 users: httproute/echo
 ends: promoted completed
 shows: ['ignoreDifferences']

@@ -1,32 +1,9 @@
 scenario: a Deployment that Argo CD keeps as it is in git is refused with the way that goes with it
 source: https://github.com/argoproj/argo-cd/issues/12967
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected owned-by-controller
 shows: ['until: promotion']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web, annotations: { argocd.argoproj.io/tracking-id: "shop:apps/Deployment:shop/web" } }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules:
-    - backendRefs: [{ name: web, port: 80 }]
+metadata: { annotations: { argocd.argoproj.io/tracking-id: "shop:apps/Deployment:shop/web" } }

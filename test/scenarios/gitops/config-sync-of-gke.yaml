@@ -1,29 +1,9 @@
 scenario: a Deployment that Config Sync keeps as it is in git is refused with the way that goes with it
 source: https://cloud.google.com/kubernetes-engine/config-sync/docs/how-to/prevent-config-drift
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected owned-by-controller
 shows: ['Config Sync owns its image', 'until: promotion']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web, labels: { app.kubernetes.io/managed-by: configmanagement.gke.io }, annotations: { configmanagement.gke.io/managed: enabled, configsync.gke.io/resource-id: apps_deployment_shop_web } }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }
+metadata: { labels: { app.kubernetes.io/managed-by: configmanagement.gke.io }, annotations: { configmanagement.gke.io/managed: enabled, configsync.gke.io/resource-id: apps_deployment_shop_web } }

@@ -1,11 +1,10 @@
 scenario: a server with four ports, a gRPC probe and an init container of another image is released
 source: openfga/helm-charts, charts/openfga
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
   route: nginx/web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 hides: [wait=]

@@ -1,11 +1,10 @@
 scenario: a bad version of one inner pod that ran latest, with three probes and an init container without a tag, goes back
 source: Azure-Samples/aks-store-demo, aks-store-quickstart.yaml
+base: [auto-metrics]
 with:
   image: registry.example/orders:2-bad50
   deployment: orders
   namespace: shop
-  metrics: |
-    - preset: auto
   route: replicas
   interval: 30s
 users: service/orders

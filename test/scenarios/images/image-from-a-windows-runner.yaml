@@ -1,30 +1,7 @@
 scenario: an image with the line end of Windows behind it is released
 source: https://github.com/actions/runner/issues/2788
+base: [deployment, service, httproute, auto-metrics]
 with:
   image: "ghcr.io/acme/web:2\r\n"
-  deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

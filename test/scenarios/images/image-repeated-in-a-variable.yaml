@@ -1,10 +1,9 @@
 scenario: a chart that repeats its image in a variable, behind a path that is rewritten
 source: https://github.com/paulbouwer/hello-kubernetes/blob/HEAD/deploy/helm/hello-kubernetes/templates/deployment.yaml
+base: [auto-metrics]
 with:
   image: registry.example/hello-kubernetes:1.10.1
   deployment: hello-kubernetes-web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

@@ -1,10 +1,8 @@
 scenario: an image that does not exist is said at once, and not waited for
 source: https://kubernetes.io/docs/concepts/containers/images/#imagepullbackoff
+base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
   image: registry.example/web:2-missing
-  deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: rolled-back canary-not-ready
 shows:
@@ -12,26 +10,3 @@ shows:
   - "**What to do next**"
 hides:
   - "waited"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,29 +1,8 @@
 scenario: an image with the capitals of github.repository is released by the name that registries take
 source: https://github.com/macbre/push-to-ghcr/pull/24
+base: [deployment, service, httproute]
 with:
   image: ghcr.io/Acme/Web:2
-  deployment: web
 ends: promoted completed
 shows: ['ghcr.io/acme/web:2']
 hides: ['ghcr.io/Acme/Web:2']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,11 +1,10 @@
 scenario: a frontend with an inner Service and a NodePort, from a registry by address, is released by its pods
 source: 0ponn/enjoyyy, k8s/base/service.yaml
+base: [auto-metrics]
 with:
   image: 10.20.0.7:8080/acme/frontend:4f2a9c1
   deployment: web
   route: replicas
-  metrics: |
-    - preset: auto
 users: service/web-nodeport
 ends: promoted completed
 ---

@@ -1,10 +1,9 @@
 scenario: a chart whose web pods share media with a worker is released, and says that the worker keeps its image
 source: netbox-community/netbox-chart, charts/netbox/templates/deployment.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows:

@@ -1,10 +1,9 @@
 scenario: the front end of a demo whose parts have one repository and take their name from a label
 source: https://github.com/open-telemetry/opentelemetry-helm-charts/blob/HEAD/charts/opentelemetry-demo/templates/_objects.tpl
+base: [auto-metrics]
 with:
   image: registry.example/demo:v1.1.0-frontend
   deployment: demo-frontend
-  metrics: |
-    - preset: auto
 users: ingress/demo-frontend
 ends: promoted completed
 ---

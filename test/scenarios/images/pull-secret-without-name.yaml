@@ -1,11 +1,10 @@
 scenario: a Deployment whose chart has left a pull secret without a name gets a new image
 source: https://github.com/okgolove/helm-charts/pull/17
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 users: httproute/shop-web
 ends: promoted completed
 ---

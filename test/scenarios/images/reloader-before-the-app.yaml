@@ -1,10 +1,9 @@
 scenario: the image goes to the app, though a reloader is the first container and no pod may be evicted
 source: prometheus-community/helm-charts, charts/prometheus-blackbox-exporter/templates/deployment.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 hides: ['reloader:2']

@@ -1,24 +1,19 @@
 scenario: the report of a rollback suggests the rejected tag neither for Helm, nor for a worker, nor for an init container
 source: a Helm release with a worker and a migration, whose new image crashes
+base: [deployment]
 with:
   image: ghcr.io/acme/web:2-crash
-  deployment: web
   ready-timeout: 20s
 ends: rolled-back canary-not-ready
 shows: ['helm upgrade', 'set image deployment/worker', 'migrate=IMAGE']
 hides: ['=2-crash', '=ghcr.io/acme/web:2-crash']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web, annotations: { meta.helm.sh/release-name: web } }
+metadata: { annotations: { meta.helm.sh/release-name: web } }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       initContainers: [{ name: migrate, image: "ghcr.io/acme/web:1" }]
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,10 +1,9 @@
 scenario: a sample whose image has no tag moves to another repository behind the gateway of Istio
 source: istio/istio, samples/httpbin/httpbin.yaml
+base: [auto-metrics]
 with:
   image: docker.io/kong/httpbin:0.2.1
   deployment: httpbin
-  metrics: |
-    - preset: auto
 users: virtualservice/httpbin
 ends: promoted completed
 ---

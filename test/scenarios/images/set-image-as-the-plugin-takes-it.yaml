@@ -1,13 +1,12 @@
 scenario: the words of set image, with a pause for a person after the first weight, end the job there
 source: https://github.com/argoproj/argo-rollouts/pull/535
+base: [auto-metrics]
 with:
   image: rollouts-demo=argoproj/rollouts-demo:yellow
   deployment: rollouts-demo
   route: replicas
   weights: 20, 40, 60, 80
   until: 20
-  metrics: |
-    - preset: auto
 users: service/rollouts-demo
 ends: paused paused
 shows: ["resume"]

@@ -1,33 +1,7 @@
 scenario: a tag that was pasted into a form with two line ends is released
 source: https://github.com/stackrox/stackrox/pull/22668
+base: [deployment, service, httproute, auto-metrics]
 with:
   image: "web=ghcr.io/acme/web:5.1.x-12-gefa26ad\n\n"
-  deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,34 +1,12 @@
 scenario: the list of tags that toJSON prints over several lines is read
 source: https://github.com/docker/metadata-action/issues/164
+base: [deployment, service, httproute]
 with:
   image: |
     [
       "ghcr.io/acme/web:main",
       "ghcr.io/acme/web:sha-4b4f1f1"
     ]
-  deployment: web
 users: httproute/web
 ends: promoted completed
 shows: ['sha-4b4f1f1']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,34 +1,11 @@
 scenario: of one image in two registries, the one that the cluster pulls must be named
 source: https://github.com/TheDarthMole/upswake/pull/255
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   image: |
     acme/web:1.4.2
     ghcr.io/acme/web:1.4.2
-  deployment: web
 users: httproute/web
 ends: rejected invalid-config
 shows:
   - "give the one that the cluster pulls"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

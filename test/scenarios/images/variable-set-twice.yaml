@@ -1,11 +1,10 @@
 scenario: a Deployment whose chart has set a variable twice gets a new image
 source: https://github.com/Pyrrha/calcom-helm/pull/70
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 users: ingress/shop-web
 ends: promoted completed
 ---

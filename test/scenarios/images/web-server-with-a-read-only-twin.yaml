@@ -1,10 +1,9 @@
 scenario: a web server is released beside its read-only twin, and the daemon that keeps its image is named
 source: dagster-io/dagster, helm/dagster/templates/helpers/_deployment-webserver.tpl
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows:

@@ -1,33 +1,10 @@
 scenario: an image for a container that the Deployment has not
 source: docs/inputs.md
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   image: wbe=registry.example/web:2
-  deployment: web
 users: httproute/web
 ends: rejected invalid-config
 shows:
   - "nothing was touched: Deployment web has no container"
   - "→ Did you mean \"web=registry.example/web:2\"?"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

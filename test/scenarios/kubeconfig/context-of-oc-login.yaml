@@ -1,10 +1,7 @@
 scenario: the context that oc-login leaves, with slashes and colons in its names, gives the namespace
 source: redhat-actions/oc-login, README.md
+base: [deployment-own-registry, service, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
   route: replicas
 users: service/web
 ends: promoted completed
@@ -31,16 +28,9 @@ files:
         namespace: shop
     current-context: shop/api-shop-example:6443/system:serviceaccount:shop:ci
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -48,10 +38,7 @@ spec:
         ports:
         - {containerPort: 8080}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {port: 80, targetPort: 8080}

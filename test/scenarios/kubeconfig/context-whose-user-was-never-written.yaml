@@ -1,8 +1,7 @@
 scenario: a kubeconfig with cluster and context, whose user gcloud never wrote, is told the user that it lacks
 source: https://github.com/waprin/kubernetes_django_postgres_redis/issues/6
+base: [deployment-own-registry, service, httproute]
 with:
-  image: registry.example/web:2
-  deployment: web
   namespace: shop
   kubeconfig: |
     apiVersion: v1
@@ -23,38 +22,3 @@ ends: rejected cluster-unreachable
 shows:
 - names the user
 - which is not there
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}

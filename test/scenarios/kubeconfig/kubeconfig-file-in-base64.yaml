@@ -1,10 +1,7 @@
 scenario: a kubeconfig that a step has written as the provider prints it, in base64 below a heading, is read, and told what it lacks
 source: https://github.com/linode/linode-cli/issues/247
+base: [deployment, service, httproute, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
   kubeconfig: '{{workspace}}/lke.yaml'
 files:
   lke.yaml: |
@@ -14,33 +11,3 @@ users: httproute/web
 ends: rejected cluster-unreachable
 shows: ['context "prod" has no server']
 hides: ["YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCmNs"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules:
-    - backendRefs: [{ name: web, port: 80 }]

@@ -1,9 +1,8 @@
 scenario: a kubeconfig that a step has written into the workspace is found by the variable for it
 source: https://github.com/steebchen/kubectl/issues/3
+base: [deployment, service, httproute]
 with:
   command: plan
-  image: ghcr.io/acme/web:2
-  deployment: web
   kubeconfig: $GITHUB_WORKSPACE/.kubeconfig
 files:
   .kubeconfig: |
@@ -14,25 +13,3 @@ files:
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
 ends: planned planned
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

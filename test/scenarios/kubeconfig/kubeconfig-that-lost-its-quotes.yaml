@@ -1,10 +1,7 @@
 scenario: a kubeconfig in JSON, whose quotes the shell has eaten in an echo, is read
 source: https://github.com/mamezou-tech/setup-helmfile/issues/23
+base: [deployment, service, httproute, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
   kubeconfig: '{{workspace}}/kube.json'
 files:
   kube.json: |
@@ -42,33 +39,3 @@ files:
     }
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules:
-    - backendRefs: [{ name: web, port: 80 }]

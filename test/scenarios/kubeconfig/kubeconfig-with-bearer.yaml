@@ -1,8 +1,7 @@
 scenario: a token with the word Bearer before it in the kubeconfig logs in
 source: https://github.com/store2be/pape-rs/pull/60
+base: [deployment, service, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   command: plan
   kubeconfig: |
     apiVersion: v1
@@ -18,24 +17,3 @@ with:
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
 ends: planned planned
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,7 @@
 scenario: two files of a kubeconfig, each on its line, are merged
 source: https://github.com/kubernetes/kubernetes/issues/17658
+base: [deployment, service, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   command: plan
   kubeconfig: |
     {{workspace}}/cluster.yaml
@@ -19,24 +18,3 @@ files:
     kind: Config
     users: [{ name: ci, user: { token: "{{token}}" } }]
 ends: planned planned
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,7 @@
 scenario: a kubeconfig of AKS that was not converted, on a runner without kubelogin, is told the action that brings it
 source: https://github.com/Azure/k8s-deploy/issues/282
+base: [deployment-own-registry, service, httproute]
 with:
-  image: registry.example/web:2
-  deployment: web
   namespace: shop
   kubeconfig: |
     apiVersion: v1
@@ -37,38 +36,3 @@ with:
 ends: rejected cluster-unreachable
 shows:
 - use-kubelogin
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}

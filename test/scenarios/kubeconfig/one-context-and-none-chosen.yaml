@@ -1,36 +1,12 @@
 scenario: a kubeconfig with one context, and none that is current, can only mean that one
 source: https://github.com/Azure/k8s-set-context/issues/10
+base: [deployment, service, httproute, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   kubeconfig: |
     apiVersion: v1
     kind: Config
     clusters: [{ name: prod, cluster: { server: "{{server}}" } }]
     contexts: [{ name: prod, context: { cluster: prod, user: deploy, namespace: shop } }]
     users: [{ name: deploy, user: { token: "{{token}}" } }]
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

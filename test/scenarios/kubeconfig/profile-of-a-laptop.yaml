@@ -1,11 +1,8 @@
 scenario: a login program that fails on the profile of a laptop is refused with the cause
 source: https://github.com/kodermax/kubectl-aws-eks/pull/16
+base: [deployment-own-registry, service, ingress, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   namespace: shop
-  metrics: |
-    - preset: auto
   kubeconfig: |
     apiVersion: v1
     kind: Config
@@ -40,16 +37,9 @@ files:
 shows:
 - profile
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -57,26 +47,7 @@ spec:
         ports:
         - {containerPort: 8080}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {port: 80, targetPort: 8080}
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata: {name: web}
-spec:
-  ingressClassName: nginx
-  rules:
-  - host: shop.example
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: web
-            port: {number: 80}

@@ -1,11 +1,10 @@
 scenario: an app with the client label that the NetworkPolicy of its subchart asks for
 source: bitnami/charts, bitnami/redis/templates/networkpolicy.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 users: httproute/shop-web
 ends: promoted completed
 ---

@@ -1,11 +1,10 @@
 scenario: a bad version goes back in a base whose route, rule and policy of Istio are written in older API versions
 source: kubeflow/pipelines, manifests/kustomize/base/installs/multi-user/istio-authorization-config.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2-bad50
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
   interval: 30s
 users: virtualservice/shop-web
 ends: rolled-back metric-failed

@@ -1,32 +1,9 @@
 scenario: a CiliumNetworkPolicy that lets an app out to some names only holds for the new pods too
 source: https://github.com/giantswarm/kube-prometheus-stack-app/pull/214
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
 shows: ['CiliumNetworkPolicy shop/web-canary']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }
 ---
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy

@@ -1,10 +1,9 @@
 scenario: a server with three ports, which its NetworkPolicy opens by their names, is released
 source: dexidp/helm-charts, charts/dex/templates/networkpolicy.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

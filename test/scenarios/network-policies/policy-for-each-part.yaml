@@ -1,11 +1,10 @@
 scenario: a base with a NetworkPolicy for each part, of which two name the server among their callers
 source: argoproj/argo-cd, manifests/base/repo-server/argocd-repo-server-network-policy.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 users: ingress/shop-web
 ends: promoted completed
 ---

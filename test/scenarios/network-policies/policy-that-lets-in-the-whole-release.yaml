@@ -1,10 +1,9 @@
 scenario: a database console whose policy lets in its own pods, labelled clients and the namespace of the controller
 source: https://github.com/bitnami/charts/blob/HEAD/bitnami/phpmyadmin/templates/networkpolicy.yaml
+base: [auto-metrics]
 with:
   image: docker.io/bitnami/phpmyadmin:5.2.2-debian-12-r1
   deployment: phpmyadmin
-  metrics: |
-    - preset: auto
 users: ingress/phpmyadmin
 ends: promoted completed
 ---

@@ -1,11 +1,10 @@
 scenario: an inner service of an overlay with a suffix, closed by a policy, is released by its pods
 source: 2025-demo-01/svc-wallet, k8s/overlays/prod/kustomization.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web-prod
   route: replicas
-  metrics: |
-    - preset: auto
 users: service/web-prod
 ends: promoted completed
 ---

@@ -1,29 +1,18 @@
 scenario: blue-green with an active and a preview Service and no router is refused with what is missing
 source: https://github.com/argoproj/argo-rollouts/issues/2488
+base: [deployment-own-registry, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   service: web-active
   strategy: blue-green
   weights: ""
   keep-stable: 900s
-  metrics: |
-    - preset: auto
 users: service/web-active
 ends: rejected route-not-found
 shows: ["web-active"]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata:
-  name: web
 spec:
   replicas: 4
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
 ---
 apiVersion: v1
 kind: Service

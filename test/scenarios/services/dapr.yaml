@@ -1,10 +1,9 @@
 scenario: the Service that Dapr makes beside the app's own
 source: https://github.com/fluxcd/flagger/issues/1312
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/orders:2
   deployment: orders
-  metrics: |
-    - preset: auto
 users: httproute/orders
 ends: promoted completed
 ---

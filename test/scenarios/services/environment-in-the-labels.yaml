@@ -1,21 +1,14 @@
 scenario: an app whose Service selects by its name and its environment
 source: https://github.com/fluxcd/flagger/issues/1227
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web, environment: production } }
+  selector: { matchLabels: { environment: production } }
   template:
-    metadata: { labels: { app: web, environment: production } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+    metadata: { labels: { environment: production } }
 ---
 apiVersion: v1
 kind: Service

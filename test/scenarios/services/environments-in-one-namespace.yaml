@@ -1,10 +1,9 @@
 scenario: two environments of one app in a namespace, told apart by a second label of the Service
 source: https://github.com/fluxcd/flagger/issues/1227
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web-live
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---

@@ -1,10 +1,9 @@
 scenario: the gateway of a log store, whose only port has metrics in its name, is released
 source: https://github.com/grafana/loki/pull/14127
+base: [auto-metrics]
 with:
   image: docker.io/acme/proxy:1.29-alpine
   deployment: logs-gateway
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

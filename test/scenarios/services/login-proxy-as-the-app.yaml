@@ -1,10 +1,9 @@
 scenario: a bad version of a login proxy with a port for metrics goes back
 source: oauth2-proxy/manifests, helm/oauth2-proxy/templates/deployment.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: rolled-back metric-failed
 ---

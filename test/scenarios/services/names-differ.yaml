@@ -1,10 +1,9 @@
 scenario: a Service, a Deployment, a container and a label that all have names of their own
 source: https://github.com/fluxcd/flagger/pull/685
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/frontend-server:2
   deployment: storefront-v3
-  metrics: |
-    - preset: auto
 users: httproute/public
 ends: promoted completed
 ---

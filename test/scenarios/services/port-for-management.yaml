@@ -1,19 +1,12 @@
 scenario: an app with a port for users and one for its health and metrics
 source: Spring Boot, with management.server.port
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }, { name: management, containerPort: 8081 }] }]
 ---

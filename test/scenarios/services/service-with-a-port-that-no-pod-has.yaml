@@ -1,37 +1,8 @@
 scenario: a second port of the Service that names nothing in the pods does not hold the release up
 source: https://github.com/kubernetes/ingress-nginx/issues/12358
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: "ghcr.io/acme/web:1"
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
 kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }, { name: https, port: 443, targetPort: https }] }
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata: { name: web }
-spec:
-  ingressClassName: nginx
-  rules:
-    - host: shop.example
-      http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }] }
+spec: { ports: [{ name: http, port: 80, targetPort: http }, { name: https, port: 443, targetPort: https }] }

@@ -1,28 +1,8 @@
 scenario: an app in an ambient mesh, whose Service uses a waypoint
 source: https://github.com/fluxcd/flagger/issues/1822
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
 kind: Service
-metadata: { name: web, labels: { istio.io/use-waypoint: waypoint, istio.io/ingress-use-waypoint: "true" } }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }
+metadata: { labels: { istio.io/use-waypoint: waypoint, istio.io/ingress-use-waypoint: "true" } }

@@ -1,25 +1,9 @@
 scenario: a Service with weights for a network load balancer is refused with the split by pods
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/pull/4455
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 ends: rejected route-not-found
 shows:
   - "route: replicas"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,11 +1,10 @@
 scenario: a chart that is rendered again, with a file mode in octal that the cluster has in decimal, changes nothing
 source: https://github.com/arnarg/nixidy/issues/13
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     ---

@@ -1,11 +1,10 @@
 scenario: a chart that prints the same labels twice, which Helm installs, is released
 source: https://github.com/zitadel/zitadel-charts/issues/341
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     ---

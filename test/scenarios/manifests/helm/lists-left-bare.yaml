@@ -1,11 +1,10 @@
 scenario: a chart that prints volumes and mounts with nothing behind them is released
 source: https://github.com/prometheus-community/helm-charts/issues/5492
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     ---

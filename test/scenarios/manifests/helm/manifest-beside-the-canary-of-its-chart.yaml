@@ -1,6 +1,9 @@
 scenario: with a manifest, `canary-deployment` is not advised without saying that it needs `image`
 source: gruntwork-io/helm-kubernetes-services (k8s-service), canary.enabled
+base: [deployment-own-registry]
 with:
+  image: ""
+  deployment: ""
   manifest: web.yaml
   route: replicas
 files:
@@ -21,19 +24,12 @@ files:
 ends: rejected ambiguous-service
 shows: ['`image`']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 3
-  selector: { matchLabels: { app: web, track: main } }
+  selector: { matchLabels: { track: main } }
   template:
-    metadata: { labels: { app: web, track: main } }
-    spec:
-      containers:
-        - name: web
-          image: registry.example/web:1
-          ports: [{ name: http, containerPort: 8080 }]
+    metadata: { labels: { track: main } }
 ---
 apiVersion: apps/v1
 kind: Deployment

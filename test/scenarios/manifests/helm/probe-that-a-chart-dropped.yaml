@@ -1,10 +1,9 @@
 scenario: a manifest that has lost the readiness probe of the running pods is released with a warning
 source: https://github.com/qdrant/qdrant-helm/issues/250
+base: [deployment, service, httproute, auto-metrics]
 with:
+  image: ""
   manifest: k8s/web.yaml
-  deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 files:
   k8s/web.yaml: |
@@ -32,24 +31,9 @@ ends: promoted completed
 shows:
   - readinessProbe
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }], readinessProbe: { httpGet: { path: /readyz, port: 8080 } } }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,11 +1,10 @@
 scenario: a chart that prints the pull secrets beside the pod template is warned of that field
 source: https://github.com/sourcegraph/deploy-sourcegraph-helm/pull/36
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     ---

@@ -1,11 +1,10 @@
 scenario: what Helm 4 prints of a chart from a registry, with two lines about the pull before it, is released
 source: https://github.com/alchemy-run/alchemy/pull/1042
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     Pulled: registry.example/charts/web:0.4.0

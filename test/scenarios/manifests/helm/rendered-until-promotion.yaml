@@ -1,11 +1,10 @@
 scenario: a rendered chart with a web server and a scheduler stops at the promotion, which helm upgrade is to make
 source: apache/airflow, chart/templates/webserver/webserver-deployment.yaml
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
   until: promotion
 files:
   rendered.yaml: |

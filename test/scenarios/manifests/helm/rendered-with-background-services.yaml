@@ -1,10 +1,9 @@
 scenario: a rendered chart with a second Deployment for background work releases the server and names the other
 source: PrefectHQ/prefect-helm, charts/prefect-server/templates/deployment.yaml
+base: [auto-metrics]
 with:
   deployment: web
   manifest: chart.yaml
-  metrics: |
-    - preset: auto
 files:
   chart.yaml: |
     apiVersion: v1

@@ -1,11 +1,10 @@
 scenario: a bad version from a chart that prints its Secret, checksums and shell commands goes back, and shows no password
 source: apache/superset, helm/superset/templates/deployment.yaml
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
   interval: 30s
 files:
   rendered.yaml: |

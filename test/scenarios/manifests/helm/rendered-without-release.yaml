@@ -1,10 +1,9 @@
 scenario: a chart rendered without the name of its release is refused, and makes no second Deployment
 source: https://github.com/external-secrets/kubernetes-external-secrets/issues/572
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   namespace: shop
-  metrics: |
-    - preset: auto
   route: httproute/shop-web
 files:
   rendered.yaml: |

@@ -1,11 +1,10 @@
 scenario: a rendered chart that keeps a template for the agent of Vault in an annotation is released
 source: https://github.com/hashicorp/vault-k8s/issues/68
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     ---

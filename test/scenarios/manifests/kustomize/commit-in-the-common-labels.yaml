@@ -1,8 +1,9 @@
 scenario: a commit in the commonLabels of Kustomize changes the selector, and is refused with the cause
 source: https://github.com/kubeflow/community-distribution/issues/1131
+base: [deployment, service, httproute]
 with:
+  image: ""
   manifest: web.yaml
-  deployment: web
 files:
   web.yaml: |
     apiVersion: apps/v1
@@ -19,24 +20,8 @@ files:
 ends: rejected invalid-config
 shows: ['can never be changed']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web, commit: 4b4f1f1 } }
+  selector: { matchLabels: { commit: 4b4f1f1 } }
   template:
-    metadata: { labels: { app: web, commit: 4b4f1f1 } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }
+    metadata: { labels: { commit: 4b4f1f1 } }

@@ -1,10 +1,8 @@
 scenario: a bad image finds its container where kustomize has sorted the keys, and goes back
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/11517
+base: [deployment, service, httproute, auto-metrics]
 with:
   manifest: k8s/web.yaml
-  deployment: web
-  metrics: |
-    - preset: auto
   image: ghcr.io/acme/web:2-bad50
 files:
   k8s/web.yaml: |
@@ -28,27 +26,12 @@ files:
 users: httproute/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
         - { name: proxy, image: "registry.example/proxy:7" }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

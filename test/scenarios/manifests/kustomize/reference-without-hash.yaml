@@ -1,11 +1,10 @@
 scenario: an overlay whose patch names a generated ConfigMap without its hash is refused with the one that exists
 source: https://github.com/kubernetes-sigs/kustomize/issues/2609
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     apiVersion: v1

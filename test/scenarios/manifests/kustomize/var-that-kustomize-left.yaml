@@ -1,10 +1,9 @@
 scenario: a var that kustomize has left in the environment is warned of
 source: https://github.com/kubernetes-sigs/kustomize/issues/1250
+base: [deployment, service, httproute, auto-metrics]
 with:
+  image: ""
   manifest: k8s/web.yaml
-  deployment: web
-  metrics: |
-    - preset: auto
 files:
   k8s/web.yaml: |
     apiVersion: apps/v1
@@ -27,27 +26,12 @@ users: httproute/web
 ends: promoted completed
 shows: ["PUBLIC_URL"]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
           env: [{ name: PUBLIC_URL, value: "https://shop.example/shop" }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,10 +1,9 @@
 scenario: a manifest that reads one more key of the Secret that fills its environment is released
 source: https://github.com/fluxcd/flagger/issues/658
+base: [auto-metrics]
 with:
   deployment: web
   manifest: web.yaml
-  metrics: |
-    - preset: auto
 files:
   web.yaml: |
     apiVersion: apps/v1

@@ -1,9 +1,8 @@
 scenario: a file without the ServiceAccount that the pods have now is warned of
 source: https://github.com/doitintl/kubeip/issues/35
+base: [auto-metrics]
 with:
   deployment: web
-  metrics: |
-    - preset: auto
   manifest: web.yaml
 files:
   web.yaml: |

@@ -1,11 +1,10 @@
 scenario: a back end is released from a file with its front, a CPU limit as a number and an autoscaler of a removed API
 source: Azure-Samples/azure-voting-app-redis, azure-vote-all-in-one-redis.yaml
+base: [auto-metrics]
 with:
   image: registry.example/tally:2
   deployment: tally
   namespace: shop
-  metrics: |
-    - preset: auto
   route: replicas
   manifest: k8s/app.yaml
 users: service/tally

@@ -1,6 +1,8 @@
 scenario: blue-green from a file with a second Ingress, which leads elsewhere and is not spoken of
 source: https://github.com/Azure/k8s-deploy/issues/63
+base: [deployment, service-numeric-target, ingress]
 with:
+  deployment: ""
   manifest: app.yaml
   image: acme.azurecr.io/web:2
   strategy: blue-green
@@ -77,16 +79,9 @@ ends: promoted completed
 hides:
 - nginx/docs
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -94,19 +89,8 @@ spec:
         ports:
         - {containerPort: 8080}
 ---
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
----
-apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: {name: web}
 spec:
-  ingressClassName: nginx
   rules:
   - host: app.example.com
     http:

@@ -1,6 +1,8 @@
 scenario: a manifest goes to a fifth of the pods, and the job ends there for a second one that promotes
 source: https://github.com/Azure/k8s-deploy/issues/240
+base: [deployment]
 with:
+  deployment: ""
   manifest: manifests/deployment.yml
   image: acme.azurecr.io/web:3f2a9c1d7e5b4a6c8d0e1f2a3b4c5d6e7f809a1b
   strategy: canary
@@ -25,14 +27,10 @@ ends: paused paused
 shows:
   - resume
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 4
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       imagePullSecrets: [{ name: acr }]
       containers: [{ name: web, image: acme.azurecr.io/web:1, ports: [{ name: http, containerPort: 8080 }] }]

@@ -1,10 +1,8 @@
 scenario: a container that the manifest renames gets its image by the new name, and the one that goes is named
 source: https://github.com/GoogleCloudPlatform/bank-of-anthos/pull/1046
+base: [deployment, service, httproute, auto-metrics]
 with:
   manifest: k8s/web.yaml
-  deployment: web
-  metrics: |
-    - preset: auto
   image: storefront=ghcr.io/acme/web:2
 users: httproute/web
 files:
@@ -33,24 +31,9 @@ ends: promoted completed
 shows:
   - containers[front]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - { name: front, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

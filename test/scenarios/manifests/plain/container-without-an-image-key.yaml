@@ -1,11 +1,8 @@
 scenario: the only container of a manifest has no image, and gets the one of the build
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/14216
+base: [deployment-own-registry, service, ingress, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   namespace: shop
-  metrics: |
-    - preset: auto
   manifest: k8s/app.yaml
 users: ingress/web
 ends: promoted completed
@@ -30,16 +27,9 @@ files:
             ports:
             - containerPort: 8080
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -47,26 +37,7 @@ spec:
         ports:
         - {containerPort: 8080}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {port: 80, targetPort: 8080}
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata: {name: web}
-spec:
-  ingressClassName: nginx
-  rules:
-  - host: shop.example
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: web
-            port: {number: 80}

@@ -1,9 +1,8 @@
 scenario: dashes within the script of a ConfigMap do not split the manifest
 source: https://github.com/rancher/fleet/issues/5443
+base: [auto-metrics]
 with:
   deployment: web
-  metrics: |
-    - preset: auto
   manifest: web.yaml
 files:
   web.yaml: |

@@ -1,9 +1,8 @@
 scenario: doubled dashes and documents of nothing but a comment do not disturb a bad version being found
 source: https://github.com/castai/egressd/pull/110
+base: [deployment, service, httproute, auto-metrics]
 with:
-  deployment: web
-  metrics: |
-    - preset: auto
+  image: ""
   manifest: web.yaml
 files:
   web.yaml: |
@@ -34,27 +33,3 @@ files:
     ---
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,9 +1,8 @@
 scenario: what kubectl get -o yaml prints is a manifest
 source: https://github.com/kubernetes/kubernetes/issues/33241
+base: [deployment, service, httproute]
 with:
   manifest: deployment.yaml
-  image: ghcr.io/acme/web:2
-  deployment: web
 files:
   deployment.yaml: |
     apiVersion: v1
@@ -49,24 +48,3 @@ files:
     kind: List
     metadata: { resourceVersion: "" }
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

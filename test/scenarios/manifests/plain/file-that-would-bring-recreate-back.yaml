@@ -1,6 +1,9 @@
 scenario: nobody is told to apply the strategy for which the next release would be refused
 source: bjw-s-labs/helm-charts (app-template), default values, after the patch that the refusal names
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
+  image: ""
+  deployment: ""
   manifest: web.yaml
 files:
   web.yaml: |
@@ -22,29 +25,3 @@ users: httproute/web
 ends: promoted completed
 shows: [Recreate]
 hides: [Apply them with your own deploy step]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: registry.example/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,13 +1,12 @@
 scenario: the first run of a starter workflow makes the Deployment behind a load balancer that has no pods yet
 source: actions/starter-workflows, deployments/ibm.yml
+base: [service, auto-metrics]
 with:
   deployment: web
   namespace: shop
   manifest: k8s/app.yaml
   route: replicas
   prometheus: '{{store}}'
-  metrics: |
-    - preset: auto
 ends: promoted completed
 files:
   k8s/app.yaml: |
@@ -33,11 +32,8 @@ files:
             resources: {}
     status: {}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {name: 80-8080, port: 80, targetPort: 8080}
   type: LoadBalancer

@@ -1,14 +1,11 @@
 scenario: of a file with a front end and a back end, the one with the image goes blue-green
 source: https://github.com/Azure/k8s-deploy/issues/234
+base: [deployment, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   manifest: app.yaml
   strategy: blue-green
   keep-stable: 5s
   weights: "10"
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 files:
@@ -46,17 +43,6 @@ files:
     spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
 shows:
   - api
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,9 +1,8 @@
 scenario: what kubectl get -o json prints is a manifest
 source: kubectl get deployment web -o json > web.json
+base: [deployment, service, httproute]
 with:
-  image: ghcr.io/acme/web:2
   manifest: web.json
-  deployment: web
 files:
   web.json: |
     {
@@ -30,25 +29,3 @@ files:
     }
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,7 @@
 scenario: a manifest that raises the version label by which the subset selects is refused with the DestinationRule
 source: https://memo.mx/posts/istio-virtualservices-production
+base: [deployment-own-registry, service-numeric-target]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: virtualservice/web
   manifest: k8s/web.yaml
 ends: rejected policy-mismatch
@@ -28,30 +27,17 @@ shows:
 - DestinationRule
 - v1
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
     metadata:
-      labels: {app: web, version: v1}
+      labels: { version: v1 }
     spec:
       containers:
       - name: web
         image: registry.example/web:1
         ports:
         - {containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

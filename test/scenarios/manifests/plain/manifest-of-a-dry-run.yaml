@@ -1,8 +1,9 @@
 scenario: what kubectl create deployment prints with a dry run is a manifest
 source: https://github.com/jpetazzo/container.training/pull/684
+base: [deployment, service, httproute]
 with:
+  image: ""
   manifest: web.yaml
-  deployment: web
 files:
   web.yaml: |
     apiVersion: apps/v1
@@ -34,25 +35,3 @@ files:
     status: {}
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,7 @@
 scenario: what Quarkus generates, with its version in the labels and the time of the build, needs no image
 source: https://github.com/quarkusio/quarkus/pull/7501
+base: [auto-metrics]
 with:
-  metrics: |
-    - preset: auto
   manifest: target/kubernetes/kubernetes.yml
 files:
   target/kubernetes/kubernetes.yml: |

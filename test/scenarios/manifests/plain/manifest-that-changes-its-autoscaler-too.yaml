@@ -1,10 +1,9 @@
 scenario: a manifest with a new image and a new target of its autoscaler says that the autoscaler is not released
 source: https://github.com/argoproj/argo-rollouts/issues/4380
+base: [deployment, service, httproute, auto-metrics]
 with:
-  deployment: web
+  image: ""
   manifest: k8s/web.yaml
-  metrics: |
-    - preset: auto
 files:
   k8s/web.yaml: |
     apiVersion: apps/v1
@@ -65,16 +64,9 @@ ends: promoted completed
 shows:
 - HorizontalPodAutoscaler
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -83,24 +75,6 @@ spec:
         - {name: http, containerPort: 8080}
         resources:
           requests: {cpu: 100m}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

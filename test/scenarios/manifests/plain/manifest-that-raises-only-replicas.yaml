@@ -1,7 +1,8 @@
 scenario: a manifest that changes only the number of pods is unchanged, and says what was not applied
 source: https://github.com/fluxcd/flagger/issues/1157
+base: [deployment, service-numeric-target, httproute]
 with:
-  deployment: web
+  image: ""
   manifest: web.yaml
 users: httproute/web
 ends: unchanged already-running
@@ -19,24 +20,3 @@ files:
           containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
 shows:
   - replicas
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [ { name: web } ], rules: [ { backendRefs: [ { name: web, port: 80 } ] } ] }

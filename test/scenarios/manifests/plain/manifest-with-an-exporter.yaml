@@ -1,11 +1,11 @@
 scenario: an image goes to the container of its repository in a manifest too
 source: https://github.com/bitnami/charts/tree/main/bitnami/matomo
+base: [deployment, service, httproute]
 with:
   command: plan
   image: |
     ghcr.io/acme/web:2
     docker.io/acme/web:2
-  deployment: web
   manifest: web.yaml
 files:
   web.yaml: |
@@ -24,25 +24,10 @@ files:
 ends: planned planned
 shows: [1 → 2 ·]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
         - { name: exporter, image: "ghcr.io/acme/web-exporter:1" }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

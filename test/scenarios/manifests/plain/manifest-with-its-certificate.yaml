@@ -1,10 +1,7 @@
 scenario: a file with a Certificate, the Deployment, its Service and its Ingress, and dashes at both ends
 source: https://github.com/Azure/k8s-deploy/issues/447
+base: [deployment, service, ingress, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
   manifest: k8s/web.yaml
 files:
   k8s/web.yaml: |
@@ -54,33 +51,8 @@ users: ingress/web
 ends: promoted completed
 shows: ["Certificate"]
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: { name: web }
 spec:
-  ingressClassName: nginx
   rules:
     - host: web.example
       http:

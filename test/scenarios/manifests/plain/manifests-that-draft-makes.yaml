@@ -1,11 +1,10 @@
 scenario: what Draft makes for AKS, with an empty ConfigMap, halves as quantities and hostNetwork written as false, is released
 source: Azure/draft, template/deployments/manifests/manifests/deployment.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: web
   namespace: shop
-  metrics: |
-    - preset: auto
   route: replicas
   manifest: k8s/app.yaml
 users: service/web

@@ -1,8 +1,7 @@
 scenario: the namespace that a manifest names does not choose where the release goes, and is told the input that does
 source: https://github.com/Azure/k8s-deploy/issues/163
+base: [deployment, service, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   namespace: ''
   manifest: web.yaml
   kubeconfig: |
@@ -27,25 +26,3 @@ files:
             - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
 ends: rejected invalid-config
 shows: ['`namespace: shop`']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

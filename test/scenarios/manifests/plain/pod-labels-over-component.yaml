@@ -1,11 +1,10 @@
 scenario: podLabels that replace a label which only the Service selects by are refused with that label
 source: https://github.com/distr-sh/distr/pull/2880
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     ---

@@ -1,11 +1,10 @@
 scenario: a version that no longer runs as root has another number for its named port
 source: https://github.com/emissary-ingress/emissary/pull/750
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     ---

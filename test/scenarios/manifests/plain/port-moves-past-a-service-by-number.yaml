@@ -1,9 +1,8 @@
 scenario: a port that moves to 8080 in the file, while the Service of the cluster leads to 80, is warned of
 source: https://github.com/binarythistle/S04E03---.NET-Microservices-Course-/pull/22
+base: [deployment, service, httproute, auto-metrics]
 with:
-  deployment: web
-  metrics: |
-    - preset: auto
+  image: ""
   manifest: web.yaml
 files:
   web.yaml: |
@@ -29,26 +28,14 @@ users: httproute/web
 ends: promoted completed
 shows: ["Service", "port 80"]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
           image: ghcr.io/acme/web:1
           ports: [{ containerPort: 80 }]
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 80 }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }
+spec: { ports: [{ name: http, port: 80, targetPort: 80 }] }

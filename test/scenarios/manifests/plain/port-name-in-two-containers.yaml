@@ -1,9 +1,8 @@
 scenario: a sidecar whose port has the name of that of the app, which comes first, is released
 source: https://github.com/kubernetes-sigs/alibaba-cloud-csi-driver/pull/1433
+base: [deployment, service, httproute, auto-metrics]
 with:
-  deployment: web
-  metrics: |
-    - preset: auto
+  image: ""
   manifest: web.yaml
 files:
   web.yaml: |
@@ -25,27 +24,3 @@ files:
               ports: [{ name: http, containerPort: 9113 }]
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,11 +1,10 @@
 scenario: a manifest that renames the port which the Service leads to is refused with that Service
 source: https://github.com/prometheus-community/helm-charts/pull/7042
+base: [auto-metrics]
 with:
   manifest: rendered.yaml
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 files:
   rendered.yaml: |
     ---

@@ -1,10 +1,9 @@
 scenario: a probe that names a port which the container does not declare is warned of
 source: https://github.com/PrivateBin/docker-nginx-fpm-alpine/pull/56
+base: [deployment, service-numeric-target, httproute, auto-metrics]
 with:
+  image: ""
   manifest: k8s/web.yaml
-  deployment: web
-  metrics: |
-    - preset: auto
   command: plan
 users: httproute/web
 files:
@@ -38,24 +37,9 @@ shows:
   - would be rolled back
   - port `http`
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - { name: web, image: "ghcr.io/acme/web:1", ports: [{ containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,9 +1,8 @@
 scenario: a manifest with a ConfigMap in a projected volume that was not applied before
 source: https://github.com/fluxcd/flagger/issues/432
+base: [deployment, service]
 with:
   manifest: k8s/web.yaml
-  image: ghcr.io/acme/web:2
-  deployment: web
 files:
   k8s/web.yaml: |
     apiVersion: apps/v1
@@ -26,22 +25,6 @@ files:
 users: httproute/web
 ends: rejected invalid-config
 shows: ['web-config-h5d8t', 'web-config-7k2m9']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: v1
 kind: ConfigMap

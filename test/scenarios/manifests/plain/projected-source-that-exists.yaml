@@ -1,9 +1,8 @@
 scenario: a manifest that adds a projected volume of a ConfigMap that exists is released
 source: https://github.com/helm/helm/issues/5244
+base: [auto-metrics]
 with:
   deployment: web
-  metrics: |
-    - preset: auto
   manifest: web.yaml
 files:
   web.yaml: |

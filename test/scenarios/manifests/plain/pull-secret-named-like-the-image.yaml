@@ -1,6 +1,8 @@
 scenario: an image without a tag in the file gets the new one, and the pull secret that begins like it stays
 source: https://github.com/Azure/k8s-deploy/issues/26
+base: [deployment]
 with:
+  deployment: ""
   manifest: ./manifests.yaml
   image: cr.example.com/acme-ci:web-dev-20200305-3f2a9c1
 files:
@@ -34,14 +36,9 @@ files:
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       imagePullSecrets: [{ name: acme-ci-container-registry }]
       containers:

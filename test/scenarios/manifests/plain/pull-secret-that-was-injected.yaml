@@ -1,11 +1,10 @@
 scenario: a manifest without the pull secret that k8s-deploy used to add does not drop it in silence
 source: Azure/k8s-deploy, README.md
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: web
   namespace: shop
-  metrics: |
-    - preset: auto
   manifest: k8s/app.yaml
 users: ingress/web
 ends: promoted completed

@@ -1,10 +1,10 @@
 scenario: an image of a registry with a port finds its container, which has no tag in the manifest
 source: https://github.com/Azure/k8s-deploy/issues/2
+base: [deployment, service, httproute, auto-metrics]
 with:
+  deployment: ""
   image: registry.example:5443/web:8f14e45fceea167a5a36dedd4bea2543c1e0d9aa
   manifest: deployment.yml
-  metrics: |
-    - preset: auto
 files:
   deployment.yml: |
     apiVersion: apps/v1
@@ -32,16 +32,9 @@ files:
 users: httproute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -49,21 +42,3 @@ spec:
         ports:
         - {name: http, containerPort: 8080}
       - {name: agent, image: 'registry.example:5443/agent:3'}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}

@@ -1,11 +1,10 @@
 scenario: a Deployment that is really called release-name is created when that is allowed
 source: https://github.com/external-secrets/kubernetes-external-secrets/issues/572
+base: [auto-metrics]
 with:
   allow: release-name
   manifest: rendered.yaml
   namespace: shop
-  metrics: |
-    - preset: auto
   route: httproute/shop-web
 files:
   rendered.yaml: |

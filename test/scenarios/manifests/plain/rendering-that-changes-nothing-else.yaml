@@ -1,6 +1,9 @@
 scenario: a rendering in which only the version has changed gets no advice to apply its test pod or its labels
 source: helm create, httpRoute.enabled, with a new appVersion
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
+  image: ""
+  deployment: ""
   manifest: web.yaml
 files:
   web.yaml: |
@@ -38,28 +41,5 @@ users: httproute/web
 ends: promoted completed
 hides: [Pod web-test, 'metadata.labels[helm.sh/chart]']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web, labels: { helm.sh/chart: web-1.0.0 } }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: registry.example/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]
+metadata: { labels: { helm.sh/chart: web-1.0.0 } }

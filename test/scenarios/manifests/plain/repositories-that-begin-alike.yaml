@@ -1,10 +1,10 @@
 scenario: two images whose names begin alike each go to their container of a manifest that has no tags
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/12064
+base: [deployment, service, httproute]
 with:
   image: |
     ghcr.io/acme/web:2
     ghcr.io/acme/web-assets:7
-  deployment: web
   manifest: web.yaml
 files:
   web.yaml: |
@@ -27,33 +27,12 @@ users: httproute/web
 ends: promoted completed
 shows: ["web:2", "web-assets:7"]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata:
-      labels: { app: web }
     spec:
       containers:
         - name: web
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
         - { name: assets, image: "ghcr.io/acme/web-assets:1" }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules:
-    - backendRefs: [{ name: web, port: 80 }]

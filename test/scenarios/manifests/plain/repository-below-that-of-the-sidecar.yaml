@@ -1,10 +1,8 @@
 scenario: an image goes to the container of its repository, and not to the one whose repository is above it
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/13359
+base: [deployment, service, httproute, auto-metrics]
 with:
   manifest: k8s/web.yaml
-  deployment: web
-  metrics: |
-    - preset: auto
   image: acme.azurecr.io/shop/web/api:121
 users: httproute/web
 files:
@@ -37,25 +35,10 @@ shows:
 hides:
   - api:latest
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - { name: assets, image: "acme.azurecr.io/shop/web:1" }
         - { name: api, image: "acme.azurecr.io/shop/web/api:120", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

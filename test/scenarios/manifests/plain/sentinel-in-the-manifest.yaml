@@ -1,9 +1,9 @@
 scenario: a manifest with a word for the image, its Service and its budget, is released with the image that was built
 source: https://github.com/jmhodges/howsmyssl/pull/1094
+base: [deployment, service, httproute]
 with:
   manifest: k8s/deployment.yaml
   image: ghcr.io/acme/web@sha256:2f1d5c0b7a3e9d8c6b4a2f1e0d9c8b7a6f5e4d3c2b1a09f8e7d6c5b4a3f2e1d0
-  deployment: web
 files:
   k8s/deployment.yaml: |
     apiVersion: apps/v1
@@ -27,23 +27,8 @@ files:
     spec: { maxUnavailable: 1, selector: { matchLabels: { app: web } } }
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web, status: ok, version: "1" } }
+  selector: { matchLabels: { status: ok, version: "1" } }
   template:
-    metadata: { labels: { app: web, status: ok, version: "1" } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }
+    metadata: { labels: { status: ok, version: "1" } }

@@ -1,10 +1,9 @@
 scenario: a file that is indented with the no-break spaces of a web page is read as it was meant
 source: https://github.com/dotnet/core/issues/5191
+base: [deployment, service, httproute, auto-metrics]
 with:
+  image: ""
   manifest: k8s/web.yaml
-  deployment: web
-  metrics: |
-    - preset: auto
 files:
   k8s/web.yaml: |
     apiVersion: apps/v1
@@ -22,27 +21,3 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,6 +1,8 @@
 scenario: the tag that was pushed takes the place of the one in the manifest
 source: https://github.com/Azure/k8s-deploy/issues/176
+base: [deployment, service-numeric-target]
 with:
+  deployment: ""
   manifest: ./deployment.yml
   image: acme.azurecr.io/web:9b1de07
   route: replicas
@@ -24,21 +26,12 @@ users: service/web
 ends: promoted completed
 shows: ["web:9b1de07"]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 3
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
           image: "acme.azurecr.io/web:51c0a2e"
           ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 8080 }] }

@@ -1,9 +1,8 @@
 scenario: manifests of jsonnet that carry the version in the labels of every object are released
 source: thanos-io/kube-thanos, examples/all/manifests/thanos-query-deployment.yaml
+base: [auto-metrics]
 with:
   manifest: thanos-query.yaml
-  metrics: |
-    - preset: auto
 files:
   thanos-query.yaml: |
     apiVersion: apps/v1

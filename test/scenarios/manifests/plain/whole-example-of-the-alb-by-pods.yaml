@@ -1,12 +1,11 @@
 scenario: the whole example of the ALB, with its Namespace, is released by the number of pods
 source: kubernetes-sigs/aws-load-balancer-controller, docs/examples/2048/2048_full.yaml
+base: [auto-metrics]
 with:
   manifest: 2048_full.yaml
   image: public.ecr.aws/acme/2048:2
   route: replicas
   weights: 20, 50
-  metrics: |
-    - preset: auto
 files:
   2048_full.yaml: |
     apiVersion: v1

@@ -1,9 +1,8 @@
 scenario: an address and an argument that Kubernetes makes of earlier variables are no placeholders
 source: https://github.com/helm/helm/issues/2736
+base: [auto-metrics]
 with:
   deployment: web
-  metrics: |
-    - preset: auto
   manifest: web.yaml
 files:
   web.yaml: |

@@ -1,10 +1,9 @@
 scenario: a frontend whose variables refer to each other, with tag and digest, is released by its pods
 source: GoogleCloudPlatform/bank-of-anthos, kubernetes-manifests/frontend.yaml
+base: [auto-metrics]
 with:
   manifest: frontend.yaml
   route: replicas
-  metrics: |
-    - preset: auto
 files:
   frontend.yaml: |
     apiVersion: v1

@@ -1,7 +1,8 @@
 scenario: a manifest with the variables of the agent of Datadog in an annotation is released without a word about them
 source: https://github.com/open-telemetry/opentelemetry-operator/issues/426
+base: [deployment, service, httproute]
 with:
-  deployment: web
+  image: ""
   manifest: web.yaml
 files:
   web.yaml: |
@@ -25,33 +26,3 @@ files:
 users: httproute/web
 ends: promoted completed
 hides: [placeholder]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules:
-    - backendRefs: [{ name: web, port: 80 }]

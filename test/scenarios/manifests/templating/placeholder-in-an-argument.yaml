@@ -1,9 +1,8 @@
 scenario: a placeholder in an argument, which no shell will fill in, is warned of as one in the environment is
 source: https://github.com/kubernetes/kubernetes/issues/52787
+base: [deployment, service, httproute, auto-metrics]
 with:
-  deployment: web
-  metrics: |
-    - preset: auto
+  image: ""
   manifest: web.yaml
 files:
   web.yaml: |
@@ -26,14 +25,9 @@ users: httproute/web
 ends: promoted completed
 shows: ["DB_HOST"]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
@@ -41,13 +35,3 @@ spec:
           ports: [{ name: http, containerPort: 8080 }]
           command: [/app/web]
           args: ["--database=db"]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,6 +1,9 @@
 scenario: a manifest whose file has no ending is released
 source: https://github.com/steebchen/kubectl/issues/10
+base: [deployment, service, httproute]
 with:
+  image: ""
+  deployment: ""
   manifest: my-template
   kubeconfig: |
     apiVersion: v1
@@ -31,24 +34,3 @@ files:
     spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

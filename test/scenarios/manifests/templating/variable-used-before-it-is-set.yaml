@@ -1,9 +1,8 @@
 scenario: a variable that uses one further down the list, which Kubernetes leaves unfilled, is warned of
 source: https://github.com/kubernetes/kubernetes/issues/90466
+base: [deployment, service, httproute, auto-metrics]
 with:
-  deployment: web
-  metrics: |
-    - preset: auto
+  image: ""
   manifest: web.yaml
 files:
   web.yaml: |
@@ -26,27 +25,3 @@ files:
 users: httproute/web
 ends: promoted completed
 shows: ["CACHE_URL", "CACHE_HOST"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

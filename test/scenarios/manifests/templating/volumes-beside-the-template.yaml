@@ -1,10 +1,9 @@
 scenario: volumes that stand beside the template are warned of, with where they belong
 source: https://github.com/Winson-030/dify-kubernetes/issues/1
+base: [deployment, service, httproute, auto-metrics]
 with:
+  image: ""
   manifest: k8s/web.yaml
-  deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 files:
   k8s/web.yaml: |
@@ -37,25 +36,3 @@ shows:
   - Indent it
 hides:
   - differ from the cluster
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,8 @@
 scenario: "a bad version is found by counters with colons in their names and a comparison that only removes NaN"
 source: https://github.com/opendatahub-io/models-as-a-service/pull/854
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   metrics: |
     - name: answers
       query: |
@@ -17,26 +17,3 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

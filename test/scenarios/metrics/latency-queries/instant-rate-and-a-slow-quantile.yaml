@@ -1,8 +1,7 @@
 scenario: a good version passes an instant rate and a quantile that is asked once a minute
 source: KiranJinka45/multiAgent, k8s/analysis-template.yaml
+base: [deployment, service-unnamed-port, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   interval: 5m
   metrics: |
     - name: success
@@ -23,39 +22,6 @@ users: httproute/web
 rps: 10
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: ghcr.io/acme/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   labels: {app: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}

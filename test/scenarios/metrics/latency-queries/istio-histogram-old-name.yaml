@@ -1,8 +1,7 @@
 scenario: a percentile of the histogram that Istio once had in seconds is told the one in milliseconds
 source: https://github.com/fluxcd/flagger/pull/1018
+base: [deployment-own-registry, service]
 with:
-  image: registry.example/web:2
-  deployment: web
   metrics: |
     - name: request-duration
       query: histogram_quantile(0.99, sum(irate(istio_request_duration_seconds_bucket{reporter="destination", destination_workload=~"{{deployment}}"}[{{window}}])) by (le))
@@ -17,26 +16,6 @@ relabel:
 users: virtualservice/web
 ends: rejected metric-not-found
 shows: ["istio_request_duration_milliseconds"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

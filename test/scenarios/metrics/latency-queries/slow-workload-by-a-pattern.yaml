@@ -1,8 +1,8 @@
 scenario: a slow version is found by the instant percentile of Istio, with workload and namespace as patterns
 source: https://github.com/fluxcd/flagger/issues/1720
+base: [deployment, service]
 with:
   image: ghcr.io/acme/web:2-slow900
-  deployment: web
   interval: 30s
   metrics: |
     - name: request-duration
@@ -36,22 +36,6 @@ relabel:
   - { source_labels: [le], regex: 0\.005, target_label: le, replacement: "5" }
 users: virtualservice/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

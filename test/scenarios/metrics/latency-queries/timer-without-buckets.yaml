@@ -1,8 +1,7 @@
 scenario: "a percentile of a timer that publishes no buckets is refused with the series that is missing"
 source: https://github.com/quarkusio/registry.quarkus.io/issues/195
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
-  image: registry.example/web:2
-  deployment: web
   metrics: |
     - preset: auto
     - name: p95
@@ -17,26 +16,3 @@ relabel:
 users: httproute/web
 ends: rejected metric-not-found
 shows: ["http_server_requests_seconds_bucket"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,32 +1,11 @@
 scenario: a bad version is found by a pattern with its own anchors
 source: https://github.com/prometheus/prometheus/issues/9099
+base: [deployment, service, httproute]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   metrics: |
     - name: errors
       requests: http_requests_total{pod=~"{{pods}}"}
       failures: http_requests_total{pod=~"{{pods}}", code=~"^(500|502|503|504)$"}
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,8 @@
 scenario: a bound is found among buckets that Lua in nginx writes with zeros on both sides
 source: https://github.com/knyar/nginx-lua-prometheus/issues/9
+base: [deployment, service, httproute]
 with:
   image: ghcr.io/acme/web:2-slow
-  deployment: web
   metrics: |
     - name: latency
       histogram: nginx_http_request_duration_seconds_bucket{pod=~"{{pods}}"}
@@ -19,27 +19,3 @@ relabel:
   - { regex: 'code', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,8 @@
 scenario: "a bound of half a second is refused where the first bucket ends at five"
 source: https://github.com/stacklok/toolhive/issues/3680
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   image: registry.example/web:2-slow900
-  deployment: web
   metrics: |
     - name: latency
       histogram: web_request_duration_seconds_bucket{namespace="{{namespace}}", pod=~"{{pods}}"}
@@ -13,26 +13,3 @@ relabel:
 users: httproute/web
 ends: rejected metric-invalid
 shows: ["bound", "latency"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,10 +1,6 @@
 scenario: a GRPCRoute that copies calls to a shadow is released
 source: https://github.com/envoyproxy/gateway/pull/8541
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, auto-metrics]
 relabel:
   - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: grpc_server_handled_total }
   - { source_labels: [__name__], regex: http_request_duration_.*, action: drop }
@@ -15,22 +11,8 @@ relabel:
 users: grpcroute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
----
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
-  selector: { app: web }
   ports: [ { name: grpc, port: 80, targetPort: 8080, appProtocol: kubernetes.io/h2c } ]
 ---
 apiVersion: apps/v1

@@ -1,33 +1,10 @@
 scenario: a bad version is found where codes are counted as 5XX
 source: https://docs.konghq.com/hub/kong-inc/prometheus/
+base: [deployment, service, httproute, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 relabel:
   - { source_labels: [code], regex: (.).., target_label: code, replacement: $1XX }
   - { regex: status, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

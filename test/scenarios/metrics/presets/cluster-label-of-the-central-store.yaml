@@ -1,8 +1,7 @@
 scenario: a label for the cluster, which only the central store has, is named as why nothing is found
 source: https://github.com/coolguy1771/home-ops/pull/8154
+base: [deployment, service, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   metrics: |
     - name: errors
       requests: http_requests_total{cluster="prod", pod=~"{{pods}}"}
@@ -10,27 +9,3 @@ with:
 users: httproute/web
 ends: rejected metric-not-found
 shows: ["cluster"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,8 @@
 scenario: a bad version without a sidecar is found by what the gateway of Istio counts
 source: https://github.com/fluxcd/flagger/issues/1825
+base: [deployment, service]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   metrics: |
     - preset: istio
 relabel:
@@ -51,24 +51,10 @@ relabel:
 users: virtualservice/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web, sidecar.istio.io/inject: "false" } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+    metadata: { labels: { sidecar.istio.io/inject: "false" } }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -1,10 +1,8 @@
 scenario: a counter called request, not requests, and nothing else, finds a bad version
 source: https://github.com/louketo/louketo-proxy/pull/106
+base: [deployment, service, httproute, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 relabel:
   - { source_labels: [__name__], regex: 'http_requests_total', target_label: __name__, replacement: 'http_request_total' }
   - { source_labels: [__name__], regex: 'http_request_duration_seconds(.*)', action: drop }
@@ -12,27 +10,3 @@ relabel:
 users: httproute/web
 ends: rolled-back metric-failed
 shows: ["http_request_total"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

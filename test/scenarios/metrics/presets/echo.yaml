@@ -1,8 +1,8 @@
 scenario: a bad version of an app with Echo is found by its own counter
 source: https://github.com/labstack/echo-contrib/tree/master/echoprometheus
+base: [deployment, service, httproute]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   metrics: |
     - preset: echo
 relabel:
@@ -11,25 +11,3 @@ relabel:
   - { regex: status, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,8 @@
 scenario: failures that are neither successes nor redirects find a bad version
 source: https://www.developerload.com/correctly-detecting-a-change-in-a-prometheus-count-metric
+base: [deployment-own-registry, service, httproute]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   metrics: |
     - name: errors
       requests: http_server_requests_seconds_count{namespace="{{namespace}}", pod=~"{{pods}}"}
@@ -31,38 +31,3 @@ relabel:
   action: labeldrop
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}

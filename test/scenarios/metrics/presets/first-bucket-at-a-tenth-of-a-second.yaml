@@ -1,10 +1,8 @@
 scenario: a slow version is found by a histogram in ms that has no bucket below 100
 source: https://github.com/spiceai/spiceai/issues/12693
+base: [deployment, service, httproute, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-slow
-  deployment: web
-  metrics: |
-    - preset: auto
 relabel:
   - { source_labels: [__name__], regex: 'http_request_duration_seconds(.*)', target_label: __name__, replacement: 'http_requests_duration_ms$1' }
   - { source_labels: [le], regex: '10', target_label: le, replacement: '10000' }
@@ -22,27 +20,3 @@ relabel:
 users: httproute/web
 ends: rolled-back metric-failed
 shows: ["http_requests_duration_ms"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

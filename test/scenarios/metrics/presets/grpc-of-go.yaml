@@ -1,10 +1,9 @@
 scenario: a bad version of a gRPC server in Go is found by the usual preset
 source: https://github.com/projectcontour/contour/pull/1692
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/users:2-bad50
   deployment: users
-  metrics: |
-    - preset: auto
 relabel:
   - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: grpc_server_handled_total }
   - { source_labels: [__name__], regex: http_request_duration_.*, action: drop }

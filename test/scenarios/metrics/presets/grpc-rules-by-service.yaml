@@ -1,10 +1,8 @@
 scenario: a bad version goes back on a GRPCRoute that tells two apps by the name of the gRPC service
 source: https://github.com/kubernetes-sigs/gateway-api/issues/3229
+base: [deployment, service, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 relabel:
   - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: grpc_server_handled_total }
   - { source_labels: [__name__], regex: http_request_duration_.*, action: drop }
@@ -15,26 +13,8 @@ relabel:
 users: grpcroute/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
-  selector: { app: web }
   ports: [{ name: grpc, port: 80, targetPort: http, appProtocol: kubernetes.io/h2c }]
 ---
 apiVersion: apps/v1

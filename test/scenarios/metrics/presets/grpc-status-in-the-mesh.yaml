@@ -1,8 +1,8 @@
 scenario: a bad gRPC version whose HTTP status is always 200 is found by the preset of Istio
 source: https://github.com/kiali/kiali/issues/2457
+base: [deployment, service]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   route: virtualservice/web
   interval: 30s
   metrics: |
@@ -62,16 +62,9 @@ relabel:
 - regex: code|status
   action: labeldrop
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -79,11 +72,8 @@ spec:
         ports:
         - {containerPort: 50051}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {name: grpc, port: 50051, targetPort: 50051}
 ---

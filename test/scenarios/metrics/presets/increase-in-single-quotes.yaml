@@ -1,8 +1,8 @@
 scenario: a bad version is found by increases that are summed by workload, with single quotes
 source: https://github.com/iter8-tools/iter8-analytics/issues/114
+base: [deployment, service]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   interval: 20s
   metrics: |
     - name: errors
@@ -18,22 +18,6 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: virtualservice/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -1,11 +1,9 @@
 scenario: where the store drops Istio's label reporter, the lines that judge without it are given
 source: https://github.com/fluxcd/flagger/issues/1365
+base: [deployment-own-registry, service, auto-metrics]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   interval: 15s
-  metrics: |
-    - preset: auto
 relabel:
   - { source_labels: [__name__], regex: http_request_duration_.*, action: drop }
   - { source_labels: [__name__], regex: "http_requests_total", target_label: __name__, replacement: "istio_requests_total" }
@@ -19,26 +17,6 @@ relabel:
 users: virtualservice/web
 ends: rejected metric-not-found
 shows: ['requests: istio_requests_total{']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

@@ -1,8 +1,7 @@
 scenario: a metric whose name is nearly right names the right one
 source: https://github.com/prometheus-community/helm-charts/issues/4314
+base: [deployment, service, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   metrics: |
     - name: errors
       requests: https_requests_total{pod=~"{{pods}}"}
@@ -10,24 +9,3 @@ with:
 users: httproute/web
 ends: rejected metric-not-found
 shows: ['"http_requests_total"']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

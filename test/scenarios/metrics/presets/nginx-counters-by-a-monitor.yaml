@@ -1,8 +1,8 @@
 scenario: counters of an old ingress-nginx, which a ServiceMonitor has relabelled, are refused with what they lack
 source: https://github.com/fluxcd/flagger/issues/382
+base: [deployment, service-numeric-target, ingress]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   route: nginx/web
   interval: 30s
   metrics: |
@@ -50,16 +50,9 @@ relabel:
 - regex: code|app|version|pod_template_hash|kubernetes_.*
   action: labeldrop
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -67,32 +60,10 @@ spec:
         ports:
         - {containerPort: 8080}
 ---
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
----
-apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: web
   annotations:
     nginx.ingress.kubernetes.io/server-snippet: |
       proxy_intercept_errors on;
       error_page 500 502 503 @sorry;
       location @sorry { proxy_pass http://errors.example; }
-spec:
-  ingressClassName: nginx
-  rules:
-  - host: shop.example
-    http:
-      paths:
-      - path: /
-        pathType: Prefix
-        backend:
-          service:
-            name: web
-            port: {number: 80}

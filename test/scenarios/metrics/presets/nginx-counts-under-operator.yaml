@@ -1,8 +1,8 @@
 scenario: a bad version is found by the preset of nginx where the Prometheus Operator has renamed namespace and service
 source: https://github.com/fluxcd/flagger/issues/421
+base: [deployment-own-registry, service, ingress]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   interval: 15s
   weights: 5, 10, 25, 50
   metrics: |
@@ -23,32 +23,8 @@ relabel:
 users: ingress/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata:
-  name: web
 spec:
-  ingressClassName: nginx
   rules:
     - host: web.example
       http:

@@ -1,8 +1,8 @@
 scenario: a version that never answers half of its callers is found by failures that include the code 0 of Istio
 source: https://github.com/Kuadrant/kuadrant-operator/pull/2165
+base: [deployment, service-numeric-target]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   route: virtualservice/web
   interval: 30s
   metrics: |
@@ -57,30 +57,15 @@ relabel:
 - regex: code|status
   action: labeldrop
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
         image: registry.example/web:1
         ports:
         - {containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

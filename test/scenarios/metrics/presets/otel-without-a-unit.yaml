@@ -1,10 +1,8 @@
 scenario: "a bad version is found where the histogram of OpenTelemetry has no unit in its name"
 source: https://github.com/open-telemetry/opentelemetry.io/issues/4905
+base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 relabel:
   - { source_labels: [__name__], regex: "http_requests_total", action: drop }
   - { source_labels: [__name__], regex: "http_request_duration_seconds_(.*)", target_label: __name__, replacement: "http_server_duration_$1" }
@@ -12,26 +10,3 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

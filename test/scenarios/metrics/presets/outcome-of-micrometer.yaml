@@ -1,8 +1,8 @@
 scenario: a bad version is found by the outcome that Micrometer writes beside the code
 source: https://github.com/micrometer-metrics/micrometer/issues/5462
+base: [deployment, service, httproute]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   metrics: |
     - name: errors
       requests: http_server_requests_seconds_count{namespace="{{namespace}}", pod=~"{{pods}}"}
@@ -14,25 +14,3 @@ relabel:
   - { source_labels: [code], regex: 5.., target_label: outcome, replacement: SERVER_ERROR }
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,10 +1,6 @@
 scenario: the counter of PromEx, with its long prefix, is offered with the lines to paste
 source: https://github.com/akoutmos/prom_ex/issues/81
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, httproute, auto-metrics]
 relabel:
   - { source_labels: [__name__], regex: 'http_requests_total', target_label: __name__, replacement: 'web_prom_ex_phoenix_http_requests_total' }
   - { source_labels: [__name__], regex: 'http_request_duration_seconds(.*)', target_label: __name__, replacement: 'web_prom_ex_phoenix_http_request_duration_milliseconds$1' }
@@ -23,27 +19,3 @@ relabel:
 users: httproute/web
 ends: rejected metric-not-found
 shows: ["requests: web_prom_ex_phoenix_http_requests_total{"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

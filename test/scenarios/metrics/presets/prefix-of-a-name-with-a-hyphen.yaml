@@ -1,10 +1,9 @@
 scenario: a bad version is found by a counter that begins with the name of its Deployment, whose hyphen became an underscore
 source: terzey/web-svc, helm/grafana/http-request-rate-5xx.libsonnet
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
   deployment: cart-svc
-  metrics: |
-    - preset: auto
 users: httproute/cart-svc
 relabel:
   - source_labels:

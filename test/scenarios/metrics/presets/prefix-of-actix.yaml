@@ -1,10 +1,6 @@
 scenario: a counter with a prefix that may be of others is offered with the lines to paste
 source: https://lib.rs/crates/actix-web-prom
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, httproute, auto-metrics]
 relabel:
   - { source_labels: [__name__], regex: http_(.*), target_label: __name__, replacement: api_http_$1 }
   - { regex: code, action: labeldrop }
@@ -12,25 +8,3 @@ rps: 10
 users: httproute/web
 ends: rejected metric-not-found
 shows: ['failures: api_http_requests_total{']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

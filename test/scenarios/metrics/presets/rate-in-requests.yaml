@@ -1,32 +1,10 @@
 scenario: a rate in place of a counter is read as the counter in it
 source: https://github.com/redhat-appstudio/o11y/pull/110
+base: [deployment, service, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   metrics: |
     - name: errors
       requests: sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
       failures: sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m]))
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,8 @@
 scenario: a bad version is found by all server errors but two, on every route but that of the probes
 source: https://github.com/grafana/mimir/pull/9004
+base: [deployment, service, httproute]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   metrics: |
     - name: errors
       requests: store_request_duration_seconds_count{pod=~"{{pods}}", route!~"ready|debug_pprof"}
@@ -28,25 +28,3 @@ relabel:
 ends: rolled-back metric-failed
 hides:
   - can match nothing
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,37 +1,12 @@
 scenario: "a slow version of an app with Jetty is found by the usual preset"
 source: https://github.com/komoot/photon/pull/998
+base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
   image: registry.example/web:2-slow900
-  deployment: web
   interval: "10s"
-  metrics: |
-    - preset: auto
 relabel:
   - { source_labels: [__name__], regex: "http_requests_total", action: drop }
   - { source_labels: [__name__], regex: "http_request_duration_seconds_(.*)", target_label: __name__, replacement: "jetty_server_requests_seconds_$1" }
   - { regex: "code", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,34 +1,8 @@
 scenario: an address of VictoriaMetrics whose parameter holds a second equals sign is used
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1450
+base: [deployment, service, httproute, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
   prometheus: "{{store}}?extra_label=job=pods"
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

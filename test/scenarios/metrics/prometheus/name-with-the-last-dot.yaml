@@ -1,32 +1,8 @@
 scenario: the full name of a Service with its last dot is one for pods only, and is told the address that works
 source: https://github.com/VictoriaMetrics/helm-charts/issues/2380
+base: [deployment, service, httproute, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   prometheus: http://prometheus.monitoring.svc.cluster.local.:9090
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: rejected metrics-unreachable
 shows: ["service://monitoring/prometheus:9090"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

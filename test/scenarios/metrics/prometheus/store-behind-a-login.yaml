@@ -1,34 +1,9 @@
 scenario: a store that wants a login is told the inputs for one, and its address is not doubted
 source: https://github.com/argoproj/argo-rollouts/issues/4385
+base: [deployment, service, httproute, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   prometheus: "{{store}}"
-  metrics: |
-    - preset: auto
 login: Bearer reader
 ends: rejected metrics-unreachable
 shows: ["(401)", prometheus-headers, prometheus-login]
 hides: [address of the metrics is right]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,33 +1,7 @@
 scenario: a store named as the cluster knows it, without http://, is asked through the API server
 source: https://github.com/opencost/opencost/issues/340
+base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   prometheus: prometheus.monitoring.svc.cluster.local:9090
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

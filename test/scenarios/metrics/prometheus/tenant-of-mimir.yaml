@@ -1,34 +1,8 @@
 scenario: a store behind a Service is asked with the header that curl was given
 source: https://grafana.com/docs/mimir/latest/manage/secure/authentication-and-authorization/
+base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   prometheus: service://prometheus.monitoring:9090
   prometheus-headers: "-H \"X-Scope-OrgID: shop\""
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,34 +1,10 @@
 scenario: a shell variable in a header is warned of, with what a workflow writes
 source: https://github.com/fluxcd/flagger/issues/1064
+base: [deployment, service, httproute, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
   prometheus-headers: 'Authorization: Bearer $PROM_TOKEN'
   prometheus: '{{store}}'
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
 ends: rejected metrics-unreachable
 shows: ['${{']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,8 @@
 scenario: the argument for the Service, written as its placeholder, sends a bad version back
 source: SumitDalavi/gitops-progressive-delivery, k8s/analysis-template.yaml
+base: [deployment, service-unnamed-port, httproute]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   interval: 2m
   metrics: |
     - name: success
@@ -21,39 +21,6 @@ relabel:
   replacement: $1
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: ghcr.io/acme/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   labels: {app: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}

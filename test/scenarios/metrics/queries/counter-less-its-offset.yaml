@@ -1,8 +1,8 @@
 scenario: a bad version is found by counters less their values of a minute ago
 source: https://github.com/grafana/grafana/issues/16612
+base: [deployment, service, httproute]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   metrics: |
     - name: failures
       query: |
@@ -10,27 +10,3 @@ with:
       max: 0.05
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

@@ -1,8 +1,8 @@
 scenario: a short rate less a long one keeps both ranges, and can fail
 source: a gate on the change of a rate
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   interval: 30s
   metrics: |
     - name: rising errors
@@ -11,26 +11,3 @@ with:
       min: -0.1
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,8 +1,7 @@
 scenario: the fix for a failing stable is promoted by a query over five minutes, which the old pods of stable fill with failures
 source: an alert's query, with its fixed window, as the limit of a release during an incident
+base: [deployment, service-numeric-target, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   interval: 1m
   metrics: |
     - name: errors
@@ -14,28 +13,11 @@ users: httproute/web
 ends: promoted completed
 hides: [was not judged]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
           image: "ghcr.io/acme/web:1-bad50"
           ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

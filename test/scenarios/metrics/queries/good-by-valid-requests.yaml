@@ -1,8 +1,7 @@
 scenario: good requests by valid ones, which leave out those of bad clients, release a good version
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1215
+base: [deployment-own-registry, service, httproute]
 with:
-  image: registry.example/web:2
-  deployment: web
   metrics: |
     - name: errors
       query: |
@@ -10,38 +9,3 @@ with:
       min: 99.5%
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}

@@ -1,8 +1,8 @@
 scenario: a bad version is found by the irate of what callers count for the full host name of each Service
 source: https://github.com/argoproj/argo-rollouts/issues/1591
+base: [deployment-own-registry, service]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   interval: 60s
   metrics: |
     - name: success-rate
@@ -21,26 +21,6 @@ relabel:
   - { regex: "code|status|pod|kubernetes_pod_name|app", action: labeldrop }
 users: virtualservice/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

@@ -1,8 +1,7 @@
 scenario: a job that a monitor calls after the Service of stable, left beside the pods, is refused before users move
 source: amitopenwriteup/payments-api, k8s/analysis-template.yaml
+base: [deployment, service-unnamed-port, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   interval: 2m
   metrics: |
     - name: errors
@@ -27,42 +26,9 @@ relabel:
 ends: rejected invalid-config
 shows: [job="web"]
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: ghcr.io/acme/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   labels: {app: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

@@ -1,8 +1,8 @@
 scenario: a query by a label that only stable's pods have would promote a bad version, and is refused
 source: https://github.com/fluxcd/flagger/issues/839
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   metrics: |
     - name: error rate
       query: |
@@ -15,26 +15,3 @@ ends: rejected invalid-config
 shows:
   - "would never see the canary"
   - "{{pods}}"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,8 +1,7 @@
 scenario: a query in MetricsQL is refused by a Prometheus in its own words, before anything is written
 source: https://docs.victoriametrics.com/victoriametrics/metricsql/
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
-  image: registry.example/web:2
-  deployment: web
   metrics: |
     - name: error rate
       query: sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) default 0
@@ -11,26 +10,3 @@ users: httproute/web
 ends: rejected metric-invalid
 shows:
   - "The query cannot be used"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,8 +1,7 @@
 scenario: errors that are filled in with a zero are compared, whatever the capitals
 source: https://github.com/argoproj/argo-rollouts/issues/1107
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
-  image: registry.example/web:2
-  deployment: web
   metrics: |
     - name: failed share
       query: |-
@@ -14,26 +13,3 @@ with:
       every: 1s
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,8 +1,8 @@
 scenario: the pods behind an equals sign, as a dashboard for one server has it, are read as a pattern and find a bad version
 source: https://github.com/AppMetrics/Prometheus/issues/43
+base: [deployment-own-registry, service, httproute]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   metrics: |
     - name: errors
       query: |
@@ -10,38 +10,3 @@ with:
       max: 0.01
 users: httproute/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {name: web}
-spec:
-  parentRefs:
-  - {name: web}
-  rules:
-  - backendRefs:
-    - {name: web, port: 80}

@@ -1,8 +1,7 @@
 scenario: a range of one scrape gives no rate, and is refused with the cause
 source: https://github.com/fluxcd/flagger/issues/839
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
-  image: registry.example/web:2
-  deployment: web
   metrics: |
     - name: success-percentage
       query: |
@@ -13,26 +12,3 @@ users: httproute/web
 ends: rejected metric-not-found
 shows:
   - "is too short"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,8 +1,8 @@
 scenario: rejected requests by the label of the app, which the canary does not have, are refused with the placeholder
 source: https://github.com/fluxcd/flagger/issues/402
+base: [deployment, service]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
   weights: 25, 50
   interval: 15s
   metrics: |
@@ -17,22 +17,6 @@ users: virtualservice/web
 ends: rejected invalid-config
 shows:
   - "{{pods}}"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

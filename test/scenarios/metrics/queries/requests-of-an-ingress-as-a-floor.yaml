@@ -1,8 +1,7 @@
 scenario: "a floor for the requests of the whole Ingress is warned of: it cannot tell the versions apart"
 source: https://github.com/prometheus/prometheus/issues/7826
+base: [deployment, service, ingress]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: nginx/web
   interval: 20s
   metrics: |
@@ -18,29 +17,3 @@ users: ingress/web
 ends: promoted completed
 shows:
   - reads the same for canary and stable
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata: { name: web }
-spec:
-  ingressClassName: nginx
-  rules:
-    - host: shop.example
-      http:
-        paths: [{ path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }]

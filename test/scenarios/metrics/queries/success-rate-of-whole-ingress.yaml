@@ -1,8 +1,8 @@
 scenario: a success rate by the name of the Ingress is warned of, and its limit holds for both versions together
 source: https://github.com/fluxcd/flagger/issues/689
+base: [deployment-own-registry, service, ingress]
 with:
   image: registry.example/web:2-bad5
-  deployment: web
   interval: 30s
   weights: 5, 50
   metrics: |
@@ -24,32 +24,8 @@ users: ingress/web
 ends: rolled-back metric-failed
 shows: ['`success-rate` reads the same for canary and stable']
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata:
-  name: web
 spec:
-  ingressClassName: nginx
   rules:
     - host: web.example
       http:

@@ -1,8 +1,7 @@
 scenario: a share that sums without the instance and the class of the status passes a good version
 source: https://github.com/alphagov/prometheus-aws-configuration-beta/pull/463
+base: [deployment, service-numeric-target, httproute]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   interval: 1m
   metrics: |
     - name: errors
@@ -18,29 +17,3 @@ relabel:
   - { regex: code|status, action: labeldrop }
 ends: promoted completed
 hides: [was not judged, no data from]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: "ghcr.io/acme/web:1"
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,8 +1,7 @@
 scenario: a share of errors by a label that no series has is refused, and no pass
 source: a dashboard of another framework
+base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
-  image: registry.example/web:2
-  deployment: web
   metrics: |
     - name: error rate
       query: |
@@ -13,26 +12,3 @@ users: httproute/web
 ends: rejected metric-not-found
 shows:
   - "response_code"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,10 +1,9 @@
 scenario: an app of a general chart, without declared ports and with a monitor that selects by version, is released
 source: stakater/application, application/templates/deployment.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

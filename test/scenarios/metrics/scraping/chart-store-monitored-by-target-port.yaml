@@ -1,10 +1,9 @@
 scenario: a chart whose monitor names a target port is released without a route being named
 source: chartmuseum/charts, src/chartmuseum
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

@@ -1,11 +1,10 @@
 scenario: a server that is scraped through a second Service is released with a copy of that, and told of its worker
 source: goauthentik/helm, charts/authentik
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web-server
   route: nginx/web-server
-  metrics: |
-    - preset: auto
 users: ingress/web-server
 ends: promoted completed
 shows: [Service shop/web-server-metrics-canary, web-worker]

@@ -1,10 +1,9 @@
 scenario: a registry with an image of the library, whose monitor selects by heritage, is released
 source: twuni/docker-registry.helm, templates/deployment.yaml
+base: [auto-metrics]
 with:
   image: registry:3.0.1
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

@@ -1,10 +1,9 @@
 scenario: an autoscaled image proxy whose Service has another app label than its pods is released
 source: imgproxy/imgproxy-helm, imgproxy/templates/service-monitor.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

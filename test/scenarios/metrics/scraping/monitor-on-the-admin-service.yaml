@@ -1,11 +1,10 @@
 scenario: the public side is released where only the Service for admins is scraped, and the canary gets a copy of that and of its monitor
 source: ory/k8s, helm/charts/hydra/templates/service-admin.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
   route: nginx/web-public
-  metrics: |
-    - preset: auto
 users: ingress/web-public
 ends: promoted completed
 shows: [Service shop/web-admin-canary, ServiceMonitor shop/web-web-admin-canary, Ingress web-admin leads]

@@ -1,10 +1,9 @@
 scenario: a tracking server whose ServiceMonitor lies in the namespace of Prometheus
 source: https://github.com/community-charts/helm-charts/blob/HEAD/charts/mlflow/templates/servicemonitor.yaml
+base: [auto-metrics]
 with:
   image: registry.example/mlflow:2.2
   deployment: mlflow
-  metrics: |
-    - preset: auto
 users: ingress/mlflow
 ends: promoted completed
 ---

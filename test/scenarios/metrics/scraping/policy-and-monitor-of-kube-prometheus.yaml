@@ -1,10 +1,9 @@
 scenario: the Grafana of kube-prometheus, with its policy and monitor, is released behind nginx
 source: prometheus-operator/kube-prometheus, manifests/grafana-networkPolicy.yaml
+base: [auto-metrics]
 with:
   image: grafana/grafana:9.2.4
   deployment: grafana
-  metrics: |
-    - preset: auto
 users: ingress/grafana
 ends: promoted completed
 ---

@@ -1,29 +1,18 @@
 scenario: two Ingresses of one ALB group whose actions lead to two named ports of the Service
 source: https://github.com/argoproj/argo-rollouts/issues/3128
+base: [deployment-own-registry, service]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: alb/web, alb/web-partner
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata:
-  name: web
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }, { name: partner, containerPort: 8081 }] }]
 ---
-apiVersion: v1
 kind: Service
-metadata:
-  name: web
 spec:
-  selector: { app: web }
   ports: [{ name: http, port: 80, targetPort: http }, { name: partner, port: 8081, targetPort: partner }]
 ---
 apiVersion: networking.k8s.io/v1

@@ -1,32 +1,11 @@
 scenario: of an external and an internal load balancer one is named, and the other is told of
 source: https://github.com/argoproj/argo-rollouts/issues/710
+base: [deployment-own-registry, service]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: alb/web-outer
   weights: 5
 ends: promoted completed
 shows: ["web-inner"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

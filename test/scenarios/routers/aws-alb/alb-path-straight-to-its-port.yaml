@@ -1,8 +1,7 @@
 scenario: an ALB whose path leads straight to a Service on port 4001 is told the action to write
 source: https://github.com/argoproj/argo-rollouts/issues/1480
+base: [deployment, service]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: alb/web
   weights: ""
   interval: ""
@@ -14,22 +13,14 @@ shows:
   - use-annotation
   - "4001"
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 4001 }] }]
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
-  selector: { app: web }
   ports: [{ name: http, port: 4001, targetPort: 4001 }]
   type: NodePort
 ---

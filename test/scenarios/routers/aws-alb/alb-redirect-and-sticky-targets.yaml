@@ -1,37 +1,21 @@
 scenario: an Ingress of AWS with a redirect action and sticky targets, whose new action is not sticky, is told what to add
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/2439
+base: [deployment-own-registry, service-numeric-target]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: alb/web
 ends: rejected route-unsupported
 shows:
 - targetGroupStickinessConfig
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
         image: registry.example/web:1
         ports:
         - {containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

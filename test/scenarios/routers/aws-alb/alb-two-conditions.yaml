@@ -1,29 +1,7 @@
 scenario: an Ingress of AWS with two actions to the Service, one by a header and one by a method
 source: https://github.com/argoproj/argo-rollouts/issues/2998
-with:
-  image: registry.example/web:2
-  deployment: web
+base: [deployment-own-registry, service]
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -1,33 +1,14 @@
 scenario: a Service with a health check of its own for the ALB is released
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/541
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   annotations:
     alb.ingress.kubernetes.io/healthcheck-path: /ready
     alb.ingress.kubernetes.io/success-codes: 200,204
     alb.ingress.kubernetes.io/target-type: ip
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: apps/v1
 kind: Deployment

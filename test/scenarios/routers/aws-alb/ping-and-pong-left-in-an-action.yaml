@@ -1,22 +1,10 @@
 scenario: an action that still has the two Services of ping-pong is released through the one with the weight
 source: https://github.com/argoproj/argo-rollouts/issues/2864
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: alb/web
   service: web-ping
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
 ---
 apiVersion: v1
 kind: Service

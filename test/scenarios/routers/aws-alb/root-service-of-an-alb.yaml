@@ -1,19 +1,12 @@
 scenario: an action of AWS that is named after a root Service, and leads to the stable one
 source: https://github.com/argoproj/argo-rollouts/pull/634
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 ends: promoted completed
 shows: ['web-stable']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app

@@ -1,8 +1,7 @@
 scenario: "of two ALBs for two ports one has no action yet: it is refused with the lines for its port"
 source: https://github.com/argoproj/argo-rollouts/issues/4647
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: alb/web, alb/web-hooks
 ends: rejected route-unsupported
 shows:
@@ -10,14 +9,9 @@ shows:
   - "8081"
   - use-annotation
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - { name: web, image: ghcr.io/acme/web:1, ports: [ { containerPort: 8080 }, { containerPort: 8081 } ] }

@@ -1,11 +1,10 @@
 scenario: callers use a Service over two versions, whose HTTPRoute leads to a Service for each, and the live one is released
 source: https://github.com/cilium/cilium/issues/34977
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: web-v1
   route: httproute/web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---

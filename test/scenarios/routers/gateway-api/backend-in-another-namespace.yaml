@@ -1,35 +1,11 @@
 scenario: an HTTPRoute that also leads to the Service of another team, which has granted it
 source: https://github.com/kubernetes-sigs/gateway-api/issues/695
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
-metadata: { name: web }
 spec:
-  parentRefs: [{ name: web }]
   rules:
     - { matches: [{ path: { type: PathPrefix, value: /search } }], backendRefs: [{ name: search, namespace: search, port: 80 }] }
     - { backendRefs: [{ name: web, port: 80 }] }

@@ -1,10 +1,9 @@
 scenario: a backend that names the namespace which its route is in needs no grant
 source: https://github.com/Kong/kubernetes-ingress-controller/issues/5388
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/echoserver:2
   deployment: echoserver
-  metrics: |
-    - preset: auto
 users: httproute/echoserver
 ends: promoted completed
 hides: ["ReferenceGrant"]

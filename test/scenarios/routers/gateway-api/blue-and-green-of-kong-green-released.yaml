@@ -1,10 +1,9 @@
 scenario: green of a route of Kong that gives blue nine tenths is released, and blue keeps its share
 source: https://github.com/Kong/kubernetes-ingress-controller/issues/7219
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: green
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---

@@ -1,10 +1,9 @@
 scenario: a chart whose HTTPRoute names a listener, and whose pod needs two minutes, is released
 source: https://github.com/pmint93/helm-charts/pull/180
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: questions
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 shows:

@@ -1,11 +1,10 @@
 scenario: an HTTPRoute of HAProxy Ingress that shares a host between two apps by weights
 source: https://github.com/jcmoraisjr/haproxy-ingress/issues/1110
+base: [auto-metrics]
 with:
   image: registry.example/app:2
   deployment: coffee
   route: httproute/coffee
-  metrics: |
-    - preset: auto
 users: httproute/coffee
 ends: promoted completed
 ---

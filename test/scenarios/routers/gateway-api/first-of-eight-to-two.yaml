@@ -1,11 +1,10 @@
 scenario: the first of two backends at 8 to 2, whose name begins that of the second, is judged by its own pods
 source: https://github.com/envoyproxy/gateway/issues/2170
+base: [auto-metrics]
 with:
   image: registry.example/app:2
   deployment: backend
   weights: 5, 10, 20, 50, 80
-  metrics: |
-    - preset: auto
 users: httproute/http-headers
 ends: promoted completed
 ---

@@ -1,11 +1,10 @@
 scenario: a gateway that sends through the waypoint, whose route is split too, would split twice, which is said
 source: https://github.com/istio/istio/pull/52985
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: web
   route: httproute/web, httproute/web-mesh
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 shows:

@@ -1,32 +1,10 @@
 scenario: an HTTPRoute that still names a Gateway which was removed
 source: https://github.com/envoyproxy/gateway/issues/774
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected route-not-accepted
 shows: ['Gateway shop/old-gateway', 'parentRefs']
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
-metadata: { name: web }
 spec:
   parentRefs: [{ name: old-gateway }, { name: web }]
-  rules:
-    - backendRefs: [{ name: web, port: 80 }]

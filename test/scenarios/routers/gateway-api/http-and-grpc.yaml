@@ -1,13 +1,12 @@
 scenario: one Service with a port for HTTP and one for gRPC, each with its route
 source: https://github.com/fluxcd/flagger/issues/1087
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/maps:2
   deployment: maps
   route: |
     httproute/maps
     grpcroute/maps
-  metrics: |
-    - preset: auto
 users: httproute/maps
 ends: promoted completed
 ---

@@ -1,11 +1,10 @@
 scenario: insiders by a header get the new version first, of a Deployment whose pod template names a namespace
 source: https://github.com/fluxcd/flagger/issues/1871
+base: [auto-metrics]
 with:
   image: registry.example/podinfo:6.0.1
   deployment: test-service
   match: header x-canary=insider
-  metrics: |
-    - preset: auto
 users: httproute/test-service
 ends: promoted completed
 ---

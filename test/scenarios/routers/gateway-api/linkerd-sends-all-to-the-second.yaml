@@ -1,10 +1,9 @@
 scenario: an HTTPRoute of Linkerd gives all calls of the first version to the second, which is released
 source: https://github.com/linkerd/linkerd2/issues/13238
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: web-v2
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---

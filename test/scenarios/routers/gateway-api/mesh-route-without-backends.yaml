@@ -1,23 +1,16 @@
 scenario: a route in a mesh that leaves out its backends, because its parent is the Service, is told to write them
 source: https://github.com/kubernetes-sigs/gateway-api/pull/1426
+base: [deployment-own-registry, service-numeric-target]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: httproute/web
 ends: rejected route-not-found
 shows:
 - backendRefs
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
     metadata:
-      labels: {app: web}
       annotations: {linkerd.io/inject: enabled}
     spec:
       containers:
@@ -25,14 +18,6 @@ spec:
         image: registry.example/web:1
         ports:
         - {containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute

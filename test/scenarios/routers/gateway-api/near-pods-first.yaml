@@ -1,41 +1,14 @@
 scenario: a Service that prefers the pods of the same zone, behind an HTTPRoute
 source: https://github.com/fluxcd/flagger/issues/1833
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 3
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
   trafficDistribution: PreferClose
   ipFamilyPolicy: PreferDualStack
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules:
-    - backendRefs: [{ name: web, port: 80 }]

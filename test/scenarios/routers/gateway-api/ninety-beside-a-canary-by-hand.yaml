@@ -1,11 +1,10 @@
 scenario: a bad version of the nine tenths of an HTTPRoute, whose tenth is a canary made by hand, is rolled back
 source: https://github.com/envoyproxy/gateway/issues/6742
+base: [auto-metrics]
 with:
   image: registry.example/app:2-bad50
   deployment: stable
   route: httproute/canary-route
-  metrics: |
-    - preset: auto
 users: httproute/canary-route
 ends: rolled-back metric-failed
 ---

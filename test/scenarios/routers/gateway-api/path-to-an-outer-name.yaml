@@ -1,32 +1,8 @@
 scenario: an HTTPRoute with a path that leads out of the cluster by an ExternalName
 source: https://github.com/fluxcd/flagger/pull/372
 # Without users: those of the sandbox call every rule, and it plays only Services with pods.
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,21 +1,8 @@
 scenario: an HTTPRoute of Kong, with plugins for the route and the Service
 source: https://github.com/Kong/kubernetes-ingress-controller/pull/2402
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 users: httproute/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,30 +1,10 @@
 scenario: a rate limit of Envoy Gateway for a route with timeouts is no obstacle
 source: https://github.com/envoyproxy/gateway/issues/4478
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service-numeric-target, auto-metrics]
 users: httproute/web
 ends: promoted completed
 hides:
   - BackendTrafficPolicy
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute

@@ -1,38 +1,11 @@
 scenario: an HTTPRoute whose other rule leads to an InferencePool, which has no port
 source: https://github.com/volcano-sh/kthena/issues/1473
 # Without users: those of the sandbox call every rule, and it plays only Services with pods.
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service, httproute]
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
-metadata: { name: web }
 spec:
-  parentRefs: [{ name: web }]
   rules:
     - backendRefs: [{ name: web, port: 80 }]
     - matches: [{ path: { type: PathPrefix, value: /v1 } }]

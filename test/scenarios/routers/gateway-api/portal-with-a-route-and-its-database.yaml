@@ -1,10 +1,9 @@
 scenario: a portal of one pod, with a route of its chart and a database of the same release, is rolled back
 source: https://github.com/backstage/charts/pull/308
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
   deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: rolled-back metric-failed
 ---

@@ -1,37 +1,21 @@
 scenario: the HTTPRoute that only redirects is named, and is refused with the one that serves
 source: https://github.com/cilium/cilium/issues/34111
+base: [deployment-own-registry, service-numeric-target]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: httproute/web-http
 ends: rejected route-not-found
 shows:
 - web-https
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
         image: registry.example/web:1
         ports:
         - {containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute

@@ -1,10 +1,9 @@
 scenario: a rule of Kong that halves between Services of one name in two namespaces keeps the other half
 source: https://github.com/Kong/kubernetes-ingress-controller/issues/3860
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 rps: 100

@@ -1,12 +1,11 @@
 scenario: the Service that has a fifth of a route is released within its fifth
 source: https://github.com/envoyproxy/gateway/pull/586
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/httpbin-2:2
   deployment: httpbin-2
   weights: 20, 50
   interval: 30s
-  metrics: |
-    - preset: auto
 users: httproute/httpbin
 ends: promoted completed
 ---

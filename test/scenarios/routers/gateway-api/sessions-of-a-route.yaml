@@ -1,41 +1,12 @@
 scenario: an HTTPRoute that keeps sessions by a cookie, whose owner is told what that does to the weights
 source: https://github.com/envoyproxy/gateway/issues/3315
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
 shows: [session]
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
-metadata: { name: web }
 spec:
-  parentRefs: [{ name: web }]
   rules:
     - sessionPersistence: { type: Cookie, sessionName: shop-session }
       backendRefs: [{ name: web, port: 80 }]

@@ -1,40 +1,22 @@
 scenario: an HTTPRoute at the Gateway of a platform, whose port 80 only takes a redirect of that namespace
 source: https://github.com/cilium/cilium/issues/46359
+base: [deployment-own-registry, service-numeric-target, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: httproute/web
   weights: 5, 20, 50
   interval: 30s
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
         image: registry.example/web:1
         ports:
         - {containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: v1
 kind: Namespace

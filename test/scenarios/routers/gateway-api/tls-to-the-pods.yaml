@@ -1,19 +1,12 @@
 scenario: a gateway that speaks TLS with the pods, by a policy for their Service
 source: gateway-api.sigs.k8s.io, BackendTLSPolicy
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 users: httproute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: https, containerPort: 8443 }] }]
 ---

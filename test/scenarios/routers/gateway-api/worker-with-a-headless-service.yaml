@@ -1,11 +1,10 @@
 scenario: an app behind a route and a redirect is released, and its worker with a headless Service is named
 source: 997899594/Juanie, k8s/base
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
   route: httproute/web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 shows: [web-worker]

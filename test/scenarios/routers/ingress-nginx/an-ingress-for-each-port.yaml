@@ -1,22 +1,16 @@
 scenario: two Ingresses that lead to two ports of one Service
 source: https://github.com/argoproj/argo-rollouts/issues/1708
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: |
     nginx/ui
     nginx/api
 users: ingress/ui
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: ui, containerPort: 8080 }, { name: api, containerPort: 8081 }] }]
 ---

@@ -1,10 +1,9 @@
 scenario: a bad version of an analytics app, whose Ingress has a path to its socket server, is found
 source: https://github.com/apache/superset/issues/28445
+base: [auto-metrics]
 with:
   image: registry.example/charts:4.0.1-bad50
   deployment: bi
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: rolled-back metric-failed
 hides:

@@ -1,11 +1,10 @@
 scenario: a Service that is a sticky LoadBalancer and has an Ingress too is released, and its own callers are named
 source: 2024tm93553/aceest-fitness-app-devops-assignment-1, k8s/base
+base: [auto-metrics]
 with:
   image: docker.io/acme/gym:v2.0.2
   deployment: web
   route: nginx/web-ingress
-  metrics: |
-    - preset: auto
 users: ingress/web-ingress
 ends: promoted completed
 shows: [LoadBalancer]

@@ -1,13 +1,12 @@
 scenario: blue-green behind an Ingress of Rancher begins with the users of a header
 source: https://github.com/fluxcd/flagger/issues/583
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/demo-service:2
   deployment: demo-service
   strategy: blue-green
   keep-stable: 1m
   match: header x-canary=insider
-  metrics: |
-    - preset: auto
 users: ingress/demo-service
 ends: promoted completed
 ---

@@ -1,49 +1,15 @@
 scenario: an Ingress that wants a certificate of each client and checks its name in a snippet
 source: https://github.com/kubernetes/ingress-nginx/issues/8330
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: web
   annotations:
     nginx.ingress.kubernetes.io/auth-tls-secret: shop/partners-ca
     nginx.ingress.kubernetes.io/auth-tls-verify-client: "on"
     nginx.ingress.kubernetes.io/server-snippet: |
       if ($ssl_client_s_dn != "CN=partner") { return 403; }
 spec:
-  ingressClassName: nginx
   tls: [{ hosts: [shop.example], secretName: web-tls }]
-  rules:
-    - host: shop.example
-      http:
-        paths:
-          - { path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }

@@ -1,35 +1,20 @@
 scenario: a bad version of a login server goes back, whose console has an Ingress for the office and whose pods form a cluster
 source: https://github.com/codecentric/helm-charts/pull/406
+base: [deployment, service, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: rolled-back metric-failed
 shows: ["web-console"]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata:
-      labels: { app: web }
     spec:
       containers:
         - name: web
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }, { name: jgroups, containerPort: 7800 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: v1
 kind: Service

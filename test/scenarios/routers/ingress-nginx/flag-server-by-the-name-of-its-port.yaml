@@ -1,11 +1,10 @@
 scenario: a chart whose Ingress names the port, with a budget in percent, is released
 source: flipt-io/helm-charts, charts/flipt
+base: [auto-metrics]
 with:
   image: docker.acme.example/flags/flags:v1.62.0
   deployment: web
   route: nginx/web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

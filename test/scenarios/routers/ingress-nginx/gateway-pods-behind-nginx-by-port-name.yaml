@@ -1,21 +1,14 @@
 scenario: a proxy behind nginx, by the name of one of its ports and with long timeouts, is rolled back
 source: https://github.com/fluxcd/flagger/issues/706
+base: [deployment, service, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
@@ -25,11 +18,8 @@ spec:
             - { name: proxy-tls, containerPort: 8443 }
             - { name: status, containerPort: 8100 }
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
-  selector: { app: web }
   ports:
     - { name: edge-proxy, port: 80, targetPort: 8000 }
     - { name: edge-proxy-tls, port: 443, targetPort: 8443 }

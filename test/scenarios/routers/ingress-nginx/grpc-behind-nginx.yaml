@@ -1,19 +1,12 @@
 scenario: an Ingress of nginx for an app that speaks gRPC
 source: https://github.com/kubernetes-sigs/ingress2gateway/pull/286
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: grpc, containerPort: 50051 }] }]
 ---

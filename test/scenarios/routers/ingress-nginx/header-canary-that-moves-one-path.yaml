@@ -1,32 +1,11 @@
 scenario: a canary Ingress that repeats the root path to move another one is refused by its name
 source: https://github.com/kubernetes/ingress-nginx/issues/5327
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: rejected route-unsupported
 shows:
   - rewritten
 hides:
   - meet the canary too
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,11 +1,10 @@
 scenario: a chart with an Ingress for health checks that names the port, beside an Ingress of the user that has its number
 source: bitnami/charts, bitnami/aspnet-core/templates/health-ingress.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
   route: nginx/shop-web
 users: ingress/shop-web
 ends: promoted completed

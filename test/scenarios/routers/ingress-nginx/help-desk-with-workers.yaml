@@ -1,10 +1,9 @@
 scenario: the web part of a help desk is released behind a LoadBalancer and an Ingress, and who bypasses the route is named
 source: chatwoot/charts, charts/chatwoot/templates/web-deployment.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows: [LoadBalancer]

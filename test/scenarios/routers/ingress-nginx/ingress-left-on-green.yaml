@@ -1,27 +1,21 @@
 scenario: an Ingress that k8s-deploy still leads to the green Service is refused with that Service
 source: Azure/k8s-deploy, README.md
+base: [deployment-own-registry, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   namespace: shop
-  metrics: |
-    - preset: auto
   route: nginx/web
 users: ingress/web
 ends: rejected route-not-found
 shows:
 - web-green
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
   selector:
-    matchLabels: {app: web, k8s.deploy.color: None}
+    matchLabels: { k8s.deploy.color: None }
   template:
     metadata:
-      labels: {app: web, k8s.deploy.color: None}
+      labels: { k8s.deploy.color: None }
     spec:
       containers:
       - name: web

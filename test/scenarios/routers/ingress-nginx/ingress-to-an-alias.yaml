@@ -1,31 +1,17 @@
 scenario: an Ingress that leads to the Service by an ExternalName beside it is refused with that alias
 source: https://github.com/kubernetes/kubernetes/issues/40870
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: rejected route-not-found
 shows: ['ExternalName', 'Service shop']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,11 +1,10 @@
 scenario: one Ingress for HTTP and one for gRPC, named as kubectl lists them, move together
 source: https://github.com/fluxcd/flagger/issues/888
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/api:2
   deployment: api
   route: ingress/api, ingress/api-grpc
-  metrics: |
-    - preset: auto
 users: ingress/api
 ends: promoted completed
 ---

@@ -1,25 +1,18 @@
 scenario: an app of the internal one of two controllers of nginx, whose class stands in the annotation, is found
 source: https://github.com/kubernetes/ingress-nginx/issues/4723
-with:
-  image: registry.example/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment-own-registry, service-numeric-target, auto-metrics]
 users: ingress/web
 ends: promoted completed
 shows:
 - nginx/web
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
   selector:
-    matchLabels: {app: web, release: web}
+    matchLabels: { release: web }
   template:
     metadata:
-      labels: {app: web, release: web, heritage: Tiller}
+      labels: { release: web, heritage: Tiller }
     spec:
       containers:
       - name: web
@@ -27,13 +20,9 @@ spec:
         ports:
         - {containerPort: 8080}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web, release: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
+  selector: { release: web }
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

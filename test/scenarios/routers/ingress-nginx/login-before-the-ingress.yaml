@@ -1,36 +1,11 @@
 scenario: an Ingress that asks an oauth2-proxy for each request, whose own path is another Ingress
 source: https://github.com/kubernetes-retired/contrib/issues/1492
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: { name: web, annotations: { nginx.ingress.kubernetes.io/auth-url: "https://$host/oauth2/auth", nginx.ingress.kubernetes.io/auth-signin: "https://$host/oauth2/start?rd=$escaped_request_uri" } }
-spec:
-  ingressClassName: nginx
-  rules: [{ host: shop.example, http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }] } }]
+metadata: { annotations: { nginx.ingress.kubernetes.io/auth-url: "https://$host/oauth2/auth", nginx.ingress.kubernetes.io/auth-signin: "https://$host/oauth2/start?rd=$escaped_request_uri" } }
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,10 +1,9 @@
 scenario: a server that speaks h2c is released beside its login pages, which have a path of its host
 source: zitadel/zitadel-charts, charts/zitadel/templates/deployment_zitadel.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

@@ -1,26 +1,13 @@
 scenario: an Ingress that calls the address of the Service, as nginx does in a mesh
 source: https://github.com/kubernetes/ingress-nginx/pull/3876
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web }, annotations: { linkerd.io/inject: enabled } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+    metadata: { annotations: { linkerd.io/inject: enabled } }
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

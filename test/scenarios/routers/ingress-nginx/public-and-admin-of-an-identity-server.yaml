@@ -1,10 +1,9 @@
 scenario: an identity server with a public and an admin Service, of which only the first has an Ingress
 source: https://github.com/ory/k8s/blob/HEAD/helm/charts/kratos/templates/service-public.yaml
+base: [auto-metrics]
 with:
   image: registry.example/kratos:v1.3.1
   deployment: kratos
-  metrics: |
-    - preset: auto
 users: ingress/kratos-public
 ends: promoted completed
 shows:

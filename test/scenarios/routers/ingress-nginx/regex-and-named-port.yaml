@@ -1,10 +1,9 @@
 scenario: an Ingress with a regular expression, a rewrite and the name of a port
 source: https://github.com/kubernetes/ingress-nginx/issues/3475
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/api:2
   deployment: api
-  metrics: |
-    - preset: auto
 users: ingress/api
 ends: promoted completed
 ---

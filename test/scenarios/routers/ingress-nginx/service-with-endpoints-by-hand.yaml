@@ -1,19 +1,12 @@
 scenario: a Service without a selector, whose endpoints somebody writes, is refused with the selector to give it
 source: https://github.com/kubernetes/ingress-nginx/issues/2476
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 ends: rejected service-not-found
 shows: ['no selector', 'app']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app

@@ -1,10 +1,9 @@
 scenario: an Ingress with one host and a path for each of three apps
 source: https://github.com/argoproj/argo-rollouts/issues/3541
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/app1:2
   deployment: app1
-  metrics: |
-    - preset: auto
 users: ingress/apps
 ends: promoted completed
 ---

@@ -1,25 +1,17 @@
 scenario: an API behind two Ingresses, one of them shared with a dashboard, is released by the one that is named
 source: DestinyItemManager/dim-api, kubernetes/dim-api-deployment.yaml
+base: [deployment, service, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: nginx/web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows: [links]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
   replicas: 3
-  selector:
-    matchLabels: {app: web}
   template:
     metadata:
-      labels: {app: web}
       annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: 'true', kubernetes.io/change-cause: 4f2a9c1}
     spec:
       containers:
@@ -30,14 +22,11 @@ spec:
         resources:
           requests: {cpu: 100m, memory: 128Mi}
 ---
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   labels: {app: web}
 spec:
   type: NodePort
-  selector: {app: web}
   ports:
   - {name: web, port: 80, targetPort: 3000}
 ---

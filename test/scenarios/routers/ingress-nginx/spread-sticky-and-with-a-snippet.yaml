@@ -1,16 +1,10 @@
 scenario: an API with strict spread, a sticky Service and a snippet in its Ingress is released
 source: AgesEmpire/StellarSwipe-Backends, k8s/base/deployment.yaml
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, auto-metrics]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
   replicas: 3
   strategy:
@@ -18,11 +12,10 @@ spec:
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
   revisionHistoryLimit: 5
   selector:
-    matchLabels: {app: web, app.kubernetes.io/part-of: trade, app.kubernetes.io/managed-by: kustomize}
+    matchLabels: { app.kubernetes.io/part-of: trade, app.kubernetes.io/managed-by: kustomize }
   template:
     metadata:
-      labels: {app: web, app.kubernetes.io/part-of: trade, app.kubernetes.io/managed-by: kustomize, app.kubernetes.io/name: web,
-        app.kubernetes.io/version: latest}
+      labels: { app.kubernetes.io/part-of: trade, app.kubernetes.io/managed-by: kustomize, app.kubernetes.io/name: web, app.kubernetes.io/version: latest }
       annotations: {checksum/config: '', prometheus.io/scrape: 'true', prometheus.io/port: '3000', prometheus.io/path: /api/v1/metrics}
     spec:
       containers:

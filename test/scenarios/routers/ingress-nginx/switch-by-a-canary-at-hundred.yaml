@@ -1,10 +1,9 @@
 scenario: a Deployment that gets everything through a canary Ingress at 100 is refused with that Ingress
 source: https://github.com/kubernetes/ingress-nginx/issues/9865
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/main
 ends: rejected route-not-found
 shows:

@@ -1,10 +1,9 @@
 scenario: a Service with a port for devices beside the one of its Ingress is released
 source: https://github.com/kubernetes/ingress-nginx/issues/5567
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

@@ -1,43 +1,15 @@
 scenario: tenants whose Ingress leads to a second Service are said to stay on stable in a blue-green release
 source: https://github.com/argoproj/argo-rollouts/issues/2641
+base: [deployment-own-registry, service, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   strategy: blue-green
   service: web
   weights: '20'
   keep-stable: 10s
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows:
 - web-preview
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
 ---
 apiVersion: v1
 kind: Service

@@ -1,42 +1,9 @@
 scenario: two tenths of a percent are raised, with a warning, where nothing tells the age of nginx
 source: https://github.com/kubernetes/ingress-nginx/issues/9745
+base: [deployment, service, ingress]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   weights: 0.2, 0.5, 5
 users: ingress/web
 ends: promoted completed
 shows:
   - canary-weight-total
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata: { name: web }
-spec:
-  ingressClassName: nginx
-  rules:
-    - host: shop.example
-      http:
-        paths:
-          - path: /
-            pathType: Prefix
-            backend: { service: { name: web, port: { number: 80 } } }

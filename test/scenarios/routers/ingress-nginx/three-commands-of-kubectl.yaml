@@ -1,19 +1,12 @@
 scenario: what kubectl create deployment, expose and create ingress make
 source: kubectl create ingress web --class=nginx --rule="web.example.com/*=web:80"
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "ghcr.io/acme/web:1" }]
 ---

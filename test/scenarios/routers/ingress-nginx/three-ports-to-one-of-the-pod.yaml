@@ -1,10 +1,9 @@
 scenario: a Service with three ports to one of the pod, beside one for metrics, is released behind nginx
 source: argoproj/argo-cd, manifests/base/server/argocd-server-service.yaml
+base: [auto-metrics]
 with:
   image: quay.io/argoproj/argocd:v3.0.1
   deployment: argocd-server
-  metrics: |
-    - preset: auto
 users: ingress/argocd-server
 ends: promoted completed
 hides: ["are not split"]

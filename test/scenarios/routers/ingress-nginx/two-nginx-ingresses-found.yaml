@@ -1,27 +1,9 @@
 scenario: two nginx Ingresses of one Service need no name, because they can only be split together
 source: ingress-nginx, one Ingress for each host
-with:
-  image: registry.example/web:2
-  deployment: web
+base: [deployment-own-registry, service-unnamed-port]
 users: ingress/web2
 ends: promoted completed
 hides: ['past the route', 'stay on stable until promotion']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

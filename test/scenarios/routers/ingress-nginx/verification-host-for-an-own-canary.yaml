@@ -1,44 +1,15 @@
 scenario: a canary Deployment of their own with a host for verification, beside which nginx splits to the Service of the
   rollout
 source: https://github.com/kubernetes/ingress-nginx/issues/6230
+base: [deployment-own-registry, service, ingress]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: nginx/web
   canary-deployment: web-verification
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
----
-apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: {name: web}
 spec:
-  ingressClassName: nginx
   rules:
   - host: app.example.com
     http:

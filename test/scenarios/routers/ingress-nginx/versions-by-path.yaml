@@ -1,10 +1,9 @@
 scenario: two versions of an API under one host, of which the newer is released
 source: https://github.com/fluxcd/flagger/issues/954
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/catalog:2
   deployment: catalog-v2
-  metrics: |
-    - preset: auto
 users: ingress/catalog
 ends: promoted completed
 ---

@@ -1,34 +1,22 @@
 scenario: two delegates of one VirtualService, one for each port of the Service, are split together
 source: https://github.com/argoproj/argo-rollouts/issues/1276
+base: [deployment, service, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: virtualservice/web-80, virtualservice/web-81
-  metrics: |
-    - preset: auto
 users: virtualservice/web-80
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata:
-      labels: { app: web }
     spec:
       containers:
         - name: web
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }, { name: admin, containerPort: 8081 }]
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
-  selector: { app: web }
   ports: [{ name: http, port: 80, targetPort: http }, { name: http-admin, port: 81, targetPort: admin }]
 ---
 apiVersion: networking.istio.io/v1

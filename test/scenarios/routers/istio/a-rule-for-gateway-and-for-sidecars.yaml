@@ -1,32 +1,18 @@
 scenario: two DestinationRules of one host, for the gateway and for sidecars, hold for the new pods too
 source: https://github.com/istio/istio/issues/52519
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 users: virtualservice/web
 ends: promoted completed
 shows: ['web-ingress']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.istio.io/v1
 kind: DestinationRule

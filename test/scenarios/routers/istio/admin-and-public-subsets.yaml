@@ -1,23 +1,16 @@
 scenario: a public and an admin Deployment behind one Service, each with its subset and path, of which the public one is released
 source: https://github.com/argoproj/argo-rollouts/issues/2010
+base: [deployment-own-registry]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: virtualservice/web
 ends: promoted completed
 hides: ['Select metrics by']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata:
-  name: web
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web, role: public } }
+  selector: { matchLabels: { role: public } }
   template:
-    metadata: { labels: { app: web, role: public } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
+    metadata: { labels: { role: public } }
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,5 +1,6 @@
 scenario: blue-green goes through a VirtualService that was written by hand, named as kubectl abbreviates it
 source: https://github.com/fluxcd/flagger/issues/1715
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/podinfo:2
   deployment: podinfo
@@ -7,8 +8,6 @@ with:
   strategy: blue-green
   keep-stable: 1m
   checks: /metrics
-  metrics: |
-    - preset: auto
 users: virtualservice/podinfo
 ends: promoted completed
 ---

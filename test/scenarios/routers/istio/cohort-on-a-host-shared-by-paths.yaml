@@ -1,38 +1,10 @@
 scenario: chosen users of an app that shares its host with another by paths
 source: https://github.com/argoproj/argo-rollouts/issues/3879
+base: [deployment-own-registry, service, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   match: header x-team=qa
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,10 +1,9 @@
 scenario: blue is released while green keeps its share and its own host
 source: https://github.com/istio/istio/issues/15186
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
   deployment: web-blue
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: rolled-back metric-failed
 rps: 100

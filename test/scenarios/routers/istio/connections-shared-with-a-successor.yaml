@@ -1,25 +1,9 @@
 scenario: a rule for TCP that gives a fifth to a subset of another Service is split in the rest
 source: https://github.com/fluxcd/flagger/issues/1807
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 ends: promoted completed
 shows:
   - connections
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
 ---
 apiVersion: v1
 kind: Service

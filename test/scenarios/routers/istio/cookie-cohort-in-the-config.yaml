@@ -1,8 +1,6 @@
 scenario: a config file gives users with a cookie the new version for two minutes, at a gateway of Istio
 source: https://github.com/fluxcd/flagger/pull/88
-with:
-  image: registry.example/web:2
-  deployment: web
+base: [deployment-own-registry, service-numeric-target]
 ends: promoted completed
 files:
   .github/canary.yml: |
@@ -12,30 +10,15 @@ files:
 shows:
 - tester
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
         image: registry.example/web:1
         ports:
         - {containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

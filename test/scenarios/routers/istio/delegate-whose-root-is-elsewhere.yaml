@@ -1,10 +1,9 @@
 scenario: a delegate whose root lies in the namespace of the gateway is found and split
 source: https://github.com/fluxcd/flagger/pull/1145
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: promoted completed
 ---

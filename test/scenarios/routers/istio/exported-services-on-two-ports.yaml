@@ -1,26 +1,8 @@
 scenario: a Service that is exported to the gateway shares its rule with one on another port
 source: https://github.com/argoproj/argo-rollouts/pull/4332
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,8 +1,7 @@
 scenario: five steps up to all traffic, the last one shorter, lose no request in a mesh
 source: https://github.com/argoproj/argo-rollouts/issues/587
+base: [deployment, service, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: virtualservice/web
   weights: ""
   interval: ""
@@ -12,27 +11,9 @@ with:
     - { weight: 60, interval: 30s }
     - { weight: 80, interval: 30s }
     - { weight: 100, interval: 10s }
-  metrics: |
-    - preset: auto
 rps: 20
 users: virtualservice/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -1,21 +1,12 @@
 scenario: a VirtualService with full host names, for a Service with a port to debug and one for metrics
 source: https://github.com/fluxcd/flagger/issues/434
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }, { name: debug, containerPort: 8000 }, { name: monitoring, containerPort: 9090 }] }]
 ---

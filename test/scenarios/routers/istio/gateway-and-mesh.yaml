@@ -1,31 +1,12 @@
 scenario: a VirtualService for the gateway with a rewrite, and one for calls inside the mesh
 source: https://github.com/argoproj/argo-rollouts/issues/1349
+base: [deployment, service, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: |
     virtualservice/web-public
     virtualservice/web-internal
-  metrics: |
-    - preset: auto
 users: virtualservice/web-public
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

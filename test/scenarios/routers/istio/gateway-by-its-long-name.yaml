@@ -1,11 +1,10 @@
 scenario: a bad version behind a prefix of a VirtualService, which names its gateway like a Service, is rolled back
 source: https://github.com/fluxcd/flagger/issues/50
+base: [auto-metrics]
 with:
   image: registry.example/podinfo:2-bad50
   deployment: podinfo
   route: virtualservice/podinfo
-  metrics: |
-    - preset: auto
 users: virtualservice/podinfo
 ends: rolled-back metric-failed
 ---

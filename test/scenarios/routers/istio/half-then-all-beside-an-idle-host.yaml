@@ -1,25 +1,15 @@
 scenario: half and then all go to the canary, where the VirtualService still has an idle host of that name
 source: https://github.com/argoproj/argo-rollouts/issues/4642
+base: [deployment, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   service: web-stable
   weights: 50, 100
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 4
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
 ---
 apiVersion: v1
 kind: Service

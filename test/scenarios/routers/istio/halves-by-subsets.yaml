@@ -1,27 +1,15 @@
 scenario: of two Deployments that each have half of the requests by a subset, one is released
 source: https://github.com/fluxcd/flagger/issues/650
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web, role: main } }
+  selector: { matchLabels: { role: main } }
   template:
     metadata:
-      labels: { app: web, role: main }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
+      labels: { role: main }
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,13 +1,12 @@
 scenario: a Service of another name that balances by a parameter of the query is released, and told that callers meet both
   versions
 source: https://github.com/fluxcd/flagger/issues/996
+base: [auto-metrics]
 with:
   image: registry.example/reviews:2
   deployment: reviews-v1
   service: reviews
   weights: 20, 40, 50
-  metrics: |
-    - preset: auto
 users: virtualservice/reviews
 ends: promoted completed
 shows:

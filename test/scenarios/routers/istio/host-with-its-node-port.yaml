@@ -1,23 +1,19 @@
 scenario: a VirtualService that names its host with a port too, before one pod with a version
 source: https://github.com/istio/istio/issues/6469
+base: [deployment, service, auto-metrics]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
   replicas: 1
   selector:
-    matchLabels: {app: web, version: v1}
+    matchLabels: { version: v1 }
   template:
     metadata:
-      labels: {app: web, version: v1}
+      labels: { version: v1 }
     spec:
       containers:
       - name: web
@@ -25,12 +21,9 @@ spec:
         ports:
         - {containerPort: 8000}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
   type: NodePort
-  selector: {app: web}
   ports:
   - {name: http, port: 8000, targetPort: 8000}
 ---

@@ -1,23 +1,14 @@
 scenario: a bad version goes back behind a VirtualService whose hosts are not the Service
 source: BharatDasa/devops-platform, k8s
+base: [deployment, service-numeric-target, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -28,15 +19,9 @@ spec:
           requests: {cpu: 100m, memory: 128Mi}
           limits: {cpu: 500m, memory: 256Mi}
 ---
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   labels: {app: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

@@ -1,23 +1,12 @@
 scenario: a VirtualService leads to three ports of one Service, two by path and one by TCP
 source: https://github.com/istio/istio/issues/39811
-with:
-  image: registry.example/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -27,11 +16,8 @@ spec:
         - {containerPort: 4400}
         - {containerPort: 5500}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {name: http, port: 80, targetPort: 8080}
   - {name: http-agents, port: 4400, targetPort: 4400}

@@ -1,10 +1,9 @@
 scenario: a service that only the API gateway of the app calls is split by its VirtualService for the mesh
 source: https://github.com/istio/istio/issues/7369
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/api:2
   deployment: api
-  metrics: |
-    - preset: auto
 users: virtualservice/api
 ends: promoted completed
 ---

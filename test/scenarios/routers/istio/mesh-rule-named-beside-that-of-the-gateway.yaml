@@ -1,31 +1,17 @@
 scenario: a VirtualService of the mesh is named, and that of the gateway which goes past it is warned of
 source: https://github.com/istio/istio/issues/12868
+base: [deployment, service-numeric-target, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: virtualservice/web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: promoted completed
 shows:
   - web-gateway
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web, version: v1 } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
+    metadata: { labels: { version: v1 } }
 ---
 apiVersion: networking.istio.io/v1
 kind: DestinationRule

@@ -1,37 +1,25 @@
 scenario: half of the requests to a subset are copied first, with the share written as Istio has it
 source: https://github.com/servicemesher/istio-handbook/pull/214
+base: [deployment-own-registry, service-numeric-target]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: virtualservice/web
   mirror: '50'
   allow: repeated-requests
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
   selector:
-    matchLabels: {app: web, version: v1}
+    matchLabels: { version: v1 }
   template:
     metadata:
-      labels: {app: web, version: v1}
+      labels: { version: v1 }
     spec:
       containers:
       - name: web
         image: registry.example/web:1
         ports:
         - {containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

@@ -1,23 +1,14 @@
 scenario: a rule without a port splits the calls of both ports of a Service
 source: https://github.com/fluxcd/flagger/issues/263
+base: [deployment, service, auto-metrics]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -26,11 +17,8 @@ spec:
         - {name: http, containerPort: 8080}
         - {name: grpc, containerPort: 7070}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {name: http, port: 8080}
   - {name: grpc, port: 7070}

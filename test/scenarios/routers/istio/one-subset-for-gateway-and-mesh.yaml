@@ -1,10 +1,9 @@
 scenario: the only subset of a Service, with all the weight for gateway and mesh, is released
 source: https://github.com/istio/istio/pull/4150
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/productpage-v1:2
   deployment: productpage-v1
-  metrics: |
-    - preset: auto
 users: virtualservice/productpage
 ends: promoted completed
 ---

@@ -1,26 +1,13 @@
 scenario: a VirtualService to the only subset of a Service, by the version of its pods
 source: https://github.com/argoproj/argo-rollouts/issues/617
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web, version: v1 } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+    metadata: { labels: { version: v1 } }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

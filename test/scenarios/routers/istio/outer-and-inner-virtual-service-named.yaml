@@ -1,24 +1,15 @@
 scenario: a VirtualService for the gateway, with CORS, and one for the mesh return a bad version together
 source: https://github.com/fluxcd/flagger/issues/1175
+base: [deployment, service, auto-metrics]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   route: virtualservice/web, virtualservice/web-mesh
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -27,14 +18,6 @@ spec:
         - {name: http, containerPort: 8080}
         resources:
           requests: {cpu: 100m}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

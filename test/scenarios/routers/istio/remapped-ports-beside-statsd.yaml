@@ -1,21 +1,12 @@
 scenario: a Service that remaps two ports and leaves out that of a statsd container is split on both
 source: https://github.com/fluxcd/flagger/issues/927
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: statsd
@@ -25,11 +16,8 @@ spec:
           image: ghcr.io/acme/web:1
           ports: [{ containerPort: 8210 }, { containerPort: 8211 }]
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
-  selector: { app: web }
   ports:
     - { name: http, port: 80, targetPort: 8210 }
     - { name: grpc, port: 81, targetPort: 8211 }

@@ -1,24 +1,14 @@
 scenario: a VirtualService for its own namespace, with rules named after method and path and headers on a destination
 source: https://github.com/istio/istio/issues/38934
+base: [deployment-own-registry, service, auto-metrics]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: vs/web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -27,11 +17,8 @@ spec:
         - {containerPort: 8080}
         - {containerPort: 8079}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {name: http, port: 8080, targetPort: 8080}
   - {name: http-health, port: 8079, targetPort: 8079}

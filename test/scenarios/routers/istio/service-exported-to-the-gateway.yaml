@@ -1,34 +1,22 @@
 scenario: a Service, a rule and a route that Istio shows only to their namespace and that of the gateway
 source: https://github.com/argoproj/argo-rollouts/issues/3141
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
 ---
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   annotations:
     networking.istio.io/exportTo: '.,ingress-system'
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.istio.io/v1
 kind: DestinationRule

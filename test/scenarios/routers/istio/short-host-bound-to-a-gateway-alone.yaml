@@ -1,10 +1,9 @@
 scenario: a VirtualService for the short name of the Service, bound to a gateway alone, is released
 source: https://github.com/KanishJebaMathewM/Truxify/pull/3594
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/api:2-bad50
   deployment: api
-  metrics: |
-    - preset: auto
 users: virtualservice/api
 ends: rolled-back metric-failed
 ---

@@ -1,37 +1,15 @@
 scenario: 'a subset that selects `canary: "false"`, beside an empty one for the canary, is released'
 source: https://github.com/argoproj/argo-rollouts/issues/3884
-with:
-  image: registry.example/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
   replicas: 3
-  selector:
-    matchLabels: {app: web}
   template:
     metadata:
-      labels: {app: web, canary: 'false'}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
+      labels: { canary: "false" }
 ---
 apiVersion: networking.istio.io/v1
 kind: DestinationRule

@@ -1,10 +1,9 @@
 scenario: subsets by the number of a build, with capitals, half and half under the full name of the host
 source: https://github.com/istio/istio/issues/5843
+base: [auto-metrics]
 with:
   image: registry.example/service-1:945
   deployment: service-1-944
-  metrics: |
-    - preset: auto
 users: virtualservice/my-virtualservice
 ends: promoted completed
 ---

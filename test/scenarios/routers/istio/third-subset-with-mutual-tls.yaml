@@ -1,10 +1,9 @@
 scenario: the third of three versions, which has all traffic by its subset and mutual TLS, is released
 source: https://github.com/istio/istio.io/issues/2203
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/reviews-v3:2
   deployment: reviews-v3
-  metrics: |
-    - preset: auto
 users: virtualservice/reviews
 ends: promoted completed
 ---

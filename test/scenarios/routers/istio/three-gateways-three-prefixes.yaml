@@ -1,36 +1,14 @@
 scenario: a bad version goes back on three VirtualServices, each with its gateway and prefix
 source: https://github.com/fluxcd/flagger/issues/1632
+base: [deployment-own-registry, service, auto-metrics]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   route: |
     virtualservice/web
     virtualservice/partners
     virtualservice/office
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: rolled-back metric-failed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

@@ -1,11 +1,10 @@
 scenario: a VirtualService of many rules is split beside a DestinationRule with an unused subset called canary
 source: Antobtez/Adverant-Nexus-Plugin-OpenClaw, k8s
+base: [auto-metrics]
 with:
   image: localhost:5000/web:4f2a9c1
   deployment: web
   route: virtualservice/web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: promoted completed
 shows: [DestinationRule]

@@ -1,28 +1,11 @@
 scenario: "a VirtualService that has the caller as its host is warned of: calls of the Service are not split"
 source: https://github.com/istio/istio/issues/9268
+base: [deployment, service-numeric-target]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: virtualservice/web
 ends: promoted completed
 shows:
   - is for calls to front
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,22 +1,13 @@
 scenario: an old server with a protocol of its own is split by connections
 source: https://github.com/fluxcd/flagger/issues/1021
-with:
-  image: registry.example/web:2
-  deployment: web
+base: [deployment-own-registry, service]
 ends: promoted completed
 shows:
 - connections
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -24,11 +15,8 @@ spec:
         ports:
         - {name: tcp-rpc, containerPort: 7100}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {name: tcp-rpc, port: 7100}
 ---

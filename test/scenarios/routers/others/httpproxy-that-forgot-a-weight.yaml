@@ -1,32 +1,19 @@
 scenario: an HTTPProxy that gives a weight only to another Service is told that the app gets nothing
 source: https://github.com/projectcontour/contour/issues/3779
+base: [deployment, service]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   command: plan
 ends: rejected route-unsupported
 shows: ['weight', 'other']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: projectcontour.io/v1
 kind: HTTPProxy

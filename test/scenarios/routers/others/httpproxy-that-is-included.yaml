@@ -1,32 +1,19 @@
 scenario: the HTTPProxy of a team is found behind the one that includes it
 source: https://github.com/fluxcd/flagger/pull/397
+base: [deployment, service]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   command: plan
 ends: planned planned
 shows: ['httpproxy/web']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: projectcontour.io/v1
 kind: HTTPProxy

@@ -1,28 +1,11 @@
 scenario: an HTTPProxy that copies requests to a sampler is planned, and the mirror is no share
 source: https://github.com/projectcontour/contour/issues/1889
+base: [deployment, service-numeric-target]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   command: plan
 ends: planned planned
 shows:
   - httpproxy/web
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
 ---
 apiVersion: apps/v1
 kind: Deployment

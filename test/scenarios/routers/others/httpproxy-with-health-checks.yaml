@@ -1,31 +1,22 @@
 scenario: an HTTPProxy that checks the health of two weighted Services and speaks TLS with them
 source: https://github.com/projectcontour/contour/issues/7358
+base: [deployment, service]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   command: plan
 ends: planned planned
 shows: ['httpproxy/web']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
-  selector: { app: web }
   ports: [{ name: https, port: 443, targetPort: http }]
 ---
 apiVersion: projectcontour.io/v1

@@ -1,23 +1,15 @@
 scenario: a Mapping that stands in an annotation of the Service is no object, and is refused with that annotation
 source: https://github.com/emissary-ingress/emissary/issues/719
+base: [deployment-own-registry, service-numeric-target]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: mapping/web
 ends: rejected route-not-found
 shows:
 - getambassador.io/config
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -25,10 +17,8 @@ spec:
         ports:
         - {containerPort: 8080}
 ---
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   annotations:
     getambassador.io/config: |
       ---
@@ -38,10 +28,6 @@ metadata:
       hostname: "*"
       prefix: /shop/
       service: web
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: 8080}
 ---
 apiVersion: getambassador.io/v3alpha1
 kind: Mapping

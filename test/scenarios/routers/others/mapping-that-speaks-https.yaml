@@ -1,26 +1,11 @@
 scenario: a Mapping whose service begins with https:// is found and split
 source: https://github.com/argoproj/argo-rollouts/issues/3593
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   weights: 40, 90
 ends: promoted completed
 shows:
   - mapping/web
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,32 +1,11 @@
 scenario: an Ingress of an nginx that reads annotations under another prefix is told of it in the plan
 source: https://github.com/fluxcd/flagger/pull/293
+base: [deployment-own-registry, service]
 with:
-  image: registry.example/web:2
-  deployment: web
   command: plan
   route: nginx/web
 ends: planned planned
 shows: ["prefix"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -1,27 +1,12 @@
 scenario: an HTTPProxy that passes connections on over TLS is planned, and says that connections are split
 source: https://github.com/projectcontour/contour/issues/2188
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   command: plan
 ends: planned planned
 shows:
   - httpproxy/web
   - connections
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,28 +1,10 @@
 scenario: two Ingresses without a class, with the limits of HAProxy, are told the split by pods
 source: https://github.com/jcmoraisjr/haproxy-ingress/issues/426
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: rejected route-not-found
 shows:
   - "route: replicas"
   - ingress-global
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

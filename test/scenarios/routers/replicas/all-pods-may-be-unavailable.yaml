@@ -1,12 +1,11 @@
 scenario: a chart whose pods may all be unavailable is refused while the canary has fewer pods than stable
 source: aws-containers/retail-store-sample-app, src/ui/chart/templates/deployment.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/ui:2
   deployment: ui
   route: replicas
   weights: '25'
-  metrics: |
-    - preset: auto
 users: service/ui
 ends: rejected unsafe-strategy
 shows: ["maxUnavailable"]

@@ -1,11 +1,10 @@
 scenario: a backend without a route, which its database and cache let in by label, is released by its pods
 source: 1056604657/publicis, k8s/base
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: backend
   route: replicas
-  metrics: |
-    - preset: auto
 users: service/backend
 ends: promoted completed
 ---

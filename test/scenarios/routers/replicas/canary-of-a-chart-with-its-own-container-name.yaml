@@ -1,8 +1,7 @@
 scenario: the canary that a chart makes is refused with what to call its only container
 source: gruntwork-io/helm-kubernetes-services (k8s-service), canary.enabled
+base: [deployment-own-registry]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: replicas
   canary-deployment: web-canary
   weights: '25'
@@ -10,19 +9,12 @@ users: service/web
 ends: rejected invalid-config
 shows: ['"web" too; or remove that Deployment']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 3
-  selector: { matchLabels: { app: web, track: main } }
+  selector: { matchLabels: { track: main } }
   template:
-    metadata: { labels: { app: web, track: main } }
-    spec:
-      containers:
-        - name: web
-          image: registry.example/web:1
-          ports: [{ name: http, containerPort: 8080 }]
+    metadata: { labels: { track: main } }
 ---
 apiVersion: apps/v1
 kind: Deployment

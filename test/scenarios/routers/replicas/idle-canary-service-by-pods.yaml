@@ -1,19 +1,14 @@
 scenario: pods are the weight behind an Ingress of Traefik, beside a canary Service that nothing leads to
 source: https://github.com/argoproj/argo-rollouts/issues/1760
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: replicas
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 4
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app

@@ -1,11 +1,10 @@
 scenario: a base with an inner Service and a load balancer on the same pod goes by the number of pods
 source: GoogleCloudPlatform/microservices-demo, kustomize/base/frontend.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: frontend
   namespace: shop
-  metrics: |
-    - preset: auto
   route: replicas
 users: service/frontend-external
 ends: promoted completed

@@ -1,12 +1,11 @@
 scenario: a gateway of the user behind a load balancer with two ports, and no router before it
 source: https://github.com/fluxcd/flagger/issues/1722
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/edge:2
   deployment: edge
   route: replicas
   weights: 25, 50
-  metrics: |
-    - preset: auto
 users: service/edge
 ends: promoted completed
 ---

@@ -1,22 +1,15 @@
 scenario: an app behind an Ingress of Traefik is released by its pods, and its migration is named
 source: ARCircle/Kojirer, k8s/overlays/prod/deployment-patch.yaml
+base: [deployment]
 with:
   image: web:4f2a9c1
-  deployment: web
   route: replicas
 ends: promoted completed
 shows: [db-migrate]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web

@@ -1,11 +1,10 @@
 scenario: a Deployment named as in the base is told the name with the prefix of the overlay
 source: kubernetes-sigs/kustomize, examples/helloWorld/README.md
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: storefront
   namespace: shop
-  metrics: |
-    - preset: auto
   route: replicas
 users: service/production-service
 ends: rejected deployment-not-found

@@ -1,10 +1,9 @@
 scenario: a bad version is found in a canary Deployment of their own, one pod beside nine
 source: https://github.com/argoproj/argo-rollouts/issues/583
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
   deployment: web-stable
-  metrics: |
-    - preset: auto
   canary-deployment: web-next
   route: replicas
   weights: 10, 25

@@ -1,11 +1,10 @@
 scenario: a bad version of a Java app without probes, ports or a route goes back
 source: 2024Simi/Simi-backend, k8s/base/deployment.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
   deployment: web-deploy
   route: replicas
-  metrics: |
-    - preset: auto
 users: service/web-svc
 ends: rolled-back metric-failed
 ---

@@ -1,11 +1,10 @@
 scenario: an app of which k8s-deploy has only made the canary is refused with the Deployment that serves
 source: https://github.com/Azure/k8s-deploy/issues/40
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: web
   namespace: shop
-  metrics: |
-    - preset: auto
   route: replicas
 users: service/web
 ends: rejected deployment-not-found

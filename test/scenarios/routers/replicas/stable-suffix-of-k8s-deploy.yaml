@@ -1,11 +1,10 @@
 scenario: a Deployment that k8s-deploy has named -stable, behind the Service of the app and one of its own, is released
 source: Azure/k8s-deploy, src/strategyHelpers/canary/canaryHelper.ts
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: web-stable
   namespace: shop
-  metrics: |
-    - preset: auto
   route: replicas
   service: web
 users: service/web

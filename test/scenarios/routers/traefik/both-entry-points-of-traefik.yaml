@@ -1,26 +1,8 @@
 scenario: an IngressRoute for each entry point, of which none is named, are refused with the lines for both
 source: https://github.com/traefik/traefik/issues/7223
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: rejected ambiguous-route
 shows: ['ingressroute/web-secure', 'route: |']
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute

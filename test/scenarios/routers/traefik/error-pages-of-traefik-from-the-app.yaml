@@ -1,20 +1,11 @@
 scenario: an IngressRoute whose error pages come from the same Service over TLS is released
 source: https://github.com/traefik/traefik/issues/13042
-with:
-  image: registry.example/web:2
-  deployment: web
+base: [deployment-own-registry, service]
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -22,13 +13,10 @@ spec:
         ports:
         - {name: https, containerPort: 8443}
 ---
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   annotations: {traefik.ingress.kubernetes.io/service.serverstransport: shop-inner@kubernetescrd}
 spec:
-  selector: {app: web}
   ports:
   - {name: https, port: 443, targetPort: https}
 ---

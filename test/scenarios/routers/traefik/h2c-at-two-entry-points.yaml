@@ -1,8 +1,7 @@
 scenario: two IngressRoutes to a gRPC server, with and without TLS, are named as a list with dashes
 source: https://github.com/traefik/traefik/issues/7552
+base: [deployment-own-registry, service]
 with:
-  image: registry.example/web:2
-  deployment: web
   route: |
     - ingressroute/web-tls
     - ingressroute/web-plain
@@ -11,16 +10,9 @@ shows:
 - web-tls
 - web-plain
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
   template:
-    metadata:
-      labels: {app: web}
     spec:
       containers:
       - name: web
@@ -28,11 +20,8 @@ spec:
         ports:
         - {containerPort: 5000}
 ---
-apiVersion: v1
 kind: Service
-metadata: {name: web}
 spec:
-  selector: {app: web}
   ports:
   - {name: grpc, port: 5000, targetPort: 5000}
 ---

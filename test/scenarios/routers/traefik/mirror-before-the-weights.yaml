@@ -1,32 +1,8 @@
 scenario: a weighted TraefikService is found behind one that mirrors its requests
 source: https://github.com/traefik/traefik/issues/5242
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 ends: promoted completed
 shows: ["traefikservice/web"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata:
-      labels: { app: web }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute

@@ -1,21 +1,8 @@
 scenario: node ports of an IngressRouteTCP are told of, as those of an IngressRoute
 source: traefik/traefik, pkg/provider/kubernetes/crd/fixtures/tcp/with_node_port_service_lb.yml
-with:
-  image: registry.example/web:2
-  deployment: web
+base: [deployment-own-registry]
 ends: rejected route-unsupported
 shows: [has nodePortLB]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
 ---
 apiVersion: v1
 kind: Service

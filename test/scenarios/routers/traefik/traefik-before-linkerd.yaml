@@ -1,34 +1,16 @@
 scenario: an IngressRoute whose middleware tells Linkerd the Service, so that weights do not count, is told of it
 source: https://github.com/fluxcd/flagger/issues/826
+base: [deployment, service]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   command: plan
 ends: planned planned
 shows: ["l5d-dst-override"]
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
     metadata:
-      labels: { app: web }
       annotations: { linkerd.io/inject: enabled }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute

@@ -1,26 +1,8 @@
 scenario: an Ingress of class nginx, which Traefik reads since the other is retired
 source: https://github.com/traefik/traefik/pull/12739
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 users: ingress/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -1,37 +1,10 @@
 scenario: a TraefikService with a cookie for the version and one for the pod is found behind its IngressRoute
 source: https://github.com/traefik/traefik/issues/7767
-with:
-  image: registry.example/web:2
-  deployment: web
+base: [deployment-own-registry, service]
 ends: promoted completed
 shows:
 - traefikservice/web
 - cookie
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 2
-  selector:
-    matchLabels: {app: web}
-  template:
-    metadata:
-      labels: {app: web}
-    spec:
-      containers:
-      - name: web
-        image: registry.example/web:1
-        ports:
-        - {name: http, containerPort: 8080}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web}
-spec:
-  selector: {app: web}
-  ports:
-  - {name: http, port: 80, targetPort: http}
 ---
 apiVersion: traefik.io/v1alpha1
 kind: TraefikService

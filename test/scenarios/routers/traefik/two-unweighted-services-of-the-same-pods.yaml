@@ -1,27 +1,12 @@
 scenario: a TraefikService that shares alike between two Services of the same pods says that one is not split
 source: https://github.com/argoproj/argo-rollouts/issues/2051
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   service: web-stable
   route: traefikservice/web
 ends: promoted completed
 shows:
   - web-preview
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
 ---
 apiVersion: v1
 kind: Service

@@ -1,28 +1,23 @@
 scenario: three autoscaled pods of Spring that need a minute to get ready are released by their number
 source: API-Bridge/BE-SystemManagementService, k8s/overlays/production/deployment-patch.yaml
+base: [deployment, service, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: replicas
   weights: 25, 50
-  metrics: |
-    - preset: auto
 users: service/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: {name: web}
 spec:
   replicas: 3
   strategy:
     type: RollingUpdate
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
   selector:
-    matchLabels: {app: web, component: backend, part-of: admin, environment: production}
+    matchLabels: { component: backend, part-of: admin, environment: production }
   template:
     metadata:
-      labels: {app: web, component: backend, part-of: admin, environment: production, version: v1}
+      labels: { component: backend, part-of: admin, environment: production, version: v1 }
       annotations: {prometheus.io/scrape: 'true', prometheus.io/port: '8080', prometheus.io/path: /api/v1/actuator/prometheus}
     spec:
       containers:
@@ -36,16 +31,12 @@ spec:
         resources:
           requests: {cpu: 100m, memory: 128Mi}
 ---
-apiVersion: v1
 kind: Service
 metadata:
-  name: web
   labels: {app: web, component: backend, part-of: admin, environment: production}
   annotations: {service.beta.kubernetes.io/aws-load-balancer-type: nlb}
 spec:
-  selector: {app: web, component: backend, part-of: admin, environment: production}
-  ports:
-  - {name: http, port: 80, targetPort: http}
+  selector: { component: backend, part-of: admin, environment: production }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

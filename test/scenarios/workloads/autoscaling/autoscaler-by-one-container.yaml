@@ -1,43 +1,19 @@
 scenario: an autoscaler that counts the CPU of one container and the memory of the pod, and shrinks slowly
 source: https://github.com/kedacore/keda/issues/1378
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 3
-  selector: { matchLabels: { app: web } }
   template:
-    metadata:
-      labels: { app: web }
     spec:
       containers:
         - name: web
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
           resources: { requests: { cpu: 200m, memory: 256Mi } }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules:
-    - backendRefs: [{ name: web, port: 80 }]
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

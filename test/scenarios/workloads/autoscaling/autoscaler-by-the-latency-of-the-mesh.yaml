@@ -1,28 +1,8 @@
 scenario: an autoscaler by a latency of the Service is held, and the release goes on
 source: https://github.com/argoproj/argo-rollouts/issues/33
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service-numeric-target, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

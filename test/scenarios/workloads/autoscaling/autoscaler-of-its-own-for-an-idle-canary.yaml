@@ -1,22 +1,17 @@
 scenario: a canary Deployment of their own with its own autoscaler is refused, and that is named
 source: https://github.com/fluxcd/flagger/issues/851
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   canary-deployment: web-next
 users: httproute/web
 ends: rejected autoscaler
 shows:
   - web-next
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 4
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web

@@ -1,11 +1,10 @@
 scenario: a chart with a VirtualService for every host, and an autoscaler up to a hundred, is released
 source: apollographql/router, helm/chart/router
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
   route: virtualservice/web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: promoted completed
 ---

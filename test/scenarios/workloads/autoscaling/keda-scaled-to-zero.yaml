@@ -1,21 +1,16 @@
 scenario: a worker that KEDA has scaled to zero says who scaled it
 source: https://github.com/fluxcd/flagger/issues/1869
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: replicas
   weights: 25, 50
 ends: rejected stable-not-healthy
 shows: ['ScaledObject web']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 0
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "ghcr.io/acme/web:1" }]
 ---

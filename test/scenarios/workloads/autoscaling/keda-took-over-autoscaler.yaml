@@ -1,32 +1,8 @@
 scenario: a ScaledObject that has taken over an older autoscaler under its old name
 source: https://github.com/fluxcd/flagger/issues/1646
-with:
-  image: registry.example/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
----
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: web
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: web
-spec:
-  selector: { app: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

@@ -1,28 +1,15 @@
 scenario: kubectl autoscale, and pods as the weight
 source: kubernetes.io, HorizontalPodAutoscaler Walkthrough
+base: [deployment, service]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   route: replicas
   weights: 25, 50
 users: service/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 1
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

@@ -1,36 +1,22 @@
 scenario: a rule that turns TLS off, an autoscaler and a deadline of a minute go with a release at the gateway
 source: https://github.com/fluxcd/flagger/issues/666
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
-  metrics: |
-    - preset: auto
+base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
 shows:
   - DestinationRule
   - progressDeadlineSeconds
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
   progressDeadlineSeconds: 60
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
           resources: { requests: { cpu: 100m } }
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

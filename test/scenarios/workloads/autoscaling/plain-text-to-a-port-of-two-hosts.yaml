@@ -1,21 +1,14 @@
 scenario: a bad version is found behind a gateway whose rule turns TLS off, with a second port and an autoscaler
 source: https://github.com/fluxcd/flagger/issues/191
+base: [deployment, service, auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
-  deployment: web
-  metrics: |
-    - preset: auto
 users: virtualservice/web
 ends: rolled-back metric-failed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: web
@@ -23,11 +16,8 @@ spec:
           ports: [ { name: http, containerPort: 9898 }, { name: grpc, containerPort: 9999 } ]
           resources: { requests: { cpu: 100m } }
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
-  selector: { app: web }
   ports: [ { name: http, port: 9898, targetPort: 9898 }, { name: grpc, port: 9999 } ]
 ---
 apiVersion: autoscaling/v2

@@ -1,10 +1,9 @@
 scenario: the sample app of Flagger's tutorials, with its autoscaler, three ports and its deadline
 source: https://github.com/fluxcd/flagger/issues/1526
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/podinfo:2
   deployment: podinfo
-  metrics: |
-    - preset: auto
 users: httproute/podinfo
 ends: promoted completed
 ---

@@ -1,10 +1,9 @@
 scenario: a Deployment without a number of pods, which its autoscaler keeps at the maximum
 source: https://github.com/argoproj/argo-rollouts/issues/2857
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---

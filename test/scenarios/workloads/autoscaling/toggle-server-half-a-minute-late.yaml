@@ -1,11 +1,10 @@
 scenario: a bad version of a chart with a budget, an autoscaler and a late probe goes back
 source: Unleash/helm-charts, charts/unleash
+base: [auto-metrics]
 with:
   image: acme/toggles-server:7.5.1-bad50
   deployment: web
   route: nginx/web
-  metrics: |
-    - preset: auto
 users: ingress/web
 rps: 20
 ends: rolled-back metric-failed

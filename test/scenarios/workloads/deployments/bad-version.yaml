@@ -1,11 +1,9 @@
 scenario: a version that fails half of its requests goes back, and the report leads on
 source: docs/judgement.md
+base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
   image: registry.example/web:2-bad50
-  deployment: web
   interval: 10s
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: rolled-back metric-failed
 shows:
@@ -13,26 +11,3 @@ shows:
   - "**What to do next**: Find the cause"
 hides:
   - "mermaid"
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "registry.example/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec:
-  parentRefs: [{ name: web }]
-  rules: [{ backendRefs: [{ name: web, port: 80 }] }]

@@ -1,10 +1,9 @@
 scenario: names so long that nothing can be added to them
 source: https://github.com/fluxcd/flagger/issues/790
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: payments-reconciliation-service-production-eu-central-one
-  metrics: |
-    - preset: auto
 users: httproute/payments-reconciliation-service-production-eu-central-one
 ends: promoted completed
 ---

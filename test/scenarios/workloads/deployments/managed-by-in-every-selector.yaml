@@ -1,10 +1,9 @@
 scenario: a bad version goes back where kustomize wrote managed-by into every selector
 source: AdhamAfis/curiopay-api, k8s/base/kustomization.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2-bad50
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web-ingress
 ends: rolled-back metric-failed
 ---

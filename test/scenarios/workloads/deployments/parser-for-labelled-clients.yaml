@@ -1,5 +1,6 @@
 scenario: the first run, a plan, passes for a chart that lets in only pods with a label
 source: apache/tika-helm, templates
+base: [auto-metrics]
 with:
   image: acme/parser:3.3.1.0-full
   deployment: web
@@ -7,8 +8,6 @@ with:
   route: nginx/web
   weights: 5, 10, 20, 50, 80
   interval: 60s
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: planned planned
 shows: [NetworkPolicy]

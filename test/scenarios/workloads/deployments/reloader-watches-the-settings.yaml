@@ -1,22 +1,15 @@
 scenario: a Deployment that Reloader restarts when its ConfigMap changes
 source: https://github.com/argoproj/argo-helm/pull/1608
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 users: ingress/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: web
   annotations:
     reloader.stakater.com/search: 'true'
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers:
         - name: app

@@ -1,19 +1,12 @@
 scenario: an app with a password from a Secret, which the account may not read, and one in plain text
 source: https://github.com/fluxcd/flagger/issues/780
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment]
 ends: promoted completed
 hides: ['hunter2-plain', 'hunter2-secret']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }], env: [{ name: DB_PASSWORD, valueFrom: { secretKeyRef: { name: web, key: password } } }, { name: API_KEY, value: hunter2-plain }] }]
 ---

@@ -1,10 +1,9 @@
 scenario: a Deployment that selects its pods by an expression alone
 source: https://github.com/metalbear-co/mirrord/issues/2770
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---

@@ -1,10 +1,9 @@
 scenario: a Deployment that selects by labels of the house, one of them a number and one a boolean
 source: https://github.com/fluxcd/flagger/issues/809
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

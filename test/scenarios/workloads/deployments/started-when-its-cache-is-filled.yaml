@@ -1,10 +1,9 @@
 scenario: an API that must not run as root and starts when its cache is filled is released
 source: 0xsend/token-supply-api, k8s/base/deployment.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

@@ -1,45 +1,14 @@
 scenario: four pods give three quarters to the canary and are then updated in place
 source: https://github.com/argoproj/argo-rollouts/issues/1029
+base: [deployment, service, ingress, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   weights: "75"
   promote-at: last-step
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows:
   - 75 %
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 4
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers:
-        - name: web
-          image: ghcr.io/acme/web:1
-          ports: [{ name: http, containerPort: 8080 }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: networking.k8s.io/v1
-kind: Ingress
-metadata: { name: web }
-spec:
-  ingressClassName: nginx
-  rules:
-    - host: shop.example
-      http:
-        paths:
-          - path: /
-            pathType: Prefix
-            backend: { service: { name: web, port: { number: 80 } } }

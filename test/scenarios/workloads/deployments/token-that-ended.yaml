@@ -1,32 +1,8 @@
 scenario: a token for reports that has ended does not hold up the release
 source: https://docs.github.com/rest/authentication/authenticating-to-the-rest-api
+base: [deployment, service, httproute, auto-metrics]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   github-token: ghp_0123456789abcdefghijklmnopqrstuvwxyz
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 hides: ["ghp_0123456789abcdefghijklmnopqrstuvwxyz"]
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 2
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      containers: [{ name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }]
----
-apiVersion: v1
-kind: Service
-metadata: { name: web }
-spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
----
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: { name: web }
-spec: { parentRefs: [{ name: web }], rules: [{ backendRefs: [{ name: web, port: 80 }] }] }

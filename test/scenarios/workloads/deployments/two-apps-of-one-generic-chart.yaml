@@ -1,10 +1,9 @@
 scenario: of two apps that share a chart and its name label, one is released and the other left alone
 source: gimlet-io/onechart, charts/onechart
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 hides: [blog]

@@ -1,10 +1,9 @@
 scenario: two instances of one chart whose names differ in the instance label only
 source: https://github.com/fluxcd/flagger/issues/1257
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/myapp:2
   deployment: myapp-prod0
-  metrics: |
-    - preset: auto
 users: httproute/myapp-prod0
 ends: promoted completed
 hides: ['myapp-prod1']

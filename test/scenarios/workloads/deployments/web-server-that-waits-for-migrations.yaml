@@ -1,13 +1,12 @@
 scenario: the web server of a scheduler is released with the init container that waits for migrations, and the scheduler
   is named
 source: https://github.com/apache/airflow/issues/42158
+base: [auto-metrics]
 with:
   image: |
     webserver=registry.example/flows:2.10.1
     wait=registry.example/flows:2.10.1
   deployment: flows-web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows:

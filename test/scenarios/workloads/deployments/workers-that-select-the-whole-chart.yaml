@@ -1,11 +1,10 @@
 scenario: a server is released beside workers whose selectors take in its pods, and they are named
 source: getredash/contrib-helm-chart, charts/redash
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
   route: nginx/web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows: [web-scheduler, web-adhocworker, web-genericworker, web-scheduledworker]

@@ -1,10 +1,9 @@
 scenario: a budget that selects by the app's label is kept for the new pods too
 source: https://github.com/fluxcd/flagger/issues/1604
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---

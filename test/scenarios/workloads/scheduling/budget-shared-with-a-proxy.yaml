@@ -1,16 +1,11 @@
 scenario: a budget that covers the app and the nginx of the same chart
 source: https://github.com/jfrog/charts/issues/613
-with:
-  image: ghcr.io/acme/web:2
-  deployment: web
+base: [deployment, service]
 users: httproute/web
 ends: promoted completed
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
-  replicas: 2
   selector: { matchLabels: { app: store, release: shop, component: web } }
   template:
     metadata: { labels: { app: store, release: shop, component: web } }
@@ -20,12 +15,9 @@ spec:
           image: ghcr.io/acme/web:1
           ports: [{ name: http, containerPort: 8080 }]
 ---
-apiVersion: v1
 kind: Service
-metadata: { name: web }
 spec:
   selector: { app: store, release: shop, component: web }
-  ports: [{ name: http, port: 80, targetPort: http }]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,11 +1,10 @@
 scenario: a budget that leaves out the pods of Jobs by an expression is kept for the new pods too
 source: https://github.com/bitnami/charts/pull/5593
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
 users: httproute/shop-web
 ends: promoted completed
 ---

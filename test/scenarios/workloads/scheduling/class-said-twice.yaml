@@ -1,10 +1,9 @@
 scenario: an API with its class in field and annotation, a worker of the same image and a budget for each is released
 source: AIgen-Solutions-s-r-l/application-workflow-service, k8s/overlays/production/ingress.yaml
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

@@ -1,11 +1,10 @@
 scenario: a small chart with a component in its selector and a budget is released
 source: cowboysysop/charts, charts/whoami
+base: [auto-metrics]
 with:
   image: docker.io/acme/echo:v1.11.0
   deployment: web
   route: nginx/web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

@@ -1,10 +1,9 @@
 scenario: three pods that must not share a node, on three nodes, which leaves none for the new ones
 source: https://github.com/fluxcd/flagger/issues/923
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/market:2
   deployment: market-api
-  metrics: |
-    - preset: auto
 users: httproute/market
 ends: promoted completed
 shows: ['podAntiAffinity']

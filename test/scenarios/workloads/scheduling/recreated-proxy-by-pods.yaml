@@ -1,11 +1,10 @@
 scenario: a proxy that its chart recreates is refused by the number of pods, although Recreate is allowed
 source: jupyterhub/zero-to-jupyterhub-k8s, jupyterhub/templates/proxy/deployment.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: proxy
   namespace: shop
-  metrics: |
-    - preset: auto
   service: proxy-public
   route: replicas
   allow: Recreate

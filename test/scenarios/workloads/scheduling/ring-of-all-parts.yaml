@@ -1,11 +1,10 @@
 scenario: a part that updates without a surge, and shares a headless Service for gossip with the other parts of its chart
 source: grafana/helm-charts, charts/loki-distributed/templates/distributor/deployment-distributor.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: shop-distributor
   namespace: shop
-  metrics: |
-    - preset: auto
 users: ingress/shop-distributor
 ends: promoted completed
 ---

@@ -1,10 +1,9 @@
 scenario: the web part of a chart, whose worker has an image of its own and a budget, is released
 source: langfuse/langfuse-k8s, charts/langfuse/templates/web/deployment.yaml
+base: [auto-metrics]
 with:
   image: langfuse/langfuse:3.99.0
   deployment: langfuse-web
-  metrics: |
-    - preset: auto
 users: ingress/langfuse
 ends: promoted completed
 ---

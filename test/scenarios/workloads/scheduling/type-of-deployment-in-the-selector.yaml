@@ -1,10 +1,9 @@
 scenario: an app whose Deployment selects by one more label than its Service and budget is released
 source: gruntwork-io/helm-kubernetes-services, charts/k8s-service/templates/_deployment_spec.tpl
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 ---

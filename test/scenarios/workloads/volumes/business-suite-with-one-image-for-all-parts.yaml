@@ -1,10 +1,9 @@
 scenario: the front of a suite whose parts share one image and one disk is released alone
 source: https://github.com/frappe/helm/pull/255
+base: [auto-metrics]
 with:
   image: ghcr.io/acme/web:2
   deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: promoted completed
 ---

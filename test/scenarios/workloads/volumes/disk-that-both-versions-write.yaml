@@ -1,10 +1,9 @@
 scenario: a disk that many nodes may write does not stop a bad version from being found
 source: https://github.com/fluxcd/flagger/issues/1852
+base: [auto-metrics]
 with:
   image: registry.example/web:2-bad50
   deployment: web
-  metrics: |
-    - preset: auto
 users: httproute/web
 ends: rolled-back metric-failed
 hides:

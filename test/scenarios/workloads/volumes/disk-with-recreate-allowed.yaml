@@ -1,21 +1,16 @@
 scenario: an app with SQLite on its disk, whose owner has allowed Recreate, is still told of the disk
 source: https://github.com/n8n-io/n8n-hosting/issues/106
+base: [deployment]
 with:
-  image: ghcr.io/acme/web:2
-  deployment: web
   allow: Recreate
 ends: rejected unsafe-strategy
 shows: ['web-data', 'ReadWriteOnce']
 ---
-apiVersion: apps/v1
 kind: Deployment
-metadata: { name: web }
 spec:
   replicas: 1
   strategy: { type: Recreate }
-  selector: { matchLabels: { app: web } }
   template:
-    metadata: { labels: { app: web } }
     spec:
       volumes: [{ name: data, persistentVolumeClaim: { claimName: web-data } }]
       containers:

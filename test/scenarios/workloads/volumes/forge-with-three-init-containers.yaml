@@ -1,10 +1,9 @@
 scenario: a code forge with headless Services for HTTP and SSH, a shared disk and three init containers is released whole
 source: https://github.com/kubeagi/arcadia/issues/129
+base: [auto-metrics]
 with:
   image: registry.example/forge:1.22-rootless
   deployment: forge
-  metrics: |
-    - preset: auto
 users: ingress/web
 ends: promoted completed
 shows:

@@ -1,11 +1,10 @@
 scenario: of the two disks of a chart only one is allowed, and the other is named
 source: mastodon/chart, templates/deployment-web.yaml
+base: [auto-metrics]
 with:
   image: registry.example/web:2
   deployment: shop-web
   namespace: shop
-  metrics: |
-    - preset: auto
   allow: PersistentVolumeClaim/shop-assets
 users: ingress/shop-web
 ends: rejected unsafe-strategy

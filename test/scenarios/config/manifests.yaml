@@ -1,0 +1,1518 @@
+affinity-as-a-text:
+  scenario: a manifest whose affinity is a text, as the values of a chart have it, is refused with that field
+  source: https://github.com/codecentric/helm-charts/pull/469
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - preset: auto
+    manifest: k8s/web.yaml
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata:
+            labels: { app: web }
+          spec:
+            affinity: |
+              podAntiAffinity:
+                preferredDuringSchedulingIgnoredDuringExecution: []
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:1
+                ports: [{ name: http, containerPort: 8080 }]
+  shows: ["affinity", "k8s/web.yaml"]
+annotations-beside-the-metadata:
+  scenario: a manifest whose annotations stand beside the metadata of the pods is refused with where they belong
+  source: https://github.com/helm/helm/issues/4233
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata:
+            labels: { app: web }
+          annotations: { checksum/config: 5d41402a }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports: [{ name: http, containerPort: 8080 }]
+  shows: [annotations, metadata]
+baked-for-the-default-namespace:
+  scenario: a chart that was baked without a namespace is refused with both namespaces
+  source: https://github.com/microsoft/azure-pipelines-tasks/issues/10780
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: k8s/app.yaml
+  shows:
+  - default
+  - shop
+  files:
+    k8s/app.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+        namespace: default
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: registry.example/web:2
+              ports:
+              - containerPort: 8080
+blue-green-with-no-buffer:
+  scenario: blue-green with the three files and the buffer of 0 of k8s-deploy is told what will do for each
+  source: https://github.com/Azure/k8s-deploy/issues/143
+  with:
+    deployment: ""
+    prometheus: "{{store}}"
+    manifest: |
+      deployment.yaml
+      service.yaml
+      ingress.yaml
+    image: acme.azurecr.io/web:2
+    strategy: blue-green
+    weights: ''
+    keep-stable: '0'
+  files:
+    deployment.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: web}
+      spec:
+        replicas: 2
+        selector:
+          matchLabels: {app: web}
+        template:
+          metadata:
+            labels: {app: web}
+          spec:
+            containers:
+            - name: web
+              image: acme.azurecr.io/web
+              ports:
+              - {containerPort: 8080}
+    service.yaml: |
+      apiVersion: v1
+      kind: Service
+      metadata: {name: web}
+      spec:
+        selector: {app: web}
+        ports:
+        - {name: http, port: 80, targetPort: 8080}
+    ingress.yaml: |
+      apiVersion: networking.k8s.io/v1
+      kind: Ingress
+      metadata: {name: web}
+      spec:
+        ingressClassName: nginx
+        rules:
+        - host: app.example.com
+          http:
+            paths:
+            - path: /
+              pathType: Prefix
+              backend:
+                service:
+                  name: web
+                  port: {number: 80}
+  shows:
+  - the shortest is `1s`
+  - put them together first
+  hides:
+  - '`0s`'
+chart-as-a-manifest:
+  scenario: the Chart.yaml of a chart is refused with the command that renders it
+  source: https://github.com/helm/helm/blob/main/pkg/chartutil/create.go
+  with:
+    image: ""
+    manifest: chart/Chart.yaml
+  files:
+    chart/Chart.yaml: "apiVersion: v2\nname: web\ndescription: A Helm chart for Kubernetes\ntype: application\nversion: 0.1.0\nappVersion: \"1.16.0\"\n"
+  shows: ["helm template"]
+chart-folder-after-helm-upgrade:
+  scenario: the folder of a chart, as helm upgrade was given it, is told to be rendered first
+  source: https://github.com/koslib/helm-eks-action/issues/41
+  with:
+    manifest: ./helm/api-gateway
+    deployment: api-gateway
+    image: 123456789012.dkr.ecr.us-east-2.amazonaws.com/api-gateway-sandbox:3f2a9c1d7e5b4a6c8d0e1f2a3b4c5d6e7f809a1b
+  files:
+    helm/api-gateway/Chart.yaml: |
+      apiVersion: v2
+      name: api-gateway
+      version: 0.1.0
+    helm/api-gateway/values.yaml: |
+      replicaCount: 1
+    helm/api-gateway/templates/deployment.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: {{ .Release.Name }}
+  shows:
+    - helm template
+compose-as-a-manifest:
+  scenario: a docker-compose.yml is refused with the program that makes a manifest of it
+  source: https://github.com/Azure/k8s-bake/issues/17
+  with:
+    image: ""
+    manifest: docker-compose.yml
+  files:
+    docker-compose.yml: "version: \"3\"\nservices:\n  web:\n    image: ghcr.io/acme/web:2\n    ports: [\"80:8080\"]\n"
+  shows: ["kompose"]
+containers-as-a-map:
+  scenario: containers without their dash are told that a list is expected
+  source: https://github.com/Greenstand/treetracker-admin-api/pull/566
+  with:
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            containers:
+              name: web
+              image: ghcr.io/acme/web:2
+              env:
+                - { name: PUBLISH, value: "true" }
+  shows: ["containers", "list"]
+dash-glued-to-the-name:
+  scenario: a container whose dash has no space behind it is refused with its line
+  source: https://github.com/coreos/container-linux-update-operator/issues/189
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            containers:
+            -name: web
+              image: ghcr.io/acme/web:2
+              ports: [{ name: http, containerPort: 8080 }]
+  shows: ["k8s/web.yaml", "space"]
+dashes-glued-to-the-next-object:
+  scenario: dashes that a template has glued to the next object are refused with their line
+  source: https://github.com/fluxcd/helm-controller/issues/1423
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    metrics: |
+      - preset: auto
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      apiVersion: v1
+      kind: Service
+      metadata: { name: web }
+      spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+      ---apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports: [{ name: http, containerPort: 8080 }]
+  shows: ["---"]
+dry-run-of-helm:
+  scenario: what helm upgrade --dry-run prints is refused with the command that prints a manifest
+  source: https://github.com/helm/helm/issues/1537
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      Release "web" has been upgraded. Happy Helming!
+      NAME: web
+      LAST DEPLOYED: Tue Mar  3 10:12:01 2026
+      NAMESPACE: shop
+      STATUS: pending-upgrade
+      REVISION: 8
+      HOOKS:
+      MANIFEST:
+      ---
+      # Source: web/templates/deployment.yaml
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata:
+            labels: { app: web }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports: [{ name: http, containerPort: 8080 }]
+
+      NOTES:
+      1. Open the shop with:
+        kubectl port-forward service/web 8080:80
+  shows: [helm template]
+files-joined-without-dashes:
+  scenario: a Service and a Deployment that cat has joined are told the dashes between them
+  source: https://github.com/istio/operator/pull/68
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    metrics: |
+      - preset: auto
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      apiVersion: v1
+      kind: Service
+      metadata: { name: web }
+      spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: http }] }
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports: [{ name: http, containerPort: 8080 }]
+  shows: ["---"]
+folder-of-alerts:
+  scenario: a folder with nothing but alerts is told that there is no Deployment in it
+  source: https://github.com/Azure/k8s-deploy/issues/210
+  with:
+    image: ""
+    deployment: ""
+    manifest: |
+      k8s/production/alerts
+  files:
+    k8s/production/alerts/kafka.yml: |
+      apiVersion: monitoring.coreos.com/v1
+      kind: PrometheusRule
+      metadata: { name: kafka }
+      spec: { groups: [{ name: kafka, rules: [{ alert: Lag, expr: lag > 100 }] }] }
+    k8s/production/alerts/monitoring.yml: |
+      apiVersion: monitoring.coreos.com/v1
+      kind: PrometheusRule
+      metadata: { name: monitoring }
+      spec: { groups: [{ name: monitoring, rules: [{ alert: Lag, expr: lag > 100 }] }] }
+  shows:
+    - folder
+    - no YAML file right in it has a Deployment
+  hides:
+    - "`deployment` is missing"
+folder-of-manifests:
+  scenario: a folder of manifests is refused with how to make one of them
+  source: https://github.com/Azure/k8s-deploy/issues/173
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: manifests
+  files:
+    manifests/deployment.yaml: |
+      kind: Deployment
+  shows:
+    - "is a folder"
+fragment-of-jkube:
+  scenario: a fragment for JKube, which has only a spec, is refused as no whole Deployment
+  source: https://github.com/eclipse-jkube/jkube/issues/450
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - preset: auto
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      spec:
+        template:
+          spec:
+            containers:
+              - ports:
+                  - { name: http, containerPort: 8080 }
+  shows: ["kind"]
+helm-warning-in-the-bundle:
+  scenario: a warning of Helm on the first line of a baked manifest is refused with the file
+  source: https://github.com/Azure/actions/issues/48
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: k8s/app.yaml
+  shows:
+  - k8s/app.yaml
+  files:
+    k8s/app.yaml: |
+      WARNING: others can read the kubeconfig. Location: /home/runner/work/_temp/kubeconfig_17
+      ---
+      apiVersion: v1
+      kind: Service
+      metadata:
+        name: web
+      spec:
+        selector:
+          app: web
+        ports:
+        - port: 80
+          targetPort: 8080
+      ---
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: registry.example/web:2
+              ports:
+              - containerPort: 8080
+image-tells-which-deployment:
+  scenario: of two Deployments in a manifest, none is taken unasked, and both are named
+  source: https://github.com/Azure/k8s-deploy/issues/3
+  with:
+    deployment: ""
+    prometheus: "{{store}}"
+    manifest: vote.yaml
+    image: acme.azurecr.io/vote-front:3f2a9c1
+    route: replicas
+  files:
+    vote.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: vote-back }
+      spec:
+        replicas: 1
+        selector: { matchLabels: { app: vote-back } }
+        template:
+          metadata: { labels: { app: vote-back } }
+          spec:
+            containers:
+              - name: vote-back
+                image: "redis:6"
+                ports: [{ name: redis, containerPort: 6379 }]
+      ---
+      apiVersion: v1
+      kind: Service
+      metadata: { name: vote-back }
+      spec: { selector: { app: vote-back }, ports: [{ port: 6379 }] }
+      ---
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: vote-front }
+      spec:
+        replicas: 1
+        selector: { matchLabels: { app: vote-front } }
+        template:
+          metadata: { labels: { app: vote-front } }
+          spec:
+            containers:
+              - name: vote-front
+                image: "acme.azurecr.io/vote-front:v1"
+                ports: [{ containerPort: 80 }]
+                env: [{ name: REDIS, value: vote-back }]
+      ---
+      apiVersion: v1
+      kind: Service
+      metadata: { name: vote-front }
+      spec: { type: LoadBalancer, selector: { app: vote-front }, ports: [{ port: 80 }] }
+  shows: ["vote-front", "deployment"]
+image-that-kustomize-did-not-set:
+  scenario: the capitals of a starter workflow, which kustomize edit has not replaced in the image, are refused
+  source: google-github-actions/setup-gcloud, example-workflows/gke/deployment.yml
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    namespace: shop
+    metrics: |
+      - preset: auto
+    route: replicas
+    manifest: k8s/app.yaml
+  shows:
+  - PROJECT_ID
+  files:
+    k8s/app.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        minReadySeconds: 5
+        strategy:
+          rollingUpdate:
+            maxSurge: 1
+            maxUnavailable: 1
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: registry.example/PROJECT_ID/IMAGE:TAG
+              ports:
+              - containerPort: 8080
+init-container-without-an-image:
+  scenario: an init container without an image is refused by its name
+  source: https://github.com/databus23/helm-diff/pull/417
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    metrics: |
+      - preset: auto
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports: [{ name: http, containerPort: 8080 }]
+            initContainers:
+              - name: prepare
+                command: [sh, -c, "true"]
+  shows: ["image", "prepare"]
+kustomization-as-manifest:
+  scenario: a kustomization is refused with the command that makes a manifest of it
+  source: https://github.com/microsoft/azure-pipelines-tasks/issues/13173
+  with:
+    manifest: k8s/kustomization.yaml
+  files:
+    k8s/kustomization.yaml: |
+      resources:
+      - deployment.yaml
+      - service.yaml
+      images:
+      - name: web
+        newName: ghcr.io/acme/web
+        newTag: "2"
+  shows: ['kustomize build']
+labels-past-the-selector:
+  scenario: a manifest whose pods do not have the label of its selector is refused with that label
+  source: https://github.com/kubernetes-for-developers/kfd-flask/pull/6
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata:
+            labels: { app: shop }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports: [{ name: http, containerPort: 8080 }]
+  shows: [selector, app]
+licence-header-in-a-chart:
+  scenario: a licence header that has swallowed the apiVersion of a ServiceAccount is refused with that object
+  source: https://github.com/Azure/k8s-bake/issues/117
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: k8s/app.yaml
+  shows: ['`ServiceAccount` has no `apiVersion`']
+  files:
+    k8s/app.yaml: |
+      ---
+      # Source: web/templates/account.yaml
+      # SPDX-License-Identifier: MIT
+      #apiVersion: v1
+      kind: ServiceAccount
+      metadata:
+        name: web
+      ---
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: registry.example/web:2
+              ports:
+              - containerPort: 8080
+manifest-by-its-address:
+  scenario: the address of a manifest is refused, because a file is needed
+  source: https://github.com/Azure/k8s-deploy/pull/251
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: https://files.example/shop/web.yaml
+  shows:
+  - manifest
+manifest-of-a-cronjob:
+  scenario: a manifest with only a CronJob is refused with its kind
+  source: https://github.com/Azure/k8s-deploy/issues/243
+  with:
+    deployment: ""
+    prometheus: "{{store}}"
+    image: registry.example/report:2
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: k8s/app.yaml
+  shows:
+  - CronJob
+  files:
+    k8s/app.yaml: |
+      apiVersion: batch/v1
+      kind: CronJob
+      metadata:
+        name: report
+      spec:
+        schedule: 0 3 * * *
+        jobTemplate:
+          spec:
+            template:
+              spec:
+                restartPolicy: Never
+                containers:
+                - name: report
+                  image: registry.example/report
+manifest-of-a-removed-api:
+  scenario: a manifest of apps/v1beta1 without a selector is refused with the version to write
+  source: do-community/example-doctl-action, config/deployment.yml
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    namespace: shop
+    metrics: |
+      - preset: auto
+    route: replicas
+    manifest: k8s/app.yaml
+  shows:
+  - apps/v1
+  files:
+    k8s/app.yaml: |
+      apiVersion: apps/v1beta1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: <IMAGE>
+              ports:
+              - containerPort: 8080
+      ---
+      apiVersion: v1
+      kind: Service
+      metadata:
+        name: web
+      spec:
+        selector:
+          app: web
+        ports:
+        - port: 80
+          targetPort: 8080
+        type: LoadBalancer
+manifest-that-came-out-empty:
+  scenario: a manifest that came out empty is refused, and the image is not released without it
+  source: https://github.com/Azure/k8s-deploy/issues/33
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: k8s/app.yaml
+  shows:
+  - k8s/app.yaml
+  files:
+    k8s/app.yaml: ''
+manifest-that-says-default:
+  scenario: a manifest that says default, for a Deployment of another namespace, is told which line to change
+  source: hasura/graphql-engine, install-manifests/kubernetes/deployment.yaml
+  with:
+    image: ""
+    deployment: ""
+    manifest: deployment.yaml
+    namespace: shop
+    route: replicas
+  files:
+    deployment.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: hasura, namespace: default }
+      spec:
+        replicas: 1
+        selector: { matchLabels: { app: hasura } }
+        template:
+          metadata: { labels: { app: hasura }, creationTimestamp: null }
+          spec:
+            containers:
+              - name: hasura
+                image: "hasura/graphql-engine:v2.48.16"
+                ports: [{ name: http, containerPort: 8080 }]
+                env: [{ name: HASURA_GRAPHQL_ENABLE_CONSOLE, value: "true" }]
+                readinessProbe: { httpGet: { path: /healthz, port: http } }
+                resources: {}
+  shows: ["default", "namespace"]
+manifest-with-a-prefix:
+  scenario: a manifest whose Deployment got a prefix names that one
+  source: https://github.com/kubernetes-sigs/kustomize/blob/master/api/types/kustomization.go
+  with:
+    image: ""
+    manifest: k8s/web.yaml
+  files:
+    k8s/web.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: prod-web\nspec:\n  replicas: 2\n  selector:\n    matchLabels:\n      app: web\n  template:\n    metadata:\n      labels:\n        app: web\n    spec:\n      containers:\n        - name: web\n          image: ghcr.io/acme/web:2\n          env:\n            - name: PORT\n              value: \"8080\"\n          ports:\n            - name: http\n              containerPort: 8080\n"
+  shows: ["prod-web"]
+manifest-with-the-other-ending:
+  scenario: a manifest that ends in yml where yaml was typed is refused with the file that there is
+  source: https://github.com/Azure/k8s-deploy/issues/307
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - preset: auto
+    manifest: k8s/web.yaml
+  files:
+    k8s/web.yml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata:
+            labels: { app: web }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:1
+                ports: [{ name: http, containerPort: 8080 }]
+  shows: ["k8s/web.yml"]
+manifests-by-a-pattern:
+  scenario: a pattern for manifests is refused with how to make one of them
+  source: https://github.com/Azure/k8s-deploy/issues/322
+  with:
+    image: ""
+    manifest: k8s/*.yaml
+  files:
+    k8s/web.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: web\nspec:\n  replicas: 2\n  selector:\n    matchLabels:\n      app: web\n  template:\n    metadata:\n      labels:\n        app: web\n    spec:\n      containers:\n        - name: web\n          image: ghcr.io/acme/web:2\n          ports:\n            - name: http\n              containerPort: 8080\n"
+    k8s/service.yaml: "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n"
+  shows: ["one file"]
+markers-of-a-merge:
+  scenario: a manifest with the markers of a merge in it is refused with the cause
+  source: https://github.com/openobserve/openobserve-helm-chart/pull/213
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    metrics: |
+      - preset: auto
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports: [{ name: http, containerPort: 8080 }]
+      <<<<<<< HEAD
+            terminationGracePeriodSeconds: 45
+      =======
+            enableServiceLinks: false
+      >>>>>>> main
+  shows: ["web.yaml", "conflict"]
+number-in-an-environment:
+  scenario: a number in the environment of a manifest is refused with the quotes that it needs
+  source: https://kubernetes.io/docs/tasks/inject-data-application/define-environment-variable-container/
+  with:
+    image: ""
+    manifest: k8s/web.yaml
+  files:
+    k8s/web.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: web\nspec:\n  replicas: 2\n  selector:\n    matchLabels:\n      app: web\n  template:\n    metadata:\n      labels:\n        app: web\n    spec:\n      containers:\n        - name: web\n          image: ghcr.io/acme/web:2\n          env:\n            - name: PORT\n              value: 8080\n          ports:\n            - name: http\n              containerPort: 8080\n"
+  shows: ["PORT", "quotes"]
+overlay-patch-as-manifest:
+  scenario: the patch of an overlay, which only has a name and a number of pods, is refused as no whole Deployment
+  source: kubernetes-sigs/kustomize, examples/helloWorld/README.md
+  with:
+    prometheus: "{{store}}"
+    manifest: rendered.yaml
+    deployment: shop-web
+    namespace: shop
+    metrics: |
+      - preset: auto
+    image: registry.example/web:2
+  files:
+    rendered.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: shop-web
+      spec:
+        replicas: 6
+  shows:
+  - rendered.yaml
+page-of-github-in-place-of-the-file:
+  scenario: the page that shows a manifest, downloaded in its place, is called a page
+  source: https://github.com/cri-o/cri-o/issues/5285
+  with:
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      <!DOCTYPE html>
+      <html lang="en">
+        <head>
+          <meta charset="utf-8">
+          <title>shop/web.yaml at main</title>
+          <meta name="description" content="The shop: its manifests">
+          <style>
+            body { margin: 0; }
+          </style>
+        </head>
+        <body><td>kind: Deployment</td></body>
+      </html>
+  shows: ["HTML"]
+patch-that-added-a-container:
+  scenario: a container without an image, which a patch under another name has added, is refused
+  source: https://github.com/kubernetes-sigs/kustomize/issues/5118
+  with:
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+              - name: storefront
+                env:
+                  - name: STAGE
+                    value: production
+              - name: web
+                image: ghcr.io/acme/web
+                ports:
+                  - name: http
+                    containerPort: 8080
+  shows:
+    - storefront
+  hides:
+    - give `image`,
+port-that-a-script-did-not-fill:
+  scenario: a port that is still the variable of a script is refused as a placeholder
+  source: https://github.com/inclusionAI/Avernet/pull/1558
+  with:
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata: { labels: { app: web } }
+          spec:
+            containers:
+              - name: web
+                image: ${IMAGE}
+                ports:
+                  - name: http
+                    containerPort: ${PORT}
+                readinessProbe:
+                  httpGet:
+                    path: ${PROBE_PATH}
+                    port: ${PORT}
+  shows: ["${PORT}"]
+port-under-a-wrong-key:
+  scenario: a manifest whose port has a key that Kubernetes does not know is refused with the right one
+  source: https://github.com/localstack/helm-charts/issues/18
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: web.yaml
+  files:
+    web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: web }
+      spec:
+        replicas: 2
+        selector: { matchLabels: { app: web } }
+        template:
+          metadata:
+            labels: { app: web }
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports: [{ name: http, container: 8080 }]
+  shows: [containerPort]
+registry-name-that-came-out-empty:
+  scenario: an image whose variable before `.azurecr.io` is empty is refused
+  source: https://github.com/Azure/k8s-deploy/issues/245
+  with:
+    prometheus: "{{store}}"
+    image: |
+      .azurecr.io/web:41
+    manifest: |
+      k8s/deployment.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/deployment.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: acme.azurecr.io/web
+              ports:
+              - name: http
+                containerPort: 8080
+  shows:
+  - .azurecr.io/web:41
+  - is not an image
+resources-written-twice:
+  scenario: a container with resources twice, once empty, is told the line
+  source: spring-petclinic/spring-petclinic-cloud, k8s/api-gateway-deployment.yaml
+  with:
+    deployment: ""
+    manifest: api-gateway.yaml
+    image: ghcr.io/acme/api-gateway:2
+    route: replicas
+  files:
+    api-gateway.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: api-gateway }
+      spec:
+        replicas: 1
+        strategy: {}
+        selector: { matchLabels: { app: api-gateway } }
+        template:
+          metadata: { labels: { app: api-gateway } }
+          spec:
+            containers:
+              - name: api-gateway
+                image: "${REPOSITORY_PREFIX}/api-gateway:latest"
+                ports: [{ name: http, containerPort: 8080 }]
+                resources: { limits: { memory: 1Gi } }
+                readinessProbe: { httpGet: { path: /actuator/health, port: 8080 }, initialDelaySeconds: 15 }
+                resources: {}
+      status: {}
+  shows: ["api-gateway.yaml:17", "stands twice"]
+scrape-port-without-quotes:
+  scenario: annotations of the pods that are a number and a truth are refused with their quotes
+  source: https://github.com/aws/eks-pod-identity-agent/pull/23
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+            annotations:
+              prometheus.io/scrape: true
+              prometheus.io/port: 8080
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports:
+                  - name: http
+                    containerPort: 8080
+  shows:
+    - prometheus.io/port
+    - prometheus.io/scrape
+    - quot
+several-manifests:
+  scenario: two manifests are refused with how to make one of them
+  source: https://github.com/Azure/k8s-deploy/issues/315
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: |
+      manifests/deployment.yaml
+      manifests/service.yaml
+  shows:
+    - "one file"
+spaces-from-bake-overrides:
+  scenario: an image with the spaces that overrides of k8s-bake leave in it is refused
+  source: https://github.com/Azure/k8s-bake/issues/81
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: k8s/app.yaml
+  shows:
+  - k8s/app.yaml
+  - image
+  files:
+    k8s/app.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: ' registry.example/web: 4f2a9c1-main'
+              ports:
+              - containerPort: 8080
+stars-in-place-of-the-image:
+  scenario: stars in place of the image, which YAML takes for an alias, are refused with their line
+  source: https://github.com/Azure/k8s-deploy/issues/148
+  with:
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+              - name: web
+                image: ********
+                ports:
+                  - name: http
+                    containerPort: 8080
+  shows:
+    - k8s/web.yaml
+    - "17"
+stateful-app-whose-database-is-the-deployment:
+  scenario: a file whose app is a StatefulSet and whose only Deployment is the database does not give the database the image
+    of the app
+  source: https://github.com/keycloak/keycloak-quickstarts/blob/HEAD/kubernetes/keycloak.yaml
+  with:
+    deployment: ""
+    manifest: keycloak.yaml
+    image: registry.example/keycloak:26.3.0
+    route: replicas
+  files:
+    keycloak.yaml: |
+      apiVersion: v1
+      kind: Service
+      metadata: {name: keycloak}
+      spec:
+        selector: {app: keycloak}
+        ports:
+        - {name: http, port: 8080, targetPort: http}
+      ---
+      apiVersion: apps/v1
+      kind: StatefulSet
+      metadata: {name: keycloak}
+      spec:
+        replicas: 2
+        serviceName: keycloak-discovery
+        selector:
+          matchLabels: {app: keycloak}
+        template:
+          metadata:
+            labels: {app: keycloak}
+          spec:
+            containers:
+            - name: keycloak
+              image: registry.example/keycloak:26.2.5
+              ports:
+              - {name: http, containerPort: 8080}
+      ---
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: postgres}
+      spec:
+        replicas: 1
+        selector:
+          matchLabels: {app: postgres}
+        template:
+          metadata:
+            labels: {app: postgres}
+          spec:
+            containers:
+            - name: postgres
+              image: registry.example/postgres:17
+              ports:
+              - {containerPort: 5432}
+      ---
+      apiVersion: v1
+      kind: Service
+      metadata: {name: postgres}
+      spec:
+        selector: {app: postgres}
+        ports:
+        - {name: http, port: 5432, targetPort: 5432}
+  shows:
+  - StatefulSet
+stateful-set-through-sed:
+  scenario: a file in which the API is a StatefulSet is refused by that word, and shows no value of it
+  source: choose-your-own-story/story-api, k8s/install.sh
+  with:
+    image: ""
+    manifest: k8s/rendered.yml
+  files:
+    k8s/rendered.yml: |
+      apiVersion: v1
+      kind: Service
+      metadata: {name: web}
+      spec:
+        type: NodePort
+        selector: {app: web}
+        ports:
+        - {name: http, port: 80, targetPort: 3000}
+      ---
+      apiVersion: apps/v1
+      kind: StatefulSet
+      metadata: {name: web}
+      spec:
+        replicas: 1
+        selector:
+          matchLabels: {app: web}
+        template:
+          metadata:
+            labels: {app: web}
+          spec:
+            containers:
+            - name: web
+              image: ghcr.io/acme/web:2
+              ports:
+              - {containerPort: 80}
+              env:
+              - {name: SECRET, value: made-up-9921}
+        serviceName: web
+      ---
+      apiVersion: networking.k8s.io/v1
+      kind: Ingress
+      metadata:
+        name: web
+        annotations: {kubernetes.io/ingress.class: nginx, cert-manager.io/cluster-issuer: live}
+      spec:
+        tls:
+        - hosts: [shop.example]
+          secretName: web-tls
+        rules:
+        - host: shop.example
+          http:
+            paths:
+            - path: /
+              pathType: Prefix
+              backend:
+                service:
+                  name: web
+                  port: {number: 80}
+  shows: [StatefulSet]
+  hides: [made-up-9921]
+strategy-basic-kept:
+  scenario: the strategy basic of k8s-deploy is refused with those that there are
+  source: https://github.com/Azure/k8s-deploy/issues/447
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: k8s/app.yaml
+    strategy: basic
+    ready-timeout: 2m
+  shows:
+  - strategy
+  - canary
+  files:
+    k8s/app.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: registry.example/web
+              ports:
+              - containerPort: 8080
+tag-with-exponent:
+  scenario: a commit of digits that Helm has printed with an exponent is refused with that tag
+  source: https://github.com/helm/helm/issues/5768
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: rendered.yaml
+    deployment: shop-web
+    namespace: shop
+    metrics: |
+      - preset: auto
+  files:
+    rendered.yaml: |
+      ---
+      # Source: web/templates/service.yaml
+      apiVersion: v1
+      kind: Service
+      metadata:
+        name: shop-web
+      spec:
+        selector:
+          app.kubernetes.io/name: web
+          app.kubernetes.io/instance: shop
+        ports:
+        - name: http
+          port: 80
+          targetPort: http
+      ---
+      # Source: web/templates/deployment.yaml
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: shop-web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app.kubernetes.io/name: web
+            app.kubernetes.io/instance: shop
+        template:
+          metadata:
+            labels:
+              app.kubernetes.io/name: web
+              app.kubernetes.io/instance: shop
+          spec:
+            containers:
+            - name: web
+              image: registry.example/web:7.1340926e+07
+              ports:
+              - name: http
+                containerPort: 8080
+  shows:
+  - '7.1340926e+07'
+template-of-a-chart:
+  scenario: a template of a chart is refused with the command that renders it
+  source: https://github.com/helm/helm/blob/main/pkg/chartutil/create.go
+  with:
+    image: ""
+    manifest: chart/templates/deployment.yaml
+  files:
+    chart/templates/deployment.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: {{ include \"web.fullname\" . }}\n  labels:\n    {{- include \"web.labels\" . | nindent 4 }}\nspec:\n  {{- if not .Values.autoscaling.enabled }}\n  replicas: {{ .Values.replicaCount }}\n  {{- end }}\n"
+  shows: ["helm template"]
+token-between-hashes:
+  scenario: a tag that a step for tokens has not replaced is refused as a placeholder
+  source: https://github.com/cschleiden/replace-tokens/issues/32
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:#{IMAGE_TAG}#
+                ports:
+                  - name: http
+                    containerPort: 8080
+  shows:
+    - placeholder
+values-as-manifest:
+  scenario: the values of a chart are refused with the command that makes a manifest of them
+  source: https://github.com/Azure/azure-dev/issues/3499
+  with:
+    manifest: chart/values.yaml
+  files:
+    chart/values.yaml: |
+      replicaCount: 2
+      image:
+        repository: ghcr.io/acme/web
+        tag: "1"
+      service:
+        port: 80
+  shows: ['helm template']
+variable-in-a-path:
+  scenario: a variable within the path of a manifest is told how a workflow writes it
+  source: https://github.com/Azure/k8s-deploy/issues/278
+  with:
+    manifest: k8s/$STAGE/web.yaml
+  shows: ['${{ env.STAGE }}']
+variable-without-its-dash:
+  scenario: a variable without its dash, which would replace the one before it, is refused
+  source: https://github.com/kubernetes-retired/dashboard/issues/1603
+  with:
+    image: ""
+    prometheus: "{{store}}"
+    manifest: k8s/web.yaml
+    metrics: |
+      - preset: auto
+  files:
+    k8s/web.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+              - name: web
+                image: ghcr.io/acme/web:2
+                ports:
+                  - name: http
+                    containerPort: 8080
+                env:
+                  - name: DB_HOST
+                    value: db
+                    name: DB_NAME
+                    value: orders
+  shows:
+    - twice
+    - "`- `"
+variables-in-the-manifest:
+  scenario: a manifest whose variables nobody has filled in is refused with the program that does it
+  source: https://github.com/devth/helm-docker/pull/34
+  with:
+    manifest: deployment.tpl.yaml
+  files:
+    deployment.tpl.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: $CI_PROJECT_NAME }
+      spec:
+        replicas: 1
+        selector: { matchLabels: { app: $CI_PROJECT_NAME } }
+        template:
+          metadata: { labels: { app: $CI_PROJECT_NAME } }
+          spec: { containers: [{ name: web, image: $REGISTRY_IMAGE_COMMIT }] }
+  shows: ['envsubst']
+version-of-a-job-not-needed:
+  scenario: an image that ends at its colon, because needs lacks the job that makes the version, is refused
+  source: https://github.com/Azure/k8s-deploy/issues/284
+  with:
+    prometheus: "{{store}}"
+    image: |
+      registry.example/web:
+    namespace: shop
+    metrics: |
+      - preset: auto
+    manifest: k8s/app.yaml
+  shows:
+  - image
+  - tag
+  files:
+    k8s/app.yaml: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: web
+      spec:
+        replicas: 2
+        selector:
+          matchLabels:
+            app: web
+        template:
+          metadata:
+            labels:
+              app: web
+          spec:
+            containers:
+            - name: web
+              image: registry.example/web:latest
+              ports:
+              - containerPort: 8080

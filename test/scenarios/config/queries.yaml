@@ -1,0 +1,462 @@
+alert-as-query:
+  scenario: the expression of an alert is empty while all is well, and refused with the cause
+  source: https://github.com/milo-os/milo/issues/794
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: too many errors
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}]))
+            / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) > 0.05
+        max: 0.05
+  shows:
+    - "comparison"
+alert-with-least-traffic:
+  scenario: an alert that also asks for some traffic is empty while all is well, and refused with the cause
+  source: https://oneuptime.com/blog/post/2026-01-25-promql-queries-alerting/view
+  with:
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m])) > 0.05 and sum(rate(http_requests_total{pod=~"{{pods}}"}[5m])) > 1
+        max: 0.05
+    prometheus: '{{store}}'
+  shows: [comparison]
+alert-without-a-limit:
+  scenario: the expression of an alert without a limit is told the one that stands in it
+  source: rules for alerts that are called HighErrorRate
+  with:
+    metrics: |
+      - name: errors
+        query: |
+          (sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m]))) * 100 > 5
+    prometheus: '{{store}}'
+  shows: ['max: 5']
+arguments-of-argo:
+  scenario: an argument of Argo Rollouts' templates is refused with the placeholder that it is here
+  source: https://github.com/argoproj/argo-rollouts/issues/1591
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: success-rate
+        query: |
+          sum(irate(http_requests_total{service=~"{{args.service}}", code!~"5.*"}[40s]))
+            / sum(irate(http_requests_total{service=~"{{args.service}}"}[40s]))
+        min: 0.9
+  shows:
+    - "did you mean `{{service}}`"
+camel-limit:
+  scenario: failureLimit and initialDelay are told the keys that they are here
+  source: https://github.com/PacoZG/devops-with-kubernetes-2025
+  with:
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m]))
+        max: 0.05
+        failureLimit: 3
+        initialDelay: 4m
+    prometheus: '{{store}}'
+  shows: ['`failure-limit`', ignore-first]
+code-compared-as-a-number:
+  scenario: a code that is compared as a number is refused with the pattern for it
+  source: https://github.com/prometheus-community/helm-charts/issues/4598
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}", code>="500"}[1m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
+        max: 0.01
+  shows: ["code=~\"5..\""]
+comparison-before-a-remark:
+  scenario: a query that ends in a comparison and a remark is told to leave the comparison out
+  source: WHERE-ARE-YOU-GOING-DAENG-DAENG/WHERE_ARE_YOU_GOING_DAENG_DAENG_BE, k8s/analysis-template.yaml
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_server_requests_seconds_count{status=~"^5.*", pod=~"{{pods}}"}[1m]))
+          /
+          sum(rate(http_server_requests_seconds_count{pod=~"{{pods}}"}[1m]))
+          > 0.01 # 1% 넘으면 실패 (결과 > 0.01)
+        max: 0.01
+  shows: ['0.01', leave it out, 'metrics:7:3: the comparison']
+condition-of-kubevela:
+  scenario: a limit that is written as the condition of KubeVela is told its key
+  source: kubevela/workflow, pkg/providers/legacy/metrics/metrics.cue
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: successes
+        query: |
+          sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code!~"5.."}[1m])) / sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[1m]))
+        condition: ">=0.95"
+        duration: 5m
+        failDuration: 2m
+  shows: ["condition", "min"]
+fields-of-a-go-template:
+  scenario: the fields of a template of Go are refused with the placeholders that they are here
+  source: https://github.com/nicholasjackson/consul-release-controller (plugins/prometheus/queries.go)
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{namespace="{{ .Namespace }}", pod=~"{{ .Name }}-[0-9a-z]+-[0-9a-z]+", code!~"5.*"}[{{ .Interval }}]))
+        min: 1
+  shows: ["did you mean `{{namespace}}`", "did you mean `{{window}}`", "{{pods}}"]
+filled-share-that-no-version-exceeds:
+  scenario: a share that is filled in with a zero is never above 1 either
+  source: https://github.com/juspay/hyperswitch-helm/pull/308
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2-bad50
+    metrics: |
+      - name: error rate
+        query: |
+          (sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) or vector(0))
+            / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) or on() vector(0)
+        max: 1
+  shows:
+    - "0.01"
+filter-of-kayenta:
+  scenario: a filter of another store within PromQL is refused before anything is written
+  source: https://github.com/spinnaker/spinnaker/issues/5639
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{resource.label.pod_name = starts_with("{{deployment}}")}[1m]))
+        max: 5
+  shows: ["metrics[0].query", "as the store has it"]
+flagger-query:
+  scenario: a query of Flagger says which placeholders it has here
+  source: https://docs.flagger.app/usage/metrics
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: error rate
+        query: |
+          100 - sum(rate(http_requests_total{pod=~"{{ target }}-.*", code!~"5.."}[{{ interval }}]))
+            / sum(rate(http_requests_total{pod=~"{{ target }}-.*"}[{{ interval }}])) * 100
+        max: 1
+  shows:
+    - "did you mean `{{window}}`"
+    - "did you mean `{{deployment}}`"
+hash-of-argo:
+  scenario: the hash by which Argo Rollouts tells its pods is told the placeholder for them
+  source: AnalysisTemplates with the argument canary-hash
+  with:
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{code=~"5..",rollouts_pod_template_hash="{{args.canary-hash}}"}[1m]))
+        max: 1
+    prometheus: '{{store}}'
+  shows: ['pod=~"{{pods}}"']
+interval-of-a-metric:
+  scenario: the interval of a metric of Flagger is told the key that it is here
+  source: https://github.com/fluxcd/flagger/issues/1004
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: |
+          100 * sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
+        max: 10
+        interval: 1m
+  shows: ["every"]
+metric-of-argo:
+  scenario: the metric of an AnalysisTemplate is refused with this action's keys
+  source: https://raw.githubusercontent.com/argoproj/argo-rollouts/v1.10.0/docs/analysis/prometheus.md
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: success-rate
+        interval: 5m
+        successCondition: result[0] >= 0.95
+        failureLimit: 3
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.*"}[5m]))
+            / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m]))
+  shows:
+    - "did you mean `every`"
+    - "`min`"
+    - "did you mean `failure-limit`"
+metric-of-flagger:
+  scenario: the metric of a Canary of Flagger is refused with this action's keys
+  source: https://github.com/fluxcd/flagger/issues/839
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: success-percentage
+        thresholdRange:
+          min: 99
+        interval: 1m
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.*"}[{{window}}]))
+            / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) * 100
+  shows:
+    - "did you mean `every`"
+    - "`min`"
+offset-by-the-interval-of-a-panel:
+  scenario: a query with the interval of a panel as its offset is told to leave the offset out
+  source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/3045
+  with:
+    prometheus: "{{store}}"
+    interval: 1m
+    metrics: |
+      - name: errors
+        query: |
+          sum(sum_over_time(http_requests_total{pod=~"{{pods}}", status=~"5.*"}[5m] offset -$__interval)) / (5*60)
+        max: 0.05
+  shows: ["leave this `offset` out"]
+  hides: ["{{window}}"]
+pause-without-data:
+  scenario: a wish to pause without data is told the word that waits
+  source: https://github.com/argoproj/argo-rollouts/issues/1905
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
+        max: 0.01
+        on-no-data: pause
+  shows: ["wait"]
+percentage-without-its-parentheses:
+  scenario: one less a share, times a hundred without parentheses, is never above its limit and is refused
+  source: https://github.com/xorbitsai/inference/pull/4873
+  with:
+    prometheus: "{{store}}"
+    image: ghcr.io/acme/web:2-bad50
+    metrics: |
+      - name: errors
+        query: |
+          1 - sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.."}[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) * 100
+        max: 1
+  shows: ["100"]
+placeholder-escaped-for-helm:
+  scenario: a placeholder that is escaped as in a chart is refused with the plain one
+  source: https://github.com/prometheus-community/helm-charts/issues/2450
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{pod=~"{{`{{pods}}`}}", code=~"5.."}[1m])) / sum(rate(http_requests_total{pod=~"{{`{{pods}}`}}"}[1m]))
+        max: 0.01
+  shows: ["{{pods}}"]
+  hides: ["undefined"]
+pods-of-a-dashboard:
+  scenario: the variables of a Kubernetes dashboard are refused with the placeholders
+  source: https://github.com/kubernetes/ingress-nginx/issues/8408
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: sum(rate(http_requests_total{namespace="$namespace", pod=~"$pod", code=~"5.."}[$__rate_interval]))
+        max: 1
+  shows: ["{{pods}}", "{{namespace}}"]
+quantile-without-le:
+  scenario: a percentile whose sum drops the buckets is refused with what is missing
+  source: https://github.com/letsencrypt/unbound_exporter/issues/4
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: p95
+        query: histogram_quantile(0.95, sum(rate(http_request_duration_seconds_bucket{pod=~"{{pods}}"}[{{window}}])))
+        max: 0.5
+  shows:
+    - "by (le)"
+query-in-double-quotes:
+  scenario: a query within double quotes of YAML is told the form that keeps its own
+  source: rules for alerts that are called HighErrorRate
+  with:
+    metrics: |
+      - name: errors
+        query: "sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m]))"
+        max: 1
+    prometheus: '{{store}}'
+  shows: ['`|`']
+query-of-datadog:
+  scenario: a query of Datadog is refused with the language that is asked for here
+  source: https://github.com/fluxcd/flagger/issues/823
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: requests
+        query: sum:istio.mesh.request.count{destination_workload:web,!response_code:404}.as_count()
+        min: 1
+  shows: ['PromQL']
+query-without-its-last-parenthesis:
+  scenario: a query that was copied without its last parenthesis is refused for that
+  source: https://prepops.dev/questions/devops-exercises-argo-explain-the-following-configuration-yaml-apiversion-argoproj-io-v1alpha1/
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: success
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}", status=~"2.*"}[{{window}}]))/sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])
+        min: 0.9
+  shows:
+    - metrics:4
+    - ends too early
+share-against-percent:
+  scenario: a share is never 99, so no version could pass
+  source: https://github.com/fluxcd/flagger/issues/752
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: request-success-rate-custom
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.*"}[{{window}}]))
+          /
+          sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))
+        min: 99
+  shows:
+    - "0.99"
+share-below-a-bound-over-all-buckets:
+  scenario: "a share of one bucket over all buckets, grouped by the bound, is always 1: it is refused"
+  source: https://github.com/iter8-tools/iter8/issues/127
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: fast enough
+        query: |
+          sum(increase(http_request_duration_seconds_bucket{le="0.5", pod=~"{{pods}}"}[1m])) by (namespace, le)
+          / sum(increase(http_request_duration_seconds_bucket{pod=~"{{pods}}"}[1m])) by (namespace, le)
+        min: 0.95
+  shows:
+    - _count
+share-of-itself:
+  scenario: a success rate that divides all requests by all requests is always 1, and is refused
+  source: an AnalysisTemplate called success-rate that sums by job, in a public repository
+  with:
+    prometheus: "{{store}}"
+    image: ghcr.io/acme/web:2-bad50
+    metrics: |
+      - name: success
+        query: |
+          sum(irate(http_requests_total{pod=~"{{pods}}"}[1m])) by (job) / sum(irate(http_requests_total{pod=~"{{pods}}"}[1m])) by (job)
+        min: 0.95
+  shows: ["always"]
+share-that-no-version-exceeds:
+  scenario: a share is never above 1, so a bad version would pass
+  source: https://github.com/fluxcd/flagger/issues/1815
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2-bad50
+    metrics: |
+      - name: error rate
+        query: |
+          sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}]))
+            / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))
+        max: 1.1
+  shows:
+    - "0.011"
+space-lost-after-group-left:
+  scenario: a query that lost the space after `group_left` is refused before the start
+  source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1294
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: errors
+        query: |
+          max(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}[1m]) / ignoring(code, status) group_leftsum without (code, status) (rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[1m])))
+        max: 0.01
+  shows:
+  - without
+template-of-the-adapter:
+  scenario: the template of a rule of prometheus-adapter is refused with the placeholder for the pods
+  source: https://github.com/kubernetes-sigs/prometheus-adapter/issues/300
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: rate
+        query: |
+          sum(rate(http_requests_total{<<.LabelMatchers>>}[2m]))
+        min: 1
+  shows: ["{{pods}}"]
+template-variable-left-in:
+  scenario: a variable of a MetricTemplate that was left in the query is named
+  source: https://github.com/fluxcd/flagger/issues/1553
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: success-rate
+        query: |
+          sum(rate(response_total{namespace="{{ namespace }}", deployment=~"{{ deployment }}", direction="{{ variables.direction }}", classification!="failure"}[{{ window }}]))
+          / sum(rate(response_total{namespace="{{ namespace }}", deployment=~"{{ deployment }}", direction="{{ variables.direction }}"}[{{ window }}])) * 100
+        min: 99
+  shows: ["variables.direction"]
+timeout-of-a-query:
+  scenario: the timeout of a provider of Argo Rollouts is refused as no key of a metric
+  source: https://github.com/argoproj/argo-rollouts/issues/2892
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: successes
+        query: |
+          sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code!~"5.."}[5m])) / sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[5m]))
+        min: 0.95
+        failure-limit: 3
+        timeout: 40
+  shows:
+    - timeout
+  hides:
+    - "`within`"
+two-ampersands-in-a-query:
+  scenario: a query that joins its parts as an expression of Grafana does is refused
+  source: https://github.com/grafana/grafana/issues/40392
+  with:
+    prometheus: "{{store}}"
+    metrics: |
+      - name: errors
+        query: |
+          sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[1m])) &&
+          sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"4..|5..", code!="404"}[1m])) / sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[1m])) * 100
+        max: 1
+  shows: ["metrics:3:", "unexpected `&`"]
+variables-of-a-dashboard:
+  scenario: variables in quotes that nothing fills in are refused with the placeholders
+  source: https://github.com/fluxcd/flagger/issues/752
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: success rate
+        query: |
+          sum(rate(http_requests_total{kubernetes_namespace="$namespace", kubernetes_pod_name=~"$workload", code!~"5.*"}[1m]))
+          /
+          sum(rate(http_requests_total{kubernetes_namespace="$namespace", kubernetes_pod_name=~"$workload"}[1m]))
+        min: 0.99
+  shows:
+    - "{{namespace}}"
+    - "$workload"
+variables-of-a-metric-template:
+  scenario: a query with the variables of a template of Flagger is told to write their values
+  source: https://github.com/fluxcd/flagger/issues/1351
+  with:
+    prometheus: "{{store}}"
+    image: registry.example/web:2
+    metrics: |
+      - name: lag
+        query: sum(kafka_consumergroup_lag{consumergroup="{{ variables.group }}"})
+        variables:
+          group: orders
+        max: 100
+  shows:
+  - variables
