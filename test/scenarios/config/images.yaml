@@ -74,6 +74,16 @@ images-of-azure:
   with:
     image: ""
     images: ghcr.io/acme/web:2
+  env:
+    GITHUB_ACTION_REPOSITORY: acme/canary-rollout
+    GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
+  files:
+    .github/workflows/release.yml: |
+      jobs:
+        release:
+          steps:
+            - uses: acme/canary-rollout@v1
+              with: { images: "ghcr.io/acme/web:2" }
   shows: ["did you mean `image`"]
 latest-beside-an-empty-tag:
   scenario: of two tags one came out empty, and latest is not released in its place

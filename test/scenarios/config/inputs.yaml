@@ -201,6 +201,16 @@ inputs-of-k8s-deploy:
     image: ""
     manifests: deploy/deployment.yaml
     images: ghcr.io/acme/web:2
+  env:
+    GITHUB_ACTION_REPOSITORY: acme/canary-rollout
+    GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
+  files:
+    .github/workflows/release.yml: |
+      jobs:
+        release:
+          steps:
+            - uses: acme/canary-rollout@v1
+              with: { manifests: deploy/deployment.yaml, images: "ghcr.io/acme/web:2" }
   shows: ['`images`', '`manifests`']
 insecure-store:
   scenario: a wish to leave certificates unchecked is told how to check them
@@ -228,6 +238,23 @@ kind-of-the-route-typo:
   with:
     route: htttproute/web
   shows: ['did you mean `httproute`?']
+kube-config-base64-input:
+  scenario: the input in which another action takes the kubeconfig is told its name here, and is not shown
+  source: https://github.com/Vasio-NL/custom-k8s-deploy-action (README.md)
+  with:
+    kube-config-base64: "YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCg=="
+  env:
+    GITHUB_ACTION_REPOSITORY: acme/canary-rollout
+    GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
+  files:
+    .github/workflows/release.yml: |
+      jobs:
+        release:
+          steps:
+            - uses: acme/canary-rollout@v1
+              with: { kube-config-base64: "YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCg==" }
+  shows: ["`kubeconfig` takes"]
+  hides: ["YXBpVmVyc2lvbjog"]
 kubeconfig-in-the-config-input:
   scenario: a kubeconfig in config, where a kubectl action takes it, is told its input and is not shown
   source: steebchen/kubectl, README.md
@@ -311,6 +338,42 @@ pause-in-a-step:
       - { weight: 20, pause: 5m }
       - { weight: 50, pause: 5m }
   shows: ['interval']
+percentage-of-k8s-deploy:
+  scenario: inputs of Azure/k8s-deploy are refused with those that take their place
+  source: https://github.com/Azure/k8s-deploy/issues/101
+  with:
+    strategy: canary
+    percentage: 20
+  env:
+    GITHUB_ACTION_REPOSITORY: acme/canary-rollout
+    GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
+  files:
+    .github/workflows/release.yml: |
+      jobs:
+        release:
+          steps:
+            - uses: acme/canary-rollout@v1
+              with: { strategy: canary, percentage: 20 }
+  shows: ['`percentage`', '`weights`']
+private-cluster-of-aks:
+  scenario: the inputs by which k8s-deploy reaches a private cluster are refused with what the runner needs here
+  source: https://github.com/Azure/k8s-deploy/issues/322
+  with:
+    prometheus: "{{store}}"
+    private-cluster: true
+    resource-group: shop-prod
+    name: shop-aks
+  env:
+    GITHUB_ACTION_REPOSITORY: acme/canary-rollout
+    GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
+  files:
+    .github/workflows/release.yml: |
+      jobs:
+        release:
+          steps:
+            - uses: acme/canary-rollout@v1
+              with: { private-cluster: true, resource-group: shop-prod, name: shop-aks }
+  shows: [private-cluster, API server]
 reject-as-a-command:
   scenario: the reject of k8s-deploy is told the command that it is here
   source: Azure/k8s-deploy, README.md
@@ -439,6 +502,28 @@ timeout-of-kubectl:
     weights: ''
     interval: ''
   shows: [ready-timeout]
+token-of-github-and-a-container:
+  scenario: the inputs of an action that records deployments are told their names here
+  source: the README of a public action called Deploy to Kubernetes, whose token is that of GitHub
+  with:
+    prometheus: "{{store}}"
+    container: web
+    token: ghs_0123456789abcdefghijklmnopqrstuvwxyz
+  env:
+    GITHUB_ACTION_REPOSITORY: acme/canary-rollout
+    GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
+  files:
+    .github/workflows/release.yml: |
+      jobs:
+        release:
+          steps:
+            - uses: acme/canary-rollout@v1
+              with: { container: web, token: ghs_0123456789abcdefghijklmnopqrstuvwxyz }
+  shows:
+    - github-token
+    - container
+  hides:
+    - ghs_0123456789
 two-deployments:
   scenario: two Deployments in one step are refused with how to release both
   source: https://github.com/Azure/k8s-deploy/issues/315

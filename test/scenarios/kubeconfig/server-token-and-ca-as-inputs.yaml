@@ -5,6 +5,16 @@ with:
   server: "{{server}}"
   token: sandbox-reader-52be07a1
   ca: "LS0tLS1CRUdJTg=="
+env:
+  GITHUB_ACTION_REPOSITORY: acme/canary-rollout
+  GITHUB_WORKFLOW_REF: acme/checkout/.github/workflows/release.yml@refs/heads/main
+files:
+  .github/workflows/release.yml: |
+    jobs:
+      release:
+        steps:
+          - uses: acme/canary-rollout@v1
+            with: { server: "{{server}}", token: sandbox-reader-52be07a1, ca: "LS0tLS1CRUdJTg==" }
 ends: rejected invalid-config
 shows: ["kubeconfig"]
 hides: ["known:", "sandbox-reader-52be07a1"]
