@@ -6,6 +6,7 @@ import { TestRunner } from 'vitest';
  * its instants, so Node would return a cached module: no hook of virtual.ts is registered, time stands still, and the first
  * timer of the file never fires. A counter does not repeat.
  */
+// biome-ignore lint/style/noDefaultExport: Vitest loads a runner by its default export
 export default class VirtualRunner extends TestRunner {
   #setups = 0;
 

@@ -70,13 +70,16 @@ const baseOf = (name: string): Base => {
 };
 
 /** A document without `apiVersion` is a JSON merge patch for the base object of its kind. Any other is one more object. */
-const withDocuments = (bases: readonly KubeObject[], documents: readonly KubeObject[]): readonly KubeObject[] =>
-  documents.reduce((objects, document) => {
-    if (document.apiVersion !== undefined) return [...objects, document];
+const withDocuments = (bases: readonly KubeObject[], documents: readonly KubeObject[]): readonly KubeObject[] => {
+  const objects = [...bases];
+  for (const document of documents) {
     const index = bases.findIndex(({ kind }) => kind === document.kind);
-    if (index < 0) throw new Error(`a ${document.kind} has no apiVersion, and no base has that kind`);
-    return objects.with(index, mergePatch(objects[index] as Json, document as Json) as KubeObject);
-  }, bases);
+    if (document.apiVersion !== undefined) objects.push(document);
+    else if (index < 0) throw new Error(`a ${document.kind} has no apiVersion, and no base has that kind`);
+    else objects[index] = mergePatch(objects[index] as Json, document as Json) as KubeObject;
+  }
+  return objects;
+};
 
 export const scenarioFiles = (): readonly string[] =>
   globSync('*/**/*.yaml', { cwd: import.meta.dirname, exclude: ['config/*'] }).sort();
