@@ -14,8 +14,9 @@ import { REFUSED_ROUTES } from '../src/routers/refused.ts';
 import { replicas } from '../src/routers/replicas.ts';
 import { CLUSTER_RULES } from '../src/rules/index.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
-import { roomsPicture } from './rooms.ts';
+import { importGraph } from './import-graph.ts';
 import { fewRoutersTable, ROUTER_TABLES, refusedRoutes, routersTable } from './router-tables.ts';
+import { ruleSections } from './rules.ts';
 import { code, table } from './tables.ts';
 import { verdictRows } from './verdicts.ts';
 
@@ -29,6 +30,7 @@ export const WITH_TABLES: readonly string[] = [
   'docs/metrics/README.md',
   'docs/outputs.md',
   'docs/rights.md',
+  'docs/rules.md',
   ...globSync('docs/routers/*.md', { cwd: join(import.meta.dirname, '..') })
     .map((file) => file.replaceAll('\\', '/'))
     .filter((file) => !REFUSED_ROUTES.some(({ page }) => file === `docs/routers/${page}.md`))
@@ -122,7 +124,8 @@ const TABLES: Readonly<Record<string, () => string>> = {
   outputs,
   reasons,
   role,
-  rooms: roomsPicture,
+  rooms: importGraph,
+  rules: ruleSections,
   routers: () => fewRoutersTable('docs/routers/'),
   'all-routers': () => routersTable(''),
   'refused-routes': refusedRoutes,

@@ -1,0 +1,35 @@
+// The sections of docs/rules.md.
+import { CLUSTER_CATALOG } from '../src/findings/catalog/cluster.ts';
+import { CONFIG_CATALOG } from '../src/findings/catalog/config.ts';
+import { EXTERNAL_CATALOG } from '../src/findings/catalog/external.ts';
+import { METRICS_CATALOG } from '../src/findings/catalog/metrics.ts';
+import { POLICIES_CATALOG } from '../src/findings/catalog/policies.ts';
+import { ROUTES_CATALOG } from '../src/findings/catalog/routes.ts';
+import type { Rule } from '../src/findings/catalog/rule.ts';
+import { WORKLOAD_CATALOG } from '../src/findings/catalog/workload.ts';
+import { code } from './tables.ts';
+
+/** By heading. */
+export const CATALOGS: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
+  Configuration: CONFIG_CATALOG,
+  'Cluster access, discovery and checks': CLUSTER_CATALOG,
+  Workloads: WORKLOAD_CATALOG,
+  Routers: ROUTES_CATALOG,
+  Policies: POLICIES_CATALOG,
+  Metrics: METRICS_CATALOG,
+  'Argo Rollouts and Flagger': EXTERNAL_CATALOG,
+};
+
+/** GitHub makes the anchor `#id` of the heading. */
+const ruleSection = ([id, rule]: readonly [string, Rule]): string =>
+  `### ${id}\n\n${rule.severity === 'error' ? `Error, reason code ${code(rule.code)}` : 'Warning'}. ${rule.summary}`;
+
+export const ruleSections = (): string =>
+  Object.entries(CATALOGS)
+    .flatMap(([heading, catalog]) => [
+      `## ${heading}`,
+      ...Object.entries(catalog)
+        .sort(([one], [other]) => (one < other ? -1 : 1))
+        .map(ruleSection),
+    ])
+    .join('\n\n');
