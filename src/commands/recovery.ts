@@ -1,4 +1,5 @@
 import { problemFinding } from '../findings/cluster-errors.ts';
+import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import { imagesAsked, manifestHash } from '../kube/objects/manifest.ts';
 import type { SavedRollout, StateStore } from '../ports/state-store.ts';
@@ -33,7 +34,7 @@ type Settled =
   /** What an open rollout means for this run: it is this one, it could not be ended, or another run drives it. */
   | { readonly kind: 'ended'; readonly released: Released }
   /** `warning`: the rollout of a newer run was ended for this one. */
-  | { readonly kind: 'free'; readonly warning?: string };
+  | { readonly kind: 'free'; readonly warning?: Finding };
 
 const FREE: Settled = { kind: 'free' };
 const LOAD_MS = 30_000;

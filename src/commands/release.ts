@@ -144,13 +144,15 @@ const lock = async (
   return { token: acquired.token };
 };
 
-const roll = async (input: Release, ready: Ready, namespace: string, warning: string | null): Promise<Released> => {
+const roll = async (input: Release, ready: Ready, namespace: string, warning: Finding | null): Promise<Released> => {
   const locked = await lock(input, namespace);
   if ('ended' in locked) return locked.ended;
   const now = input.clock.now();
   const start = startRollout(ready.plan, now);
-  const found = ready.findings.filter(({ severity }) => severity === 'warning').map(warningText);
-  const warnings = warning === null ? found : [warning, ...found];
+  const found = [...(warning === null ? [] : [warning]), ...ready.findings].filter(
+    ({ severity }) => severity === 'warning',
+  );
+  const warnings = found.map(warningText);
   for (const text of warnings) input.log({ at: now, group: 'prepare', level: 'warning', text });
   const context = contextOf(input, input.store, ready.plan, ready.router, locked.token);
   return reconcileToEnd(input, context, { ...start, warnings });

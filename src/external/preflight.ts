@@ -1,6 +1,6 @@
 import { allowing } from '../findings/allow.ts';
-import { errorFinding, hasErrors, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { type Permission, refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
@@ -15,7 +15,7 @@ import { deploymentOf, toJson } from '../workloads/deployment/read/shape.ts';
 import { isSameVersion } from '../workloads/deployment/read/template.ts';
 import { ownerIn } from './arms.ts';
 import { deadline, type PollResult } from './context.ts';
-import { carries, markIn, obstacle, reasonOf } from './controllers/shared.ts';
+import { carries, markIn, reasonOf } from './controllers/shared.ts';
 import { holderIn, lookAgain } from './observe.ts';
 import { type FollowedRelease, permissionsOf, unreachedUntil, withJudge } from './prepare.ts';
 import { bareNote, planOf, revisionIn } from './track.ts';
@@ -44,12 +44,14 @@ const policyFindings = (
   const isOurs = earlier !== null && standingCommands(earlier).includes('pause');
   const isPaused = look.engine.read(look, revisionIn(look)).wait === 'paused';
   return [
-    ...(until === null ? [] : [errorFinding('invalid-config', 'until', until, 'Write one of those, or `promotion`')]),
+    ...(until === null
+      ? []
+      : [finding('controller-until-weight', 'until', until, 'Write one of those, or `promotion`')]),
     ...(spec.judgement.pods === undefined
       ? []
       : [
-          errorFinding(
-            'invalid-config',
+          finding(
+            'controller-pods-preset',
             'metrics',
             `${look.engine.title} watches the pods of ${refText(look.ref)}`,
             'Leave `preset: pods` out',
@@ -57,8 +59,9 @@ const policyFindings = (
         ]),
     ...(isPaused && !isOurs && !carries(holder, { images, mark: null })
       ? [
-          obstacle(
-            look,
+          finding(
+            'controller-paused',
+            refText(look.ref),
             `somebody has paused ${refText(look.ref)}, so nothing would be released`,
             'Lift that, and run again',
           ),
@@ -85,7 +88,7 @@ const tried = async (
     return {
       isThere,
       findings: [
-        errorFinding('owned-by-controller', spec.manifest.file, message, 'Follow releases of new images only'),
+        finding('controller-manifest-same-images', spec.manifest.file, message, 'Follow releases of new images only'),
       ],
     };
   }
@@ -100,11 +103,11 @@ const tried = async (
   };
 };
 
-const unreadable = async (input: FollowedRelease, look: PollResult, finding: Finding): Promise<readonly Finding[]> => {
+const unreadable = async (input: FollowedRelease, look: PollResult, failure: Finding): Promise<readonly Finding[]> => {
   const all = permissionsOf(look, { starts: true, steers: true });
   const rights =
-    finding.code === 'forbidden' ? await checkRbac(input.cluster, all, look.ref.namespace, deadline()) : [];
-  return rights.length === 0 ? [finding] : rights;
+    failure.code === 'forbidden' ? await checkRbac(input.cluster, all, look.ref.namespace, deadline()) : [];
+  return rights.length === 0 ? [failure] : rights;
 };
 
 /** Reads and checks; writes nothing. The problem: all that refuses the release. `left`: it runs already, but for this. */
@@ -118,8 +121,8 @@ export const check = async (
     return problem(await unreadable(input, found, problemFinding(looked, refText(found.ref), cluster.server)));
   const look = looked.value;
   const [holder, obstacles] = [holderIn(look), look.engine.obstacles(look)];
-  const gone = errorFinding(
-    'deployment-not-found',
+  const gone = finding(
+    'controller-target-missing',
     refText(look.ref),
     `${refText(look.engine.holder(look))} does not exist`,
   );

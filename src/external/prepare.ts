@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { DEPLOYMENT, type Permission, refText } from '../kube/objects/objects.ts';
 import { checkMetrics } from '../preflight/validate-metrics.ts';
 import { makePlan } from '../rollout/machine/make-plan.ts';
@@ -70,7 +69,7 @@ const blended = (metric: MetricSpec, target: Target, look: PollResult): readonly
   const isByName = placeholdersIn(query).some(({ name }) => name === 'deployment' || name === 'service');
   if (!isByName || tellsApart(query, target)) return [];
   const message = `it would count both versions as one: under ${refText(look.ref)} they have the same name there`;
-  return [errorFinding('metric-invalid', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
+  return [finding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
 };
 
 /** The note with what our own metrics need to judge, after they have answered for stable. */
@@ -83,7 +82,7 @@ export const withJudge = async (
   const steps = bare.steps.filter(isCompared);
   if (steps.length === 0 && input.spec.metrics.length > 0) {
     const message = `${refText(look.ref)} has no weight between 0 and 100 %, so the versions never have users to compare`;
-    return { note, findings: [errorFinding('invalid-config', 'metrics', message, 'Leave `metrics` out')] };
+    return { note, findings: [finding('controller-no-split', 'metrics', message, 'Leave `metrics` out')] };
   }
   const spec = steps.length === 0 ? input.spec : { ...input.spec, steps };
   const target = namedByEngine(bare.target, look);

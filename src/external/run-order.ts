@@ -1,12 +1,12 @@
 // The order of workflow runs, for releases that a controller carries out.
 
-import { errorFinding } from '../findings/cluster-errors.ts';
 import type { Finding } from '../findings/finding.ts';
 import { type LastRelease, lastReleaseOf } from '../kube/objects/last-release.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { isOver } from '../rollout/model/external.ts';
-import { arrivalOf, isOfAnotherRun, isRerun, isSameRun, runText } from '../rollout/model/run-order.ts';
+import { isOfAnotherRun, isRerun, isSameRun, runText } from '../rollout/model/run-order.ts';
 import type { Until } from '../rollout/model/spec.ts';
+import { runOrderFinding } from '../rules/run-order.ts';
 import type { Following, PollResult, Track } from './context.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
 
@@ -25,23 +25,8 @@ const newestRun = (input: Following, look: PollResult): LastRelease => {
   return counts && noted.note.run.order !== undefined ? noted.note.run : lastReleaseOf(look.object);
 };
 
-/** An error for an older push that arrives late, a warning for an older run that a person started again. */
-export const orderFinding = (input: Following, look: PollResult): Finding | null => {
-  const newer = newestRun(input, look);
-  const [ours, theirs, where] = [runText(input.run), runText(newer), refText(look.ref)];
-  switch (arrivalOf(input.run, newer)) {
-    case 'late': {
-      const message = `${ours} was overtaken by ${theirs} of the same workflow, so its older version was not released`;
-      return errorFinding('superseded', where, message, 'To release it anyway, re-run this job');
-    }
-    case 'deliberate': {
-      const message = `this is ${ours}, which is older than ${theirs}: it replaces the newer version with an older one`;
-      return { ...errorFinding('superseded', where, message), severity: 'warning' };
-    }
-    case 'in-order':
-      return null;
-  }
-};
+export const orderFinding = (input: Following, look: PollResult): Finding | null =>
+  runOrderFinding(input.run, newestRun(input, look), refText(look.ref));
 
 /** Why the open release is not this job's to steer; null: it is, or the job may steer any. */
 export const foreignText = (input: Following, { look, note }: Track): string | null => {

@@ -1,5 +1,5 @@
-import { errorFinding, problemFinding, warningText } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { problemFinding, warningText } from '../findings/cluster-errors.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { isOver, isUnderWay, UNNOTICED } from '../rollout/model/external.ts';
@@ -48,7 +48,9 @@ const whenReady = async (input: FollowedRelease, checked: Checked): Promise<Resu
     if (looked.kind === 'ok' && what === null && !input.cancelled.aborted) return ok({ look: looked.value, before });
     if (looked.kind === 'ok') before = looked.value;
     if (input.clock.now() - note.startedAt >= note.timings.timeoutMs)
-      return problem(errorFinding('timeout', where, `waited ${formatDuration(note.timings.timeoutMs)} for ${what}`));
+      return problem(
+        finding('controller-start-timeout', where, `waited ${formatDuration(note.timings.timeoutMs)} for ${what}`),
+      );
     if (input.cancelled.aborted) break;
     if (told === `waiting for ${what}`) continue;
     told = `waiting for ${what}`;
@@ -56,7 +58,9 @@ const whenReady = async (input: FollowedRelease, checked: Checked): Promise<Resu
     const waiting = { standing: { ...UNNOTICED, doing: told }, commands: [] };
     input.progress(foldStatus(trackOf(input, before, note).rollout, waiting, note, input.clock.now()));
   }
-  return problem(errorFinding('cancelled', where, 'the workflow run was cancelled before anything was written'));
+  return problem(
+    finding('controller-start-cancelled', where, 'the workflow run was cancelled before anything was written'),
+  );
 };
 
 /** The revision to follow, and whether this job has to write it. */
@@ -93,7 +97,7 @@ const tellEarlier = async (input: FollowedRelease, earlier: Note, looks: readonl
 const written = async (input: FollowedRelease, look: PollResult, revision: Revision): Promise<Finding | null> => {
   const holder = holderIn(look);
   const where = refText(look.engine.holder(look));
-  if (holder === null) return errorFinding('deployment-not-found', where, `${where} went away`);
+  if (holder === null) return finding('controller-target-missing', where, `${where} went away`);
   const earlier = input.notes.read(look.object);
   // First: what hurried the release before must not let this one through unchecked.
   const unhurried =

@@ -1,4 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
+import { finding } from '../findings/finding.ts';
 import { addAt, jsonPatch, testOf } from '../kube/objects/json-patch.ts';
 import { writtenTemplate } from '../kube/objects/manifest.ts';
 import { type KubeObject, type Request, refText } from '../kube/objects/objects.ts';
@@ -49,8 +49,8 @@ export const versionOf = ({ images, manifest }: Spec, look: PollResult, holder: 
     manifest.deployment['kind'] === ref.kind
       ? manifestFindings(manifest, live, ref.namespace)
       : [
-          errorFinding(
-            'invalid-config',
+          finding(
+            'controller-manifest-kind',
             where,
             `the pod template stands in ${refText(ref)}`,
             `Give a manifest with that ${ref.kind}`,

@@ -1,7 +1,6 @@
-import type { Finding } from '../../findings/finding.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { addAt, jsonPatch, valueAt } from '../../kube/objects/json-patch.ts';
-import { type KubeObject, type Request, refText } from '../../kube/objects/objects.ts';
+import type { KubeObject, Request } from '../../kube/objects/objects.ts';
 import type { ControllerSnapshot } from '../../ports/external-controller.ts';
 import { type ControllerStatus, UNNOTICED } from '../../rollout/model/external.ts';
 import { REVISION, type Revision } from '../../rollout/model/external-note.ts';
@@ -75,11 +74,3 @@ export const goDuration = (text: string): Ms | null => {
 /** [] where the field of the spec is so already. */
 export const switched = ({ ref, object }: ControllerSnapshot, field: string, value: boolean): readonly Request[] =>
   isSet(object, `/spec/${field}`) === value ? [] : [jsonPatch(ref, [addAt(`/spec/${field}`, value)])];
-
-export const obstacle = ({ ref }: ControllerSnapshot, message: string, advice: string): Finding => ({
-  severity: 'error',
-  code: 'stable-not-healthy',
-  where: refText(ref),
-  message,
-  advice,
-});

@@ -1,12 +1,13 @@
 // Commands as in argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
 
+import { finding } from '../../../findings/finding.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf, valueAt } from '../../../kube/objects/json-patch.ts';
-import { type KubeObject, objectIn, type Request } from '../../../kube/objects/objects.ts';
+import { type KubeObject, objectIn, type Request, refText } from '../../../kube/objects/objects.ts';
 import type { ControllerArm, ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
 import { fieldsOf, textOf } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { deploymentOf, plain } from '../../../workloads/deployment/read/shape.ts';
-import { isSet, obstacle, switched, textAt } from '../shared.ts';
+import { isSet, switched, textAt } from '../shared.ts';
 import { runsOf } from './analysis.ts';
 import { currentHash, holderOf, isWithinWindow, markFor, replicaSetOf, replicaSetsOf } from './replica-sets.ts';
 import { type Dialect, invalidSpec, statusOfRelease, waitsForPerson } from './status.ts';
@@ -53,8 +54,9 @@ const workloadObstacles: ExternalController['obstacles'] = (look) => {
   if (kind === '') return [];
   if (kind !== 'Deployment')
     return [
-      obstacle(
-        look,
+      finding(
+        'controller-target-kind',
+        refText(look.ref),
         `its workloadRef is a ${plain(kind)}, and only a Deployment is followed`,
         'Release it by its own means',
       ),
@@ -62,7 +64,14 @@ const workloadObstacles: ExternalController['obstacles'] = (look) => {
   const workload = objectIn(look.seen, holderOf(look));
   if (workload === null || deploymentOf(workload).replicas === 0) return [];
   const message = `the Deployment ${workload.metadata.name} of its workloadRef has pods of its own, which would all get a new image at once`;
-  return [obstacle(look, message, 'Scale the Deployment to 0, or set `workloadRef.scaleDown`')];
+  return [
+    finding(
+      'argo-workload-ref-pods',
+      refText(look.ref),
+      message,
+      'Scale the Deployment to 0, or set `workloadRef.scaleDown`',
+    ),
+  ];
 };
 
 const obstacles =
@@ -70,11 +79,19 @@ const obstacles =
   (look) => {
     const invalid = invalidSpec(look.object);
     if (invalid !== null)
-      return [obstacle(look, `${dialect.title} refuses it: ${invalid}`, 'Correct it, and run again')];
+      return [
+        finding(
+          'argo-invalid-spec',
+          refText(look.ref),
+          `${dialect.title} refuses it: ${invalid}`,
+          'Correct it, and run again',
+        ),
+      ];
     if (currentHash(look.object) !== '') return workloadObstacles(look);
     return [
-      obstacle(
-        look,
+      finding(
+        'controller-not-ready',
+        refText(look.ref),
         `${dialect.title} has not taken Rollout ${look.ref.name} up`,
         'See that its controller runs, and run again',
       ),

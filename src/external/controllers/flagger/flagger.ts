@@ -1,14 +1,15 @@
 // Facts: fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go and deployment_controller.go.
 
+import { finding } from '../../../findings/finding.ts';
 import { conditionOf } from '../../../kube/objects/conditions.ts';
 import { addAt, jsonPatch, testOf } from '../../../kube/objects/json-patch.ts';
-import { objectIn } from '../../../kube/objects/objects.ts';
+import { objectIn, refText } from '../../../kube/objects/objects.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
 import { type ControllerStatus, UNNOTICED } from '../../../rollout/model/external.ts';
 import type { Revision } from '../../../rollout/model/external-note.ts';
 import { ALL_TRAFFIC, ok, problem } from '../../../util/units.ts';
 import { deploymentOf, isRolledOut, plain } from '../../../workloads/deployment/read/shape.ts';
-import { carries, countAt, isSet, obstacle, reasonOf, superseded, switched, textAt } from '../shared.ts';
+import { carries, countAt, isSet, reasonOf, superseded, switched, textAt } from '../shared.ts';
 import {
   checksOf,
   complaintSince,
@@ -167,37 +168,49 @@ const stallFindings: ExternalController['obstacles'] = (look) => {
   if (stall === null) return [];
   const message = `the release would never finish, because ${stall}`;
   const advice = 'Set `stepWeight`, increasing `stepWeights` or `iterations` in `spec.analysis`';
-  if (textAt(look.object, '/spec/provider') !== '') return [obstacle(look, message, advice)];
+  if (textAt(look.object, '/spec/provider') !== '')
+    return [finding('flagger-never-finishes', refText(look.ref), message, advice)];
   const unless = `unless its controller runs with \`-mesh-provider=kubernetes\`, ${message}`;
-  return [{ ...obstacle(look, unless, advice), severity: 'warning' }];
+  return [finding('flagger-never-finishes', refText(look.ref), unless, advice, { severity: 'warning' })];
 };
 
 const obstacles: ExternalController['obstacles'] = (look) => {
   const kind = textAt(look.object, '/spec/targetRef/kind');
   if (kind !== 'Deployment')
     return [
-      obstacle(
-        look,
+      finding(
+        'controller-target-kind',
+        refText(look.ref),
         `its target is a ${plain(kind)}, and only a Deployment is followed`,
         'Release it by its own means',
       ),
     ];
   if (/^(?:|Initializing|Terminat.*)$/.test(phaseOf(look)))
     return [
-      obstacle(
-        look,
+      finding(
+        'controller-not-ready',
+        refText(look.ref),
         `Flagger is not in charge of ${targetOf(look).name} (phase: ${plain(phaseOf(look)) || 'none'}), so a new image would reach all users at once`,
         'Run again when the phase is Initialized',
       ),
     ];
   const halted = 'after a failed promotion the canary has all traffic, so a new image would reach all users at once';
-  if (hasHalted(look)) return [obstacle(look, halted, `Mend ${primaryOf(look).name}, and set the next image by hand`)];
-  const unjudged = obstacle(
-    look,
+  if (hasHalted(look))
+    return [
+      finding(
+        'flagger-failed-promotion',
+        refText(look.ref),
+        halted,
+        `Mend ${primaryOf(look).name}, and set the next image by hand`,
+      ),
+    ];
+  const skipped = finding(
+    'flagger-skip-analysis',
+    refText(look.ref),
     'Flagger skips its analysis, and promotes whatever becomes ready',
     'See to `spec.skipAnalysis`',
   );
-  return isSkipped(look.object) ? [{ ...unjudged, severity: 'warning' }] : stallFindings(look);
+  return isSkipped(look.object) ? [skipped] : stallFindings(look);
 };
 
 export const flagger: ExternalController = {
