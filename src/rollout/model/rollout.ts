@@ -174,6 +174,8 @@ export interface Rollout {
   readonly startedAt: Ms;
   readonly finishedAt: Ms | null;
   readonly warnings: readonly string[];
+  /** The pre-flight warnings that it began with; absent: saved by a version that did not record them. */
+  readonly findings?: readonly { readonly rule: string; readonly where: string; readonly message: string }[];
   readonly paused: Pause | null;
   readonly approval: Approval | null;
   /** `promote` was asked for: what is left of the steps is skipped. */

@@ -175,6 +175,10 @@ export const rolloutSchema = z.object({
   startedAt: instant,
   finishedAt: nullable(instant),
   warnings: z.array(text).max(1000),
+  findings: z
+    .array(z.object({ rule: text, where: text, message: text }))
+    .max(1000)
+    .exactOptional(),
   paused: nullable(z.object({ by: text, since: instant })),
   approval: nullable(z.object({ step: count, since: instant, by: nullable(text) })),
   skipsSteps: z.boolean(),

@@ -47,6 +47,7 @@ export const serialise = (
     })),
     asked: newestAsked(rest.asked),
     warnings: rest.warnings.slice(-MOST_ENTRIES),
+    ...(rest.findings === undefined ? {} : { findings: rest.findings.slice(-MOST_ENTRIES) }),
     unwatched: rest.unwatched.slice(-MOST_ENTRIES),
     ...(rest.workflows === undefined ? {} : { workflows: rest.workflows.slice(-MOST_ENTRIES) }),
   };
