@@ -1,5 +1,6 @@
 import type { Forecast, Known, MetricForecast } from '../analysis/forecast.ts';
 import type { Worse } from '../analysis/power.ts';
+import { type Finding, withRuleId } from '../findings/finding.ts';
 import type { FirstRelease, Outcome, Status } from '../rollout/model/outcome.ts';
 import { REASONS, type Reason } from '../rollout/model/reason.ts';
 import type { Rollout, StepRecord } from '../rollout/model/rollout.ts';
@@ -41,7 +42,10 @@ export interface ResultJson {
     /** An estimate of those that it never answered; absent: that was not why it was rolled back. */
     readonly canaryUnanswered?: number;
   };
+  /** Without rule ids. */
   readonly warnings: readonly string[];
+  /** Every pre-flight error and warning. */
+  readonly findings: readonly ResultFinding[];
   /** The user's own workflows that tested the canary; absent: none did. */
   readonly workflows?: readonly ResultWorkflow[];
   /** Of `status` and `sweep` only: every open rollout that was found. */
@@ -49,6 +53,8 @@ export interface ResultJson {
   /** Of `plan` only: what stable's past tells; null: nothing is judged on evidence. */
   readonly foresight?: ResultForecast | null;
 }
+
+type ResultFinding = Pick<Finding, 'severity' | 'where' | 'message'> & { readonly rule: string };
 
 type ResultMetric = StepRecord['metrics'][number];
 
@@ -187,12 +193,21 @@ const harmPart = (rollout: Rollout | null): ResultJson['harm'] => {
   };
 };
 
+const findingsOf = (outcome: Outcome): readonly (Omit<ResultFinding, 'rule'> & { readonly rule?: string })[] => {
+  if (outcome.kind === 'finished')
+    return (outcome.rollout.findings ?? []).map((one) => ({ ...one, severity: 'warning' }));
+  if (outcome.kind === 'accepted' || outcome.kind === 'unchanged') return [];
+  return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
+};
+
 const warningsOf = (outcome: Outcome): readonly string[] => {
-  if (outcome.kind === 'finished') return outcome.rollout.warnings;
   if (outcome.kind === 'unchanged') return outcome.doubts.map(({ text }) => text);
-  if (outcome.kind === 'accepted') return [];
-  const findings = outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
-  return findings.filter(({ severity }) => severity === 'warning').map(({ message }) => message);
+  const findings = findingsOf(outcome).filter(({ severity }) => severity === 'warning');
+  if (outcome.kind !== 'finished') return findings.map(({ message }) => message);
+  // A rollout keeps its warnings as they are printed.
+  return outcome.rollout.warnings.map((text) =>
+    findings.reduce((bare, { rule }) => bare.replace(withRuleId('', rule), ''), text),
+  );
 };
 
 /** `cluster`: what this run calls it; a rollout knows its own. */
@@ -208,6 +223,12 @@ export const resultOf = (outcome: Outcome, cluster?: string): ResultJson => {
     steps: (rollout?.steps ?? []).map(stepPart),
     harm: harmPart(rollout),
     warnings: warningsOf(outcome),
+    findings: findingsOf(outcome).map(({ rule = '', severity, where, message }) => ({
+      rule,
+      severity,
+      where,
+      message,
+    })),
     ...(rollout?.workflows === undefined ? {} : { workflows: resultWorkflows(rollout) }),
     ...(outcome.kind === 'accepted' && LISTS.has(code) ? { rollouts: resultRollouts(outcome.rollouts) } : {}),
     ...(outcome.kind === 'planned' ? { foresight: resultForecast(outcome.details.foresight) } : {}),
