@@ -4,6 +4,7 @@ import { CONFIG_CATALOG } from './config.ts';
 import { EXTERNAL_CATALOG } from './external.ts';
 import { METRICS_CATALOG } from './metrics.ts';
 import { POLICIES_CATALOG } from './policies.ts';
+import { ROLLOUT_CATALOG } from './rollout.ts';
 import { ROUTES_CATALOG } from './routes.ts';
 import type { Rule } from './rule.ts';
 import { WORKLOAD_CATALOG } from './workload.ts';
@@ -15,6 +16,7 @@ export const RULES = {
   ...ROUTES_CATALOG,
   ...POLICIES_CATALOG,
   ...METRICS_CATALOG,
+  ...ROLLOUT_CATALOG,
   ...EXTERNAL_CATALOG,
 } satisfies Record<string, Rule>;
 

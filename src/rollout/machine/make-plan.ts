@@ -2,7 +2,7 @@ import { partsOf } from '../../analysis/calibration.ts';
 import { bucketSlack } from '../../analysis/providers/planned-buckets.ts';
 import { heldAtLeast } from '../../analysis/query-windows.ts';
 import { MIN_FAILURES, ODDS } from '../../analysis/verdict.ts';
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type {
@@ -99,24 +99,14 @@ const tooLate = (plan: Plan): Finding | null => {
   const slack = bucketSlack(plan);
   const needed = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index) + slack, 0);
   if (slack === 0 || needed < plan.timings.timeoutMs) return null;
-  return {
-    severity: 'error',
-    code: 'invalid-config',
-    where: 'timeout',
-    message: `each step waits for the store, so that they take up to ${formatDuration(needed)}; \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`,
-    advice: 'raise `timeout`, or take fewer weights',
-  };
+  const message = `each step waits for the store, so that they take up to ${formatDuration(needed)}; \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
+  return finding('timeout-too-short-for-provider', 'timeout', message, 'raise `timeout`, or take fewer weights');
 };
 
 /** At 100 % stable gets no traffic: a limit relative to it could never be judged, nor counts that began there. */
 const comparedWithNobody = (steps: readonly Step[], metrics: readonly MetricSpec[]): Finding | null => {
-  const uncompared = (message: string, advice: string): Finding => ({
-    severity: 'error',
-    code: 'invalid-config',
-    where: 'weights',
-    message,
-    advice,
-  });
+  const uncompared = (message: string, advice: string): Finding =>
+    finding('weights-without-baseline', 'weights', message, advice);
   const relative = metrics.find((one) => one.kind === 'measured' && one.maxIncrease !== null && !one.dryRun);
   if (relative !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
     return uncompared(
@@ -187,13 +177,7 @@ const podSteps = (spec: Spec, { stableReplicas }: Facts): Result<PodPlan, Findin
   if (!expressed.ok) {
     const advice =
       'choose weights that the number of stable pods can express, run more stable pods, or use a route that splits requests';
-    return problem({
-      severity: 'error',
-      code: 'route-unsupported',
-      message: expressed.problem,
-      where: 'weights',
-      advice,
-    });
+    return problem(finding('weights-need-more-replicas', 'weights', expressed.problem, advice));
   }
   const steps = expressed.value.map(({ asked: wanted, weight, canaryReplicas, merged }) => {
     const step = asked.find((one) => one.weight === wanted);
@@ -202,38 +186,22 @@ const podSteps = (spec: Spec, { stableReplicas }: Facts): Result<PodPlan, Findin
     const approval = asked.some((one) => one.approval && [wanted, ...merged].includes(one.weight));
     return { asked: wanted, weight, intervalMs, canaryReplicas, approval };
   });
-  const joined = expressed.value.filter((step) => step.merged.length > 0).map(mergedFinding);
+  const joined = expressed.value
+    .filter(({ merged }) => merged.length > 0)
+    .map((step) => {
+      const message = `${[...step.merged, step.asked].map(formatWeight).join(' and ')} ask for as many pods (${step.canaryReplicas}): they are one step of ${formatWeight(step.weight)}`;
+      return finding('weights-merged', 'weights', message);
+    });
   return ok({ steps, findings: joined });
 };
 
-const mergedFinding = (step: {
-  asked: number;
-  merged: readonly number[];
-  weight: number;
-  canaryReplicas: number;
-}): Finding => ({
-  severity: 'warning',
-  code: 'route-unsupported',
-  where: 'weights',
-  message: `${[...step.merged, step.asked].map(formatWeight).join(' and ')} ask for as many pods (${step.canaryReplicas}): they are one step of ${formatWeight(step.weight)}`,
-  advice: null,
-});
-
-const slowScrape = ({ scrapeIntervalMs, ahead, metrics }: Facts): readonly Finding[] =>
-  ahead?.metrics.length === metrics.length ||
+const slowScrape = ({ scrapeIntervalMs, ahead, metrics }: Facts): readonly Finding[] => {
   // Scrapes come a few milliseconds late.
-  scrapeIntervalMs === null ||
-  Math.round(scrapeIntervalMs / 1000) <= USUAL_SCRAPE_MS / 1000
-    ? []
-    : [
-        {
-          severity: 'warning',
-          code: 'metric-no-data',
-          where: 'metrics',
-          message: `the metrics store scrapes every ${Math.round(scrapeIntervalMs / 1000)} s: a bad release is seen that much later`,
-          advice: 'scrape at least every 15 s',
-        },
-      ];
+  const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
+  if (ahead?.metrics.length === metrics.length || seconds <= USUAL_SCRAPE_MS / 1000) return [];
+  const message = `the metrics store scrapes every ${seconds} s: a bad release is seen that much later`;
+  return [finding('scrape-interval-slow', 'metrics', message, 'scrape at least every 15 s')];
+};
 
 const judgementOf = (asked: AnalysisSpec, { metrics, calibrations }: Facts): PlannedAnalysis => {
   const { odds, requireEvidence, ignoreFirstMs, minRequests, mode } = asked;

@@ -1,5 +1,4 @@
-import { errorFinding } from '../../findings/cluster-errors.ts';
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { type Guard, markField } from '../../kube/objects/fencing-tokens.ts';
 import { isHeld, isMade, MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import { type ObjectCache, type ObjectRef, objectIn, type Request, refText } from '../../kube/objects/objects.ts';
@@ -32,23 +31,17 @@ export const occupiedNames = (seen: ObjectCache, target: Makes): readonly Findin
     if (object === null) return [];
     const where = refText(ref);
     const remove = `kubectl -n ${ref.namespace} delete ${ref.plural}.${ref.apiVersion.split('/')[0] ?? ''} ${ref.name}`;
-    if (object.metadata.deletionTimestamp !== undefined)
-      return [errorFinding('object-exists', where, `${where} is still being deleted.`, 'Run again when it is gone.')];
-    return [
-      object.metadata.labels?.[MANAGED_BY] === MANAGER
-        ? errorFinding(
-            'object-exists',
-            where,
-            `${where} was left by another rollout.`,
-            `If none is open, remove it with \`${remove}\`.`,
-          )
-        : errorFinding(
-            'object-exists',
-            where,
-            `${where} exists and is not ours, and the canary's part of the route needs its name.`,
-            `Rename it, or remove it with \`${remove}\` if nothing needs it.`,
-          ),
+    const taken = (state: string, advice: string): Finding[] => [
+      finding('route-object-exists', where, `${where} ${state}`, advice),
     ];
+    if (object.metadata.deletionTimestamp !== undefined)
+      return taken('is still being deleted.', 'Run again when it is gone.');
+    if (object.metadata.labels?.[MANAGED_BY] === MANAGER)
+      return taken('was left by another rollout.', `If none is open, remove it with \`${remove}\`.`);
+    return taken(
+      "exists and is not ours, and the canary's part of the route needs its name.",
+      `Rename it, or remove it with \`${remove}\` if nothing needs it.`,
+    );
   });
 
 /** Past the point of no return nothing opens a way back again: what is made then carries the holder's mark alone. */

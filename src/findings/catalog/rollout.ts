@@ -1,0 +1,28 @@
+import { error, type Rule, warning } from './rule.ts';
+
+export const ROLLOUT_CATALOG = {
+  'timeout-too-short-for-provider': error(
+    'invalid-config',
+    'Each step waits for the delayed data of the metrics provider, so the steps can take longer than `timeout`. Raise `timeout`, or use fewer weights.',
+  ),
+  'weights-without-baseline': error(
+    'invalid-config',
+    'At 100 % stable gets no traffic, so a metric that compares the canary with stable cannot be analysed. Begin with a small weight. With `max-increase`, end below 100 or use `max`.',
+  ),
+  'weights-need-more-replicas': error(
+    'route-unsupported',
+    'Traffic is split by the number of pods, and stable has too few for a weight. Choose other weights, run more stable pods, or use a route that splits requests.',
+  ),
+  'weights-merged': warning(
+    'route-unsupported',
+    'Traffic is split by the number of pods, and several weights need the same number. They run as one step.',
+  ),
+  'scrape-interval-slow': warning(
+    'metric-no-data',
+    'A long scrape interval delays the rollback of a bad release. Scrape at least every 15 s.',
+  ),
+  'route-object-exists': error(
+    'object-exists',
+    'The router creates an object for the canary, and its name is taken. Rename or delete the existing object, or wait until its deletion has finished.',
+  ),
+} satisfies Record<string, Rule>;
