@@ -1,3 +1,373 @@
-import type { Rule } from './rule.ts';
+import { error, type Rule, warning } from './rule.ts';
 
-export const WORKLOAD_CATALOG = {} satisfies Record<string, Rule>;
+export const WORKLOAD_CATALOG = {
+  // Stable
+  'deployment-missing': error(
+    'deployment-not-found',
+    'The Deployment or Knative Service does not exist. Check `deployment` and `namespace`.',
+  ),
+  'workload-kind-unsupported': error(
+    'deployment-not-found',
+    'The name belongs to a workload that is not a Deployment, such as a StatefulSet. The message says how to release it.',
+  ),
+  'stable-terminating': error('stable-not-healthy', 'Stable is being deleted. Create it again first.'),
+  'stable-paused': error('stable-not-healthy', 'Stable is paused. Run `kubectl rollout resume`.'),
+  'stable-zero-replicas': error(
+    'stable-not-healthy',
+    'Stable has no pods to compare the canary with. Scale it up first.',
+  ),
+  'stable-not-ready': error('stable-not-healthy', 'Stable is not fully ready. Wait for it, or repair it first.'),
+  'stable-rolling-out': error(
+    'stable-not-healthy',
+    'Stable is in the middle of a rolling update. Wait for it, or undo it.',
+  ),
+  'strategy-recreate': error(
+    'unsafe-strategy',
+    'With `Recreate`, promotion stops every stable pod before a new one starts. Use `RollingUpdate`.',
+  ),
+  'strategy-max-unavailable': error(
+    'unsafe-strategy',
+    '`maxUnavailable` lets promotion stop every stable pod. Set it to 0, and `maxSurge` to 1.',
+  ),
+  'strategy-canary-serves-alone': warning(
+    'unsafe-strategy',
+    'During promotion, only the canary may have ready pods. Set `maxUnavailable` to 0.',
+  ),
+  'min-ready-exceeds-timeout': error(
+    'unsafe-strategy',
+    '`minReadySeconds` is at least `ready-timeout`, so no pod can be available in time. Raise `ready-timeout`.',
+  ),
+  'min-ready-near-timeout': warning(
+    'unsafe-strategy',
+    '`minReadySeconds` takes more than half of `ready-timeout`. Raise `ready-timeout`.',
+  ),
+  'progress-deadline-short': warning(
+    'unsafe-strategy',
+    '`progressDeadlineSeconds` ends the wait for pods before `ready-timeout` does. Raise it.',
+  ),
+  'revision-history-zero': warning(
+    'unsafe-strategy',
+    'With `revisionHistoryLimit: 0`, `command: rollback` finds no revision. Set it to 1 or more.',
+  ),
+  'knative-revision-name': error(
+    'route-unsupported',
+    "The name of the next Knative revision cannot be predicted. Let Knative name revisions, and keep the Service's name within 46 characters.",
+  ),
+  'knative-older-revision': warning(
+    'stable-not-healthy',
+    'An older Knative revision serves traffic. The changes of the latest revision are released too.',
+  ),
+  // The new version
+  'image-container-missing': error(
+    'invalid-config',
+    '`image` names a container that does not exist. Use a listed name.',
+  ),
+  'image-container-ambiguous': error(
+    'invalid-config',
+    'Several containers could get the image. Write `container=image`.',
+  ),
+  'image-container-repeated': error('invalid-config', 'One container is given two images. Remove one.'),
+  'image-repository-unknown': error(
+    'invalid-config',
+    'No container runs the repository of one of the images. Write `container=image`.',
+  ),
+  'image-container-left-behind': warning(
+    'invalid-config',
+    'Another container runs the same repository and gets a different image. Name each container in `image`.',
+  ),
+  'image-worker-left-behind': warning(
+    'invalid-config',
+    "A worker Deployment runs stable's image and keeps it. Update it after the promotion.",
+  ),
+  'image-mutable-tag': warning(
+    'invalid-config',
+    'A tag such as `latest` can move to another build. Use a unique tag or a digest.',
+  ),
+  'image-without-registry': warning(
+    'invalid-config',
+    'The image names no registry, so it is pulled from Docker Hub. Use the name that it was pushed under.',
+  ),
+  'manifest-namespace-mismatch': error(
+    'invalid-config',
+    'The manifest is for another namespace. Change `namespace` or the file.',
+  ),
+  'manifest-selector-changed': error(
+    'invalid-config',
+    "The manifest changes the Deployment's immutable selector. Keep the selector, or use another name.",
+  ),
+  'manifest-zero-replicas': error(
+    'invalid-config',
+    'The manifest of a new Deployment has `replicas: 0`. Write at least 1.',
+  ),
+  'manifest-misplaced-field': warning(
+    'invalid-config',
+    "A pod or container field is directly under the workload's `spec`. Fix its indentation.",
+  ),
+  'manifest-unreleased-fields': warning(
+    'stable-changed',
+    'The manifest changes fields outside the pod template, which are not released. Apply them after the promotion.',
+  ),
+  'manifest-drops-fields': warning(
+    'stable-changed',
+    'The manifest omits fields that the pods have now. Add them if the new version needs them.',
+  ),
+  'template-labels-changed': error(
+    'unsafe-labels',
+    'The new pod template changes a label that a selector depends on. Keep the label as it is in the cluster.',
+  ),
+  'rollback-no-revision': error(
+    'nothing-to-roll-back',
+    'No earlier ReplicaSet has a different pod template. Release the earlier image with `command: run`.',
+  ),
+  'rollback-changes-config': warning(
+    'stable-changed',
+    'The previous revision differs in more than images. The rollback restores those fields too.',
+  ),
+  // Services, labels and names
+  'service-missing': error('service-not-found', 'The named Service does not exist. Check `service`.'),
+  'service-selector-mismatch': error(
+    'service-not-found',
+    "The named Service does not select stable's pods. Fix its selector, or name another.",
+  ),
+  'service-none-found': error(
+    'service-not-found',
+    "No Service selects stable's pods. Fix the selector, or use `route: replicas` for queue workers.",
+  ),
+  'service-selects-no-pods': warning(
+    'service-not-found',
+    "The Service with stable's name selects no pods. Fix its selector.",
+  ),
+  'service-ambiguous': error('ambiguous-service', "Several Services select stable's pods. Name one with `service`."),
+  'service-shared': error(
+    'ambiguous-service',
+    'The Service also selects pods of other workloads. Route to a Service that selects only stable.',
+  ),
+  'service-split-by-subset': warning(
+    'ambiguous-service',
+    "The Service also selects other pods, so only stable's subset is split. Select metrics by `{{pods}}` or `{{deployment}}`.",
+  ),
+  'service-port-lost': error(
+    'invalid-config',
+    'The new version does not declare a port that a Service targets. Use a port name that both versions have.',
+  ),
+  'labels-inseparable': error(
+    'unsafe-labels',
+    "No label value keeps the canary's pods out of a selector. Select pods by the value of a label.",
+  ),
+  'canary-selector-overlap': error(
+    'unsafe-labels',
+    "The canary's selector would match other pods. Remove or relabel them.",
+  ),
+  'canary-name-taken': error('object-exists', 'Another object has a name that the canary needs. Rename or remove it.'),
+  'canary-name-terminating': error(
+    'object-exists',
+    'An object with a name that the canary needs is being deleted. Run again when it is gone.',
+  ),
+  'canary-leftover': error(
+    'object-exists',
+    'Another rollout created an object with a name that the canary needs. Remove it once that rollout has ended.',
+  ),
+  'preview-name-taken': error('object-exists', 'Another object has a name that `preview` needs. Rename or remove it.'),
+  'preview-pod-selected': error(
+    'unsafe-labels',
+    'A Service or Deployment would select the preview pod. Narrow its selector, or leave `preview` out.',
+  ),
+  'copies-too-large': error(
+    'policy-mismatch',
+    'The policies copied for the canary do not fit in the saved state. Copy fewer kinds.',
+  ),
+  'pdb-blocks-eviction': warning(
+    'policy-mismatch',
+    "The canary's PodDisruptionBudget allows no eviction. Node drains wait until the rollout ends.",
+  ),
+  'nginx-canary-elsewhere': error(
+    'route-unsupported',
+    'Another namespace has a canary Ingress for the same host and path. Remove it: ingress-nginx uses only one.',
+  ),
+  // Pods and capacity
+  'readiness-probe-missing': warning(
+    'unsafe-strategy',
+    'Without a probe, new pods get traffic before the app listens. Add a `readinessProbe`.',
+  ),
+  'readiness-gate': error(
+    'unsafe-strategy',
+    "A readiness gate waits for stable's AWS target group, so the canary never gets ready. Let the controller inject the gates.",
+  ),
+  'pvc-missing': error(
+    'unsafe-strategy',
+    'The new pods mount a PersistentVolumeClaim that does not exist. Create it first.',
+  ),
+  'pvc-read-write-once': error(
+    'unsafe-strategy',
+    'Only one node can mount the volume, and both versions would write to it. Use `ReadWriteMany`.',
+  ),
+  'pvc-read-write-once-pod': error(
+    'unsafe-strategy',
+    'Only one pod can mount the volume, so the canary cannot start. Use `ReadWriteMany`.',
+  ),
+  'host-port': error(
+    'unsafe-strategy',
+    'Each pod needs its own node for a host port, and there may be too few. Remove the host port, or add nodes.',
+  ),
+  'pod-anti-affinity': warning(
+    'unsafe-strategy',
+    'A required `podAntiAffinity` needs more nodes than there are. Make it preferred, or add nodes.',
+  ),
+  'quota-exceeded': error(
+    'policy-mismatch',
+    "A ResourceQuota has no room for the rollout's peak. Raise it, or use `promote-at: last-step`.",
+  ),
+  'node-capacity': warning(
+    'policy-mismatch',
+    "The nodes have no room for the rollout's peak. Add nodes, unless an autoscaler does.",
+  ),
+  'node-capacity-unchecked': warning(
+    'policy-mismatch',
+    'Node capacity was not checked. Grant `list` on nodes and pods in a ClusterRole.',
+  ),
+  'sidecar-injected': warning(
+    'policy-mismatch',
+    "A sidecar is injected into the canary's pods and counts towards their readiness. Only `plan` reports it.",
+  ),
+  'sidecar-stable-only': warning(
+    'policy-mismatch',
+    "Stable's pods have an injected sidecar that the canary would lack. Check how the injector selects pods.",
+  ),
+  'sidecar-canary-only': warning(
+    'policy-mismatch',
+    "The canary would get a sidecar that stable's pods lack. Restart stable if its pods predate the injector.",
+  ),
+  'admission-changes-canary': warning(
+    'policy-mismatch',
+    "A mutating webhook changes only the canary's pods. The analysis measures the changed pods.",
+  ),
+  // Autoscalers
+  'autoscaler-multiple': error('autoscaler', 'Several autoscalers target stable. Keep one.'),
+  'autoscaler-on-canary': error(
+    'autoscaler',
+    'An autoscaler targets the canary, which the rollout sizes. Remove it during the release.',
+  ),
+  'autoscaler-frozen': warning('autoscaler', 'Stable does not scale during the rollout. Release under steady load.'),
+  'hpa-scaling-down': error(
+    'autoscaler',
+    'Stable has more pods than `maxReplicas`. Wait for the scale-down, or raise the maximum.',
+  ),
+  'hpa-scaling-up': error(
+    'autoscaler',
+    'Stable has fewer pods than `minReplicas`, and pods are the weight. Wait for the scale-up.',
+  ),
+  'hpa-owned': error(
+    'autoscaler',
+    'A controller owns the HPA and would undo the held `minReplicas`. Hold the minimum through that owner.',
+  ),
+  'hpa-shared-metrics': warning(
+    'autoscaler',
+    "The canary's HPA scales by Object or External metrics, which count both versions. The canary may grow as large as stable.",
+  ),
+  'keda-paused-replicas': error(
+    'autoscaler',
+    'KEDA is about to scale stable to `paused-replicas`. Wait, or remove the annotation.',
+  ),
+  'vpa-on-stable': warning(
+    'autoscaler',
+    "A VerticalPodAutoscaler resizes only stable's pods. Set `updateMode: Off` during the release.",
+  ),
+  // Your own canary Deployment
+  'pair-missing': error('deployment-not-found', '`canary-deployment` does not exist. Fix the name, or leave it out.'),
+  'pair-is-stable': error('invalid-config', '`canary-deployment` names stable. Name the other Deployment.'),
+  'pair-made-by-rollout': error(
+    'object-exists',
+    '`canary-deployment` names a canary that a rollout created. Leave it out.',
+  ),
+  'pair-in-use': error('lock-held', 'The rollout of another Deployment uses `canary-deployment`. Wait until it ends.'),
+  'pair-not-healthy': error(
+    'canary-not-ready',
+    '`canary-deployment` is paused, being deleted or rolling out. Resume it, or wait.',
+  ),
+  'pair-pods-not-ready': warning(
+    'invalid-config',
+    '`canary-deployment` has pods that are not ready. They may still be unready when it is restored.',
+  ),
+  'pair-already-released': error(
+    'canary-not-ready',
+    '`canary-deployment` already serves the new version. Scale it to 0 first.',
+  ),
+  'pair-already-routed': error(
+    'route-unsupported',
+    'The route already sends requests to `canary-deployment`. Set that weight to 0.',
+  ),
+  'pair-container-missing': error(
+    'invalid-config',
+    '`canary-deployment` lacks the released container. Use the same container names as stable.',
+  ),
+  'pair-rollback-template': error(
+    'invalid-config',
+    'The previous revision differs in more than images, and `canary-deployment` only gets images. Leave it out.',
+  ),
+  'pair-template-differs': warning(
+    'invalid-config',
+    '`canary-deployment` is configured differently from stable. The analysis compares both configurations.',
+  ),
+  'pair-same-labels': error(
+    'unsafe-labels',
+    "No label distinguishes the pods of `canary-deployment` from stable's. Add one, such as `track: canary`.",
+  ),
+  'pair-service-shared': error(
+    'ambiguous-service',
+    'A Service selects both versions, so requests bypass the route. Narrow its selector, or use `route: replicas`.',
+  ),
+  'pair-service-mismatch': error(
+    'ambiguous-service',
+    'With `route: replicas`, the Service must select `canary-deployment` too. Name one that does.',
+  ),
+  'pair-direct-service': warning(
+    'invalid-config',
+    'A Service selects only `canary-deployment`. Its callers get the new version whatever the weight.',
+  ),
+  'pair-capacity': error(
+    'route-unsupported',
+    'The old pods of `canary-deployment` leave the Service at the start. Scale it down first, or run more stable pods.',
+  ),
+  // Owners and GitOps
+  'controller-owns-stable': error(
+    'owned-by-controller',
+    'A controller owns stable and would undo the promotion. Release through the owner.',
+  ),
+  'controller-owns-canary': error(
+    'owned-by-controller',
+    'A controller owns `canary-deployment`. Name a Deployment without an owner.',
+  ),
+  'owner-reference': error(
+    'owned-by-controller',
+    "An object has an owner reference, so an operator may undo the rollout's writes. Use `until: promotion`, and update the owner.",
+  ),
+  'gitops-owns-stable': error(
+    'owned-by-controller',
+    'Argo CD, Flux or Config Sync would undo the promotion. Use `until: promotion`, and commit the new version.',
+  ),
+  'gitops-owns-canary': error(
+    'owned-by-controller',
+    'A GitOps controller may reset `canary-deployment`. Make it ignore the image and replicas.',
+  ),
+  'gitops-owns-route': warning(
+    'owned-by-controller',
+    "A GitOps controller may reset the route's weights. Add the ignore rules from the message.",
+  ),
+  'gitops-owns-autoscaler': warning(
+    'owned-by-controller',
+    'A GitOps controller may reset the held autoscaler. Add the ignore rules from the message.',
+  ),
+  'helm-managed': warning(
+    'owned-by-controller',
+    "The next `helm upgrade` undoes the promotion. Update the chart's values after it.",
+  ),
+  'flux-v1-managed': warning(
+    'owned-by-controller',
+    'If Flux 1 still runs, it undoes the promotion. Use `until: promotion`, or remove its annotation.',
+  ),
+  'keel-policy': warning('owned-by-controller', 'Keel may update stable without a canary. Remove `keel.sh/policy`.'),
+  'openshift-image-trigger': error(
+    'owned-by-controller',
+    'An OpenShift image trigger undoes the promotion. Run `oc set triggers --manual`.',
+  ),
+} satisfies Record<string, Rule>;

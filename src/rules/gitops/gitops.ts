@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { FieldPath } from '../../kube/objects/field-managers.ts';
 import { type ObjectCache, type ObjectRef, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
@@ -29,21 +29,6 @@ const ownerIn = (seen: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[])
   return object === null ? null : ownerOf(object, paths);
 };
 
-const finding = (
-  severity: Finding['severity'],
-  ref: ObjectRef,
-  text: string,
-  advice: string | null,
-  allow?: string,
-): Finding => ({
-  severity,
-  code: 'owned-by-controller',
-  where: refText(ref),
-  message: `${refText(ref)}: ${text}`,
-  advice,
-  ...(allow === undefined ? {} : { allow }),
-});
-
 // --- stable -----------------------------------------------------------------------
 
 /** When the owner's version comes back, as far as the object tells. */
@@ -67,7 +52,7 @@ const firstFlux = (seen: ObjectCache, ref: ObjectRef): readonly Finding[] => {
   if (mark === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
   const text = 'Flux 1 has applied it: if that still runs, its next sync brings the old version back';
   const advice = `set \`until: promotion\`, and commit the version to git once the canary has passed (docs/gitops.md); if Flux 1 is gone, remove the annotation ${mark}`;
-  return [finding('warning', ref, text, advice)];
+  return [finding('flux-v1-managed', refText(ref), `${refText(ref)}: ${text}`, advice)];
 };
 
 const stableFindings = ({ spec, target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
@@ -75,7 +60,8 @@ const stableFindings = ({ spec, target, plan }: Situation, seen: ObjectCache): r
   const ref = own ?? deploymentRef(target, 'stable');
   const owner = ownerIn(seen, ref, templatePaths(target));
   if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : firstFlux(seen, ref);
-  if (owner.tool === 'helm') return [finding('warning', ref, helmText(owner), HELM_ADVICE)];
+  if (owner.tool === 'helm')
+    return [finding('helm-managed', refText(ref), `${refText(ref)}: ${helmText(owner)}`, HELM_ADVICE)];
   // Then the owner itself updates stable.
   if (spec.conduct.until?.kind === 'promotion') return [];
   const what = target.template === null ? 'image' : 'pod template';
@@ -85,7 +71,11 @@ const stableFindings = ({ spec, target, plan }: Situation, seen: ObjectCache): r
   const leave =
     '`until: promotion` ends the job with all traffic on the canary: commit the new version to git, and `command: resume` finishes (docs/gitops.md)';
   const first = 'release through git instead of this step, and let the owner update stable';
-  return [finding('error', ref, text, canLeave ? leave : first, 'drift')];
+  return [
+    finding('gitops-owns-stable', refText(ref), `${refText(ref)}: ${text}`, canLeave ? leave : first, {
+      allow: 'drift',
+    }),
+  ];
 };
 
 /**
@@ -107,7 +97,11 @@ const canaryFindings = ({ target }: Situation, seen: ObjectCache): readonly Find
   const owner = ownerIn(seen, ref, [...templatePaths(target), ['f:spec', 'f:replicas']]);
   if (owner === null || owner.tool === 'helm') return [];
   const text = `${ownerText(owner)} owns the canary, whose image and replicas the rollout sets: it may put them back while it has traffic`;
-  return [finding('error', ref, text, 'let it ignore both (docs/gitops.md)', 'drift')];
+  return [
+    finding('gitops-owns-canary', refText(ref), `${refText(ref)}: ${text}`, 'let it ignore both (docs/gitops.md)', {
+      allow: 'drift',
+    }),
+  ];
 };
 
 const routeFindings = ({ target, plan, fields }: Situation, seen: ObjectCache): readonly Finding[] =>
@@ -124,7 +118,7 @@ const routeFindings = ({ target, plan, fields }: Situation, seen: ObjectCache): 
         ? `${early}; whenever it is put back, the traffic returns to stable.`
         : `${early}, but Flux comes by less often than that; when it puts the entry back, the traffic returns to stable.`;
     const text = `${ownerText(owner)} owns the entries that the rollout writes, and may put them back. ${when} To have them left alone, add:`;
-    return [finding('warning', route, text, snippet)];
+    return [finding('gitops-owns-route', refText(route), `${refText(route)}: ${text}`, snippet)];
   });
 
 /** `/spec/minReplicas` → `f:spec`, `f:minReplicas` */
@@ -141,7 +135,7 @@ const autoscalerFindings = ({ target: { autoscaler } }: Situation, seen: ObjectC
   const snippet = owner === null ? null : snippetFor(owner, autoscaler.ref, pointers);
   if (owner === null || snippet === null) return [];
   const text = `${ownerText(owner)} owns what the rollout holds stable's size with, and may put it back: stable could then shrink while it is the way back. To have it left alone, add:`;
-  return [finding('warning', autoscaler.ref, text, snippet)];
+  return [finding('gitops-owns-autoscaler', refText(autoscaler.ref), `${refText(autoscaler.ref)}: ${text}`, snippet)];
 };
 
 // --- the check -------------------------------------------------------------------

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -34,13 +34,12 @@ export const findKeel = (seen: ObjectCache, target: Target): readonly Finding[] 
   const policy = metadata?.annotations?.[KEEL] ?? metadata?.labels?.[KEEL];
   if (policy === undefined || !UPDATING.test(policy)) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'owned-by-controller',
-      where: refText(ref),
-      message: `${refText(ref)} has \`${KEEL}: ${plain(policy)}\`: Keel may give stable an image as soon as it is pushed, without steps, and also one that was rolled back`,
-      advice: `leave the image to the releases: remove ${KEEL} from the Deployment`,
-    },
+    finding(
+      'keel-policy',
+      refText(ref),
+      `${refText(ref)} has \`${KEEL}: ${plain(policy)}\`: Keel may give stable an image as soon as it is pushed, without steps, and also one that was rolled back`,
+      `leave the image to the releases: remove ${KEEL} from the Deployment`,
+    ),
   ];
 };
 
@@ -81,12 +80,11 @@ export const findTriggers = (seen: ObjectCache, target: Target): readonly Findin
   const trigger = text === undefined ? undefined : activeIn(text).find((one) => isOfRelease(one, target));
   if (trigger === undefined) return [];
   return [
-    {
-      severity: 'error',
-      code: 'owned-by-controller',
-      where: refText(ref),
-      message: `${refText(ref)} has an image trigger of OpenShift: whatever is promoted, it puts the image of ImageStreamTag ${plain(trigger.stream)} back`,
-      advice: `leave the image to the releases: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``,
-    },
+    finding(
+      'openshift-image-trigger',
+      refText(ref),
+      `${refText(ref)} has an image trigger of OpenShift: whatever is promoted, it puts the image of ImageStreamTag ${plain(trigger.stream)} back`,
+      `leave the image to the releases: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``,
+    ),
   ];
 };

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import {
   groupOf,
   type KubeObject,
@@ -22,10 +22,9 @@ const findingFor = (ref: ObjectRef, owner: OwnerReference, effect: string, refus
   const where = refText(ref);
   const name = plain(`${owner.kind} ${owner.name} (${owner.apiVersion})`);
   const message = `${where} is owned by ${name}. If an operator reconciles it, ${effect}.`;
-  const found = { code: 'owned-by-controller', where, message } as const;
   return refusal === null || isPassive(owner)
-    ? { ...found, severity: 'warning', advice: null }
-    : { ...found, severity: 'error', advice: refusal, allow: 'drift' };
+    ? finding('owner-reference', where, message, null, { severity: 'warning' })
+    : finding('owner-reference', where, message, refusal, { allow: 'drift' });
 };
 
 /**

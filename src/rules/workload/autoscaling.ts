@@ -1,18 +1,10 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
 
 const MAXIMUM = '/spec/maxReplicas';
-
-const warned = (where: string, message: string, advice: string | null): Finding => ({
-  severity: 'warning',
-  code: 'autoscaler',
-  where,
-  message,
-  advice,
-});
 
 /** Whoever holds more than the minimum takes from stable what it would get under load. */
 const standsStill = ({ target }: Situation): readonly Finding[] => {
@@ -27,7 +19,7 @@ const standsStill = ({ target }: Situation): readonly Finding[] => {
   const advice = isPaused
     ? 'release when load is steady, or with as many pods as the peak needs'
     : 'split traffic by a route, and stable scales up during the rollout';
-  return [warned(refText(ref), message, advice)];
+  return [finding('autoscaler-frozen', refText(ref), message, advice)];
 };
 
 /** A signal that is not the canary's own makes it as large as stable is. */
@@ -41,7 +33,7 @@ const sharedSignals = ({ target }: Situation): readonly Finding[] =>
       const foreign = [...new Set(types.filter((type) => FOREIGN_SIGNALS.includes(type)))].sort();
       if (foreign.length === 0) return [];
       const message = `${refText(ref)}, the canary's copy, scales by ${foreign.join(' and ')} metrics too: they count the load of both versions, so the canary may grow to as many pods as stable`;
-      return [warned(refText(ref), message, 'see docs/autoscaling.md')];
+      return [finding('hpa-shared-metrics', refText(ref), message, 'see docs/autoscaling.md')];
     });
 
 /** What scales stable while the rollout counts on its pods. It is found and held by `src/workloads`. */

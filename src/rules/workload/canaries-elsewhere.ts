@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { classOf, isCanary } from '../../kube/objects/nginx-ingress.ts';
 import {
   type KubeObject,
@@ -51,14 +51,13 @@ export const canariesElsewhere = (target: Target, seen: ObjectCache): readonly F
       if (hit === undefined) return [];
       const name = `Ingress ${rival.metadata.namespace}/${rival.metadata.name}`;
       return [
-        {
-          severity: 'error',
-          code: 'route-unsupported',
-          where: refText(ref),
-          message: `${refText(ref)}: ${name} is a canary of ${plain(hit.place)} already, and a rule has one at most`,
-          advice: `Remove ${name}: the rollout makes its own`,
-          allow: 'canary-elsewhere',
-        },
+        finding(
+          'nginx-canary-elsewhere',
+          refText(ref),
+          `${refText(ref)}: ${name} is a canary of ${plain(hit.place)} already, and a rule has one at most`,
+          `Remove ${name}: the rollout makes its own`,
+          { allow: 'canary-elsewhere' },
+        ),
       ];
     });
   });

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import {
   type KubeObject,
@@ -83,16 +83,10 @@ const quotaFindings = (quota: KubeObject, target: Target, demand: Demand): reado
   const message = `${where} has no room for the plan, which runs up to ${demand.pods} pods at a time: ${missing.slice(0, 10).join('; ')}`;
   const advice =
     'Raise the quota, run fewer stable pods, or use `promote-at: last-step`, which needs no second full copy';
-  const found = { code: 'policy-mismatch', where, advice } as const;
+  const scoped = `${message}. It has scopes, and whether they cover these pods was not looked at.`;
   return hasScopes(quota)
-    ? [
-        {
-          ...found,
-          severity: 'warning',
-          message: `${message}. It has scopes, and whether they cover these pods was not looked at.`,
-        },
-      ]
-    : [{ ...found, severity: 'error', message: `${message}.`, allow: `ResourceQuota/${quota.metadata.name}` }];
+    ? [finding('quota-exceeded', where, scoped, advice, { severity: 'warning' })]
+    : [finding('quota-exceeded', where, `${message}.`, advice, { allow: `ResourceQuota/${quota.metadata.name}` })];
 };
 
 /** A list of all pods is long: only `plan` reads it. In a rollout, pods that find no node end it before they get traffic. */
@@ -102,10 +96,9 @@ const nodeFindings = (situation: Situation, plan: Plan, seen: ObjectCache, deman
   const stable = deploymentIn(seen, plan.target, 'stable');
   const lists = nodeLists(situation);
   if (stable === null || lists.length === 0) return [];
-  const found = { severity: 'warning', code: 'policy-mismatch', where: 'nodes' } as const;
   if (lists.some((list) => !seen.lists.has(refKey(list)))) {
     const message = 'free node capacity was not checked: nodes, or the pods of all namespaces, cannot be read';
-    return [{ ...found, message, advice: 'a ClusterRole that may list both lets `plan` look' }];
+    return [finding('node-capacity-unchecked', 'nodes', message, 'a ClusterRole that may list both lets `plan` look')];
   }
   // Stable runs somewhere: a cluster that lists no nodes does not show them, and nothing can be said of their room.
   if (listIn(seen, NODES).length === 0) return [];
@@ -115,7 +108,8 @@ const nodeFindings = (situation: Situation, plan: Plan, seen: ObjectCache, deman
   if (room >= pods) return [];
   const each = [...requests].map(([name, amount]) => formatAmount(name, amount)).join(', ');
   const message = `the plan starts up to ${pods} more pods${each === '' ? '' : ` of ${each} each`}, and the ${nodes.length} nodes that can take them now have room for ${room}`;
-  return [predictingRollback({ ...found, message, advice: 'add nodes, where none come by themselves' }, 'no-nodes')];
+  const advice = 'add nodes, where none come by themselves';
+  return [predictingRollback(finding('node-capacity', 'nodes', message, advice), 'no-nodes')];
 };
 
 /** Whether the plan's peak fits quotas and nodes. */

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { listIn, type ObjectCache, refKey, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
@@ -41,22 +41,14 @@ const portFindings = ({ target, plan }: Situation, seen: ObjectCache): readonly 
   const needed = demand.pods - (unavailable > 0 ? surge : 0);
   const where = refText(deploymentRef(target, 'stable'));
   const what = `${where} takes ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} of its nodes (${pod['hostNetwork'] === true ? 'hostNetwork' : 'hostPort'}), so no two pods can share one: the plan needs ${needed}`;
-  const found = { code: 'unsafe-strategy', where } as const;
   if (!seen.lists.has(refKey(NODES))) {
     const advice = `See that the cluster has ${needed} nodes for it.`;
-    return [{ ...found, severity: 'warning', message: `${what}. Nodes cannot be read.`, advice }];
+    return [finding('host-port', where, `${what}. Nodes cannot be read.`, advice, { severity: 'warning' })];
   }
   const nodes = usableNodes(listIn(seen, NODES), pod).length;
+  const advice = 'Reach the pods through a Service and leave the host port out, or add nodes';
   if (nodes >= needed) return [];
-  return [
-    {
-      ...found,
-      severity: 'error',
-      message: `${what}, and ${nodes} can take it.`,
-      advice: 'Reach the pods through a Service and leave the host port out, or add nodes',
-      allow: 'hostPort',
-    },
-  ];
+  return [finding('host-port', where, `${what}, and ${nodes} can take it.`, advice, { allow: 'hostPort' })];
 };
 
 /**
@@ -93,15 +85,10 @@ const affinityFindings = ({ target, plan }: Situation, seen: ObjectCache): reado
   const nodes = usableNodes(listIn(seen, NODES), newPodSpec(seen, target, stable)).length;
   if (nodes >= needed) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  const finding: Finding = {
-    severity: 'warning',
-    code: 'unsafe-strategy',
-    where,
-    message: `${where} lets none of its pods share a node (podAntiAffinity): the plan needs ${needed} nodes, and ${nodes} can take them.`,
-    advice:
-      'Unless nodes are added on demand, new pods find none, and the release ends there: prefer other nodes (preferredDuringSchedulingIgnoredDuringExecution) in place of requiring them.',
-  };
-  return [predictingRollback(finding, 'no-nodes')];
+  const message = `${where} lets none of its pods share a node (podAntiAffinity): the plan needs ${needed} nodes, and ${nodes} can take them.`;
+  const advice =
+    'Unless nodes are added on demand, new pods find none, and the release ends there: prefer other nodes (preferredDuringSchedulingIgnoredDuringExecution) in place of requiring them.';
+  return [predictingRollback(finding('pod-anti-affinity', where, message, advice), 'no-nodes')];
 };
 
 /** Pods that cannot share a node, because they take a port of it or keep from each other. */

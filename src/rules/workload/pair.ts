@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import {
   DEPLOYMENT,
   type KubeObject,
@@ -25,18 +25,11 @@ const capacityFindings = ({ target, plan }: Situation): readonly Finding[] => {
   const { replicas } = target.pair;
   const where = refText(objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
   const text = `${where} runs ${pods(replicas)} of the version before, which leave the Service for the time of the rollout: until the canary grows, the ${pods(plan.stableReplicas)} of stable serve everybody`;
-  const found = { code: 'route-unsupported', where, message: text } as const;
   if (replicas === 0) return [];
-  if (replicas <= first) return [{ ...found, severity: 'warning', advice: null }];
-  return [
-    {
-      ...found,
-      severity: 'error',
-      message: `${text}. The first weight brings only ${first} of them back`,
-      advice: `Scale it to ${pods(first)} or fewer first, begin with a larger weight, or run more stable pods`,
-      allow: `Deployment/${target.canaryDeployment}`,
-    },
-  ];
+  if (replicas <= first) return [finding('pair-capacity', where, text, null, { severity: 'warning' })];
+  const message = `${text}. The first weight brings only ${first} of them back`;
+  const advice = `Scale it to ${pods(first)} or fewer first, begin with a larger weight, or run more stable pods`;
+  return [finding('pair-capacity', where, message, advice, { allow: `Deployment/${target.canaryDeployment}` })];
 };
 
 /** Services of the user's that select the pair's pods and not stable's. */
@@ -65,13 +58,14 @@ const splitFindings = (route: KubeObject, target: Target, services: readonly str
   const where = `${route.kind} ${target.namespace}/${route.metadata.name}`;
   return [...new Set(backendsOf(route['spec']))]
     .filter((name) => services.includes(name))
-    .map((name) => ({
-      severity: 'error',
-      code: 'route-unsupported',
-      where,
-      message: `${where} already sends requests to Service ${name}, which leads to ${target.canaryDeployment} alone: they would meet the new version before it is judged.`,
-      advice: `Set the weight of ${name} to 0, or take it out of the route: the rollout adds an entry of its own.`,
-    }));
+    .map((name) =>
+      finding(
+        'pair-already-routed',
+        where,
+        `${where} already sends requests to Service ${name}, which leads to ${target.canaryDeployment} alone: they would meet the new version before it is judged.`,
+        `Set the weight of ${name} to 0, or take it out of the route: the rollout adds an entry of its own.`,
+      ),
+    );
 };
 
 /** Two versions kept side by side by hand. What can be seen before a plan is made is found where the target is (workloads/pair). */

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { listIn, listRef, type ObjectCache, POD, REPLICA_SET, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -37,13 +37,12 @@ export const gateFindings = (seen: ObjectCache, target: Target, stable: Deployme
   if (gate === undefined) return [];
   const where = refText(deploymentRef(target, 'stable'));
   return [
-    {
-      severity: 'error',
-      code: 'unsafe-strategy',
+    finding(
+      'readiness-gate',
       where,
-      message: `${where} has ${plain(gate)} among its readinessGates: the canary's pods are not in that target group, and would never be ready.`,
-      advice: `Take it out of the template, and let the controller give each pod its own: \`kubectl label namespace ${namespace} elbv2.k8s.aws/pod-readiness-gate-inject=enabled\``,
-      allow: 'readinessGates',
-    },
+      `${where} has ${plain(gate)} among its readinessGates: the canary's pods are not in that target group, and would never be ready.`,
+      `Take it out of the template, and let the controller give each pod its own: \`kubectl label namespace ${namespace} elbv2.k8s.aws/pod-readiness-gate-inject=enabled\``,
+      { allow: 'readinessGates' },
+    ),
   ];
 };

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -33,13 +33,12 @@ const findings = (target: Target, seen: ObjectCache): readonly Finding[] => {
   if (first === undefined || serving.some(hasProbe)) return [];
   const where = refText(deploymentRef(target, 'stable'));
   return [
-    {
-      severity: 'warning',
-      code: 'unsafe-strategy',
+    finding(
+      'readiness-probe-missing',
       where,
-      message: `${where} has no readinessProbe on container ${plain(String(first['name']))}. New pods get traffic before the app listens, and those requests fail`,
-      advice: 'Add a readinessProbe to the container',
-    },
+      `${where} has no readinessProbe on container ${plain(String(first['name']))}. New pods get traffic before the app listens, and those requests fail`,
+      'Add a readinessProbe to the container',
+    ),
   ];
 };
 

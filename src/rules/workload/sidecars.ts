@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { changedPaths } from '../../kube/objects/changed-paths.ts';
 import { type KubeObject, type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
@@ -96,21 +96,13 @@ const list = (names: readonly string[]): string =>
     ? names.map(plain).join(', ')
     : `${names.slice(0, 10).map(plain).join(', ')} and ${names.length - 10} more`;
 
-const warning = (where: string, message: string, advice: string | null): Finding => ({
-  severity: 'warning',
-  code: 'policy-mismatch',
-  where,
-  message,
-  advice,
-});
-
 /** Injected into the canary: told by `plan`, as it is nothing to worry about where stable has it too. */
 const injected = ({ spec }: Situation, { where, sent, admitted }: Compared): readonly Finding[] => {
   const names = without(namesOf(admitted['spec']), namesOf(sent['spec']));
   if (names.length === 0 || spec.command !== 'plan') return [];
   const verb = names.length === 1 ? 'is' : 'are';
   const message = `${list(names)} ${verb} injected into the canary's pods too: their readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name`;
-  return [warning(where, message, null)];
+  return [finding('sidecar-injected', where, message)];
 };
 
 /** Injected into one version only: the comparison would be of different things. */
@@ -124,10 +116,24 @@ const uneven = ({ where, admitted, sent, stable, pod }: Compared): readonly Find
   return [
     ...(lost.length === 0
       ? []
-      : [warning(where, `stable's pods have ${list(lost)} injected, and the canary's would not`, advice)]),
+      : [
+          finding(
+            'sidecar-stable-only',
+            where,
+            `stable's pods have ${list(lost)} injected, and the canary's would not`,
+            advice,
+          ),
+        ]),
     ...(gained.length === 0
       ? []
-      : [warning(where, `the canary's pods would have ${list(gained)} injected, and stable's have not`, advice)]),
+      : [
+          finding(
+            'sidecar-canary-only',
+            where,
+            `the canary's pods would have ${list(gained)} injected, and stable's have not`,
+            advice,
+          ),
+        ]),
   ];
 };
 
@@ -141,7 +147,8 @@ const rewritten = ({ where, sent, admitted, stable, pod }: Compared): readonly F
   );
   if (paths.length === 0) return [];
   return [
-    warning(
+    finding(
+      'admission-changes-canary',
       where,
       `admission changes the canary's pods where it left stable's alone: ${list(paths)}`,
       'A mutating webhook does it. What it makes of the copy is what is judged.',

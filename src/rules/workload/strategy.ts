@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
@@ -12,28 +12,13 @@ import { GATES_ROW, gateFindings } from './readiness-gates.ts';
 
 type Asked = Situation & { readonly stable: Deployment; readonly where: string };
 
-const finding = (
-  asked: Asked,
-  severity: Finding['severity'],
-  message: string,
-  advice: string,
-  allow?: string,
-): Finding => ({
-  severity,
-  code: 'unsafe-strategy',
-  where: asked.where,
-  message: `${asked.where} ${message}`,
-  advice,
-  ...(allow === undefined ? {} : { allow }),
-});
-
 /** Stable is updated while the canary has all traffic: then only those are hurt who reach stable past the route. */
 const isAside = ({ plan }: Situation): boolean =>
   plan?.abilities.allTraffic === true && plan.promoteAt === 'all-traffic';
 
 const REST = 'who calls stable past the route, or over a connection that is still open, would be answered by nobody';
 
-const allowable = (asked: Asked, name: string): string | undefined => (isAside(asked) ? name : undefined);
+const allowable = (asked: Asked, allow: string): Pick<Finding, 'allow'> => (isAside(asked) ? { allow } : {});
 const consequence = (asked: Asked): string => (isAside(asked) ? ` The canary has all traffic then, but ${REST}.` : '');
 
 /** What gives the Deployment a strategy that leaves no gap. */
@@ -50,9 +35,9 @@ const recreate = (asked: Asked): readonly Finding[] =>
   isRecreate(asked.stable) && !mayBeAllowed(asked)
     ? [
         finding(
-          asked,
-          'error',
-          `has the strategy Recreate: promotion would stop every stable pod before a new one starts.${consequence(asked)}`,
+          'strategy-recreate',
+          asked.where,
+          `${asked.where} has the strategy Recreate: promotion would stop every stable pod before a new one starts.${consequence(asked)}`,
           `Use RollingUpdate: ${command(asked)}.`,
           allowable(asked, 'Recreate'),
         ),
@@ -72,12 +57,19 @@ const unavailable = (asked: Asked): readonly Finding[] => {
   const advice = `Set maxUnavailable: 0 and maxSurge: 1: ${command(asked)}.`;
   // Without a surge it says what Recreate says: two versions must not run together.
   if (surge > 0 && isCovered(plan))
-    return [finding(asked, 'warning', `${allows}: the canary's pods may serve alone for that time.`, advice)];
+    return [
+      finding(
+        'strategy-canary-serves-alone',
+        asked.where,
+        `${asked.where} ${allows}: the canary's pods may serve alone for that time.`,
+        advice,
+      ),
+    ];
   return [
     finding(
-      asked,
-      'error',
-      `${allows}, so promotion could leave none.${consequence(asked)}`,
+      'strategy-max-unavailable',
+      asked.where,
+      `${asked.where} ${allows}, so promotion could leave none.${consequence(asked)}`,
       advice,
       allowable(asked, 'maxUnavailable'),
     ),
@@ -94,8 +86,22 @@ const minReady = (asked: Asked): readonly Finding[] => {
   const numbers = `minReadySeconds is ${formatDuration(ms)}, and \`ready-timeout\` is ${formatDuration(limit)}`;
   const advice = `Give \`ready-timeout\` ${formatDuration(ms)} more than pods take to start.`;
   return ms >= limit
-    ? [finding(asked, 'error', `could never have new pods in time: ${numbers}.`, advice)]
-    : [finding(asked, 'warning', `leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`, advice)];
+    ? [
+        finding(
+          'min-ready-exceeds-timeout',
+          asked.where,
+          `${asked.where} could never have new pods in time: ${numbers}.`,
+          advice,
+        ),
+      ]
+    : [
+        finding(
+          'min-ready-near-timeout',
+          asked.where,
+          `${asked.where} leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`,
+          advice,
+        ),
+      ];
 };
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#progress-deadline-seconds */
@@ -108,16 +114,23 @@ const progressDeadline = (asked: Asked): readonly Finding[] => {
   const isForOthers = asked.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
   if (ms === 0 || ms >= limit || isForOthers) return [];
   const message = `gives up on new pods after ${formatDuration(ms)} (progressDeadlineSeconds), before \`ready-timeout\` (${formatDuration(limit)}) does: pods have the shorter of the two.`;
-  return [finding(asked, 'warning', message, 'Raise progressDeadlineSeconds, or lower `ready-timeout` to it.')];
+  return [
+    finding(
+      'progress-deadline-short',
+      asked.where,
+      `${asked.where} ${message}`,
+      'Raise progressDeadlineSeconds, or lower `ready-timeout` to it.',
+    ),
+  ];
 };
 
 const history = (asked: Asked): readonly Finding[] =>
   fieldsOf(asked.stable.object['spec'])['revisionHistoryLimit'] === 0
     ? [
         finding(
-          asked,
-          'warning',
-          'keeps no earlier version (revisionHistoryLimit: 0): `command: rollback` will find none after this release.',
+          'revision-history-zero',
+          asked.where,
+          `${asked.where} keeps no earlier version (revisionHistoryLimit: 0): \`command: rollback\` will find none after this release.`,
           'Set revisionHistoryLimit to 1 or more.',
         ),
       ]

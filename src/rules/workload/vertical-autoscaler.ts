@@ -1,3 +1,4 @@
+import { finding } from '../../findings/finding.ts';
 import { type ListRef, listIn, listRef, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
@@ -48,13 +49,12 @@ export const verticalAutoscaler: ClusterRule = {
       if (effect === null) return [];
       const where = `VerticalPodAutoscaler ${situation.target.namespace}/${plain(object.metadata.name)}`;
       return [
-        {
-          severity: 'warning',
-          code: 'autoscaler',
+        finding(
+          'vpa-on-stable',
           where,
-          message: `${where} is on stable (updateMode ${plain(mode)}): ${effect}`,
-          advice: 'set updateMode: Off for the time of the release',
-        } as const,
+          `${where} is on stable (updateMode ${plain(mode)}): ${effect}`,
+          'set updateMode: Off for the time of the release',
+        ),
       ];
     }),
 };

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import {
   type ListRef,
   listIn,
@@ -41,40 +41,24 @@ const modeOf = (claim: Readonly<Record<string, unknown>>): Mode => {
 
 const SHARE = 'Use a volume that can be mounted ReadWriteMany, or keep that state outside the pods.';
 
-const refused = (name: string, { namespace }: Target, why: string, advice: string, isAllowable: boolean): Finding => {
-  const where = `PersistentVolumeClaim ${namespace}/${plain(name)}`;
-  return {
-    severity: 'error',
-    code: 'unsafe-strategy',
-    where,
-    message: `${where} ${why}`,
-    advice,
-    ...(isAllowable ? { allow: `PersistentVolumeClaim/${plain(name)}` } : {}),
-  };
-};
-
 const find = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const listed = listIn(seen, claims(target));
   if (!seen.lists.has(refKey(claims(target)))) return [];
   return claimNames(seen, target).flatMap((name) => {
     const claim = listed.find(({ metadata }) => metadata.name === name);
+    const where = `PersistentVolumeClaim ${target.namespace}/${plain(name)}`;
+    const allow = `PersistentVolumeClaim/${plain(name)}`;
     if (claim === undefined) {
-      const why = "does not exist, and the new version's pods would wait for it.";
-      return [refused(name, target, why, 'Create it first.', true)];
+      const message = `${where} does not exist, and the new version's pods would wait for it.`;
+      return [finding('pvc-missing', where, message, 'Create it first.', { allow })];
     }
     const mode = modeOf(claim);
-    if (mode === 'shared') return [];
-    return mode === 'one-pod'
-      ? [refused(name, target, 'is ReadWriteOncePod: a canary pod could not start beside stable’s.', SHARE, false)]
-      : [
-          refused(
-            name,
-            target,
-            'is ReadWriteOnce: only one node can mount it, so a canary pod on another would not start, and on the same node both versions would write to it.',
-            SHARE,
-            true,
-          ),
-        ];
+    if (mode === 'one-pod') {
+      const message = `${where} is ReadWriteOncePod: a canary pod could not start beside stable’s.`;
+      return [finding('pvc-read-write-once-pod', where, message, SHARE)];
+    }
+    const message = `${where} is ReadWriteOnce: only one node can mount it, so a canary pod on another would not start, and on the same node both versions would write to it.`;
+    return mode === 'shared' ? [] : [finding('pvc-read-write-once', where, message, SHARE, { allow })];
   });
 };
 

@@ -1,8 +1,7 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Workload } from '../../ports/workload.ts';
-import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { suggestion } from '../../util/nearest.ts';
 import { canonical, fieldsOf } from '../../util/shape.ts';
 import { type Discovery, discoveryOf, isOfRollout, podsOf } from './read/discovery.ts';
@@ -16,9 +15,9 @@ export interface ServiceChoice {
   readonly findings: readonly Finding[];
 }
 
-const refused = (code: ReasonCode, where: string, message: string, advice: string | null): ServiceChoice => ({
+const refused = (...args: Parameters<typeof finding>): ServiceChoice => ({
   service: null,
-  findings: [{ severity: 'error', code, message, where, advice }],
+  findings: [finding(...args)],
 });
 
 const names = (services: readonly KubeObject[]): string =>
@@ -74,7 +73,7 @@ const findNamed = (
   if (service === undefined) {
     const known = survey.services.map(({ metadata }) => metadata.name);
     const advice = suggestion(name, known, 'The namespace', 'The namespace has no Service.');
-    return refused('service-not-found', where, `${where} does not exist.`, advice);
+    return refused('service-missing', where, `${where} does not exist.`, advice);
   }
   if (selects(service, stable.labels)) return { service, findings: [] };
   const wanted = lacking(service, stable);
@@ -86,7 +85,7 @@ const findNamed = (
     why === 'has no selector'
       ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
       : `${where} does not select the pods of Deployment ${stable.name}.`;
-  return refused('service-not-found', where, message, others);
+  return refused('service-selector-mismatch', where, message, others);
 };
 
 const selectingOf = (survey: Discovery, stable: Deployment): readonly KubeObject[] =>
@@ -141,7 +140,7 @@ const leadsNowhere = (survey: Discovery, stable: Deployment): readonly Finding[]
   if (selectsAny(survey, service)) return [];
   const where = `Service ${survey.request.namespace}/${stable.name}`;
   const message = `${where} selects no pods, so neither version gets requests through it.`;
-  return [{ severity: 'warning', code: 'service-not-found', where, message, advice: ofTheSameName(survey, stable) }];
+  return [finding('service-selects-no-pods', where, message, ofTheSameName(survey, stable))];
 };
 
 const findByLabels = (survey: Discovery, stable: Deployment, selecting: readonly KubeObject[]): ServiceChoice => {
@@ -153,7 +152,7 @@ const findByLabels = (survey: Discovery, stable: Deployment, selecting: readonly
     const without =
       survey.request.unit === 'pods' ? '' : ' Without a route, split by the number of pods: `route: replicas`.';
     return refused(
-      'ambiguous-service',
+      'service-ambiguous',
       where,
       message,
       `Name the one that the route leads to with \`service\`.${without}`,
@@ -161,7 +160,7 @@ const findByLabels = (survey: Discovery, stable: Deployment, selecting: readonly
   }
   if (survey.request.unit === 'pods') return { service: null, findings: leadsNowhere(survey, stable) };
   return refused(
-    'service-not-found',
+    'service-none-found',
     where,
     `No Service of namespace ${survey.request.namespace} selects the pods of ${where}.`,
     nearlyTheirs(survey, stable) ?? ofIdleServices(survey, stable),
@@ -256,12 +255,11 @@ export const sharedServiceFindings = (
   if (found.length === 0) return [];
   const where = `Service ${survey.request.namespace}/${service.metadata.name}`;
   return [
-    {
-      severity: 'error',
-      code: 'ambiguous-service',
-      message: `${where} selects not only the pods of Deployment ${stable.name} but also those of ${found.join(', ')}, so its traffic is not stable's alone.`,
+    finding(
+      'service-shared',
       where,
-      advice: others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(survey, stable, others),
-    },
+      `${where} selects not only the pods of Deployment ${stable.name} but also those of ${found.join(', ')}, so its traffic is not stable's alone.`,
+      others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(survey, stable, others),
+    ),
   ];
 };

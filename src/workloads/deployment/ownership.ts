@@ -1,19 +1,10 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { type ObjectCache, type ObjectRef, objectIn, objectRef } from '../../kube/objects/objects.ts';
 import { KNATIVE_SERVICE, OTHER_WORKLOADS, onlyDeployments } from '../../kube/objects/other-workloads.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
-import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { suggestion } from '../../util/nearest.ts';
 import type { Discovery } from './read/discovery.ts';
 import type { Deployment } from './read/shape.ts';
-
-const error = (code: ReasonCode, where: string, message: string, advice: string | null): Finding => ({
-  severity: 'error',
-  code,
-  message,
-  where,
-  advice,
-});
 
 const whereOf = (survey: Discovery): string => `Deployment ${survey.request.namespace}/${survey.request.deployment}`;
 
@@ -34,8 +25,8 @@ const otherKind = (seen: ObjectCache, { request, deployments }: Discovery): Find
     OTHER_WORKLOADS.find((kind) => objectIn(seen, objectRef(kind, namespace, deployment)) !== null) ??
     (deployments.some((one) => knativeService(one) === deployment) ? KNATIVE_SERVICE : null);
   if (found === null) return null;
-  return error(
-    'deployment-not-found',
+  return finding(
+    'workload-kind-unsupported',
     `${found.title} ${namespace}/${deployment}`,
     `${onlyDeployments(deployment, found)}.`,
     `${found.advice}.`,
@@ -47,8 +38,8 @@ export const missingDeployment = (seen: ObjectCache, survey: Discovery): Finding
   if (other !== null) return other;
   const { namespace, deployment } = survey.request;
   const names = survey.deployments.map(({ name }) => name);
-  return error(
-    'deployment-not-found',
+  return finding(
+    'deployment-missing',
     whereOf(survey),
     `${whereOf(survey)} does not exist.`,
     suggestion(
@@ -69,8 +60,8 @@ export const ownerFindings = (survey: Discovery, stable: Deployment): readonly F
   (stable.object.metadata.ownerReferences ?? [])
     .filter(({ controller, kind }) => controller === true || FOREIGN_OWNERS.has(kind))
     .map(({ kind, name, apiVersion }) =>
-      error(
-        'owned-by-controller',
+      finding(
+        'controller-owns-stable',
         whereOf(survey),
         `${whereOf(survey)} is owned by ${kind} ${name} (${apiVersion}), which would undo what the rollout writes.`,
         insteadOf(knativeService(stable)),

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
@@ -32,27 +32,24 @@ const occupied = (survey: Discovery, kind: string, object: KubeObject): Finding 
   const { namespace } = survey.request;
   const where = `${kind} ${namespace}/${object.metadata.name}`;
   const remove = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
-  const found = { severity: 'error', code: 'object-exists', where } as const;
   if (object.metadata.deletionTimestamp !== undefined) {
-    return {
-      ...found,
-      message: `${where} is still being deleted.`,
-      advice: 'Run again when it is gone.',
-      passes: 'perhaps',
-    };
+    const message = `${where} is still being deleted.`;
+    return finding('canary-name-terminating', where, message, 'Run again when it is gone.', { passes: 'perhaps' });
   }
   if (object.metadata.labels?.[MANAGED_BY] === MANAGER && kind in COPIED) {
     // One policy may be for the pods of several Deployments, and its copy in the middle of another's release.
     const advice = `Wait until that one has ended; if none is open, remove it with \`${remove}\`.`;
-    return { ...found, message: `${where} was made by another rollout, and the copy needs its name.`, advice };
+    const message = `${where} was made by another rollout, and the copy needs its name.`;
+    return finding('canary-leftover', where, message, advice);
   }
   return object.metadata.labels?.[MANAGED_BY] === MANAGER
-    ? { ...found, message: `${where} was left by another rollout.`, advice: `Remove it with \`${remove}\`.` }
-    : {
-        ...found,
-        message: `${where} exists and is not ours, and the canary needs its name.`,
-        advice: `Rename it, or remove it with \`${remove}\` if nothing needs it.${kind === 'Deployment' ? PAIRED : ''}`,
-      };
+    ? finding('canary-leftover', where, `${where} was left by another rollout.`, `Remove it with \`${remove}\`.`)
+    : finding(
+        'canary-name-taken',
+        where,
+        `${where} exists and is not ours, and the canary needs its name.`,
+        `Rename it, or remove it with \`${remove}\` if nothing needs it.${kind === 'Deployment' ? PAIRED : ''}`,
+      );
 };
 
 const existingFindings = (survey: Discovery, canaryService: string | null): readonly Finding[] => {

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { isOfOriginal, untracked } from '../../kube/objects/tracking.ts';
@@ -27,14 +27,6 @@ const othersOf = (survey: Discovery, service: KubeObject | null): Others => {
     pods: survey.pods.filter((pod) => !canaryPods.has(pod) && !isLeaving(pod, survey)),
   };
 };
-
-const unsafe = (where: string, message: string, advice: string): Finding => ({
-  severity: 'error',
-  code: 'unsafe-labels',
-  message,
-  where,
-  advice,
-});
 
 const isEmpty = (labels: Labels): boolean => Object.keys(labels).length === 0;
 
@@ -100,7 +92,7 @@ export const countedTogether = (
   scaling: readonly Finding[],
 ): readonly Finding[] =>
   survey.request.unit === 'pods' && relabel !== null && matches(stable.selector, { ...stable.labels, ...relabel })
-    ? scaling.map(({ allow: _allow, ...finding }) => finding)
+    ? scaling.map(({ allow: _allow, ...rest }) => rest)
     : scaling;
 
 const adviceFor = ({ services, request }: Discovery, what: string): string => {
@@ -114,7 +106,8 @@ const adviceFor = ({ services, request }: Discovery, what: string): string => {
 
 /** Says why no labels do. `what` is the selector that nothing gets around. */
 export const noLabels = (survey: Discovery, stable: Deployment, what: string): Finding =>
-  unsafe(
+  finding(
+    'labels-inseparable',
     `Deployment ${survey.request.namespace}/${stable.name}`,
     `No change of label values keeps the canary's pods apart from ${what}.`,
     adviceFor(survey, what),
@@ -139,7 +132,8 @@ export const strangerFindings = (
   ].find(({ labels }) => selectors.some((selector) => matches(selector, labels)));
   if (found === undefined) return [];
   return [
-    unsafe(
+    finding(
+      'canary-selector-overlap',
       `Deployment ${survey.request.namespace}/${survey.canaryDeployment}`,
       `The canary's selector would also select ${found.what}, which is not the canary's.`,
       'Remove it, or give it other labels.',

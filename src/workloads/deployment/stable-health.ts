@@ -1,4 +1,5 @@
-import type { Finding } from '../../findings/finding.ts';
+import type { RuleId } from '../../findings/catalog/index.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { fieldsOf } from '../../util/shape.ts';
 import { type Discovery, podsOf } from './read/discovery.ts';
 import { areStarting, worstPod } from './read/pod-problem.ts';
@@ -7,7 +8,7 @@ import { type Deployment, isRolledOut, plain, texts } from './read/shape.ts';
 import { scalersOf } from './scaling/scaling.ts';
 import { chooseImages } from './version/images.ts';
 
-type Words = readonly [message: string, advice: string];
+type Words = readonly [rule: RuleId, message: string, advice: string];
 
 /** Where stable serves nobody, steps protect nobody. null: no short command gives it the new version. */
 const atOnce = ({ request }: Discovery, stable: Deployment): string | null => {
@@ -65,16 +66,12 @@ const howToScaleUp = (survey: Discovery, stable: Deployment): string => {
     : 'Scale it up first: a canary is compared with stable under traffic.';
 };
 
-const withoutPods = (survey: Discovery, stable: Deployment): Words => {
-  const message = 'has 0 replicas';
+const withoutPods = (survey: Discovery, stable: Deployment): string => {
   const other = servesInstead(survey, stable) ?? rolloutInstead(survey, stable);
-  if (other !== null) return [message, other];
+  if (other !== null) return other;
   const first = howToScaleUp(survey, stable);
   const command = atOnce(survey, stable);
-  return [
-    message,
-    command === null ? first : `${first} Or release it without steps, as nobody uses it now: ${command}.`,
-  ];
+  return command === null ? first : `${first} Or release it without steps, as nobody uses it now: ${command}.`;
 };
 
 /** A rollback with steps compares with stable too. */
@@ -89,17 +86,23 @@ const repair = (survey: Discovery, stable: Deployment): string => {
 
 const unhealthy = (survey: Discovery, stable: Deployment): Words | null => {
   const { status, replicas } = stable;
-  if (stable.object.metadata.deletionTimestamp !== undefined) return ['is being deleted', 'Create it again first.'];
-  if (stable.paused) return ['is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
-  if (replicas === 0) return withoutPods(survey, stable);
+  if (stable.object.metadata.deletionTimestamp !== undefined)
+    return ['stable-terminating', 'is being deleted', 'Create it again first.'];
+  if (stable.paused)
+    return ['stable-paused', 'is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
+  if (replicas === 0) return ['stable-zero-replicas', 'has 0 replicas', withoutPods(survey, stable)];
   if (isRolledOut(stable)) return null;
   const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
   const numbers = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} in all`;
   if (!isRollingOut)
-    return [`has ${status.ready} of ${replicas} pods ready, ${status.available} available`, repair(survey, stable)];
+    return [
+      'stable-not-ready',
+      `has ${status.ready} of ${replicas} pods ready, ${status.available} available`,
+      repair(survey, stable),
+    ];
   const wait =
     survey.request.version.kind === 'previous' ? repair(survey, stable) : 'Wait for it to finish, or undo it.';
-  return [`is in the middle of a rollout: ${numbers}`, wait];
+  return ['stable-rolling-out', `is in the middle of a rollout: ${numbers}`, wait];
 };
 
 /** An autoscaler adds pods, a node is replaced, somebody else's rollout ends. Whoever wants the version before wants it now. */
@@ -110,19 +113,11 @@ const isOnItsWay = ({ request }: Discovery, { object, paused, replicas }: Deploy
 export const healthFindings = (survey: Discovery, stable: Deployment): readonly Finding[] => {
   const found = unhealthy(survey, stable);
   if (found === null) return [];
-  const [message, advice] = found;
+  const [rule, message, advice] = found;
   const where = `Deployment ${survey.request.namespace}/${survey.request.deployment}`;
   const pods = podsOf(stable, survey.replicaSets, survey.pods);
   const pod = worstPod(pods);
   const why = pod === null ? '' : ` (${pod})`;
-  return [
-    {
-      severity: 'error',
-      code: 'stable-not-healthy',
-      message: `${where} ${message}${why}.`,
-      where,
-      advice,
-      ...(isOnItsWay(survey, stable) && areStarting(pods) ? { passes: 'perhaps' } : {}),
-    },
-  ];
+  const more = isOnItsWay(survey, stable) && areStarting(pods) ? ({ passes: 'perhaps' } as const) : {};
+  return [finding(rule, where, `${where} ${message}${why}.`, advice, more)];
 };

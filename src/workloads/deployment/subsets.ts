@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { Subsets } from '../../rollout/model/plan.ts';
@@ -43,7 +43,7 @@ export const sharingOf = (
   const where = `Service ${namespace}/${service.metadata.name}`;
   const message = `${where} has the pods of others too: only what is sent to the subset ${plain(subsets.own.join(', '))} is split.`;
   const advice = survey.request.metricsByService === true ? BY_PODS : null;
-  return { subsets, findings: [{ severity: 'warning', code: 'ambiguous-service', where, message, advice }] };
+  return { subsets, findings: [finding('service-split-by-subset', where, message, advice)] };
 };
 
 /** https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset */

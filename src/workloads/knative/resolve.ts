@@ -1,4 +1,5 @@
-import type { Finding } from '../../findings/finding.ts';
+import type { RuleId } from '../../findings/catalog/index.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { isTrue } from '../../kube/objects/conditions.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { conditionNow, KNATIVE, latestCreated, latestReady, REVISION, templateOf } from '../../kube/objects/knative.ts';
@@ -12,7 +13,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
-import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { containersOf, items, texts, toJson } from '../deployment/read/shape.ts';
 import { chooseImages } from '../deployment/version/images.ts';
@@ -30,9 +30,9 @@ const serviceIn = (seen: ObjectCache, { namespace, deployment }: WorkloadRequest
 
 const refusalOf =
   ({ namespace, deployment }: WorkloadRequest) =>
-  (code: ReasonCode, text: string, advice: string): Finding => {
+  (rule: RuleId, text: string, advice: string): Finding => {
     const where = `${TITLE} ${namespace}/${deployment}`;
-    return { severity: 'error', code, message: `${where} ${text}.`, where, advice };
+    return finding(rule, where, `${where} ${text}.`, advice);
   };
 
 /**
@@ -53,16 +53,16 @@ const healthFindings = (service: KubeObject, request: WorkloadRequest): readonly
   const refuse = refusalOf(request);
   const { name, deletionTimestamp } = service.metadata;
   if (deletionTimestamp !== undefined)
-    return [refuse('stable-not-healthy', 'is being deleted', 'Create it again first.')];
+    return [refuse('stable-terminating', 'is being deleted', 'Create it again first.')];
   if (!isTrue(conditionNow(service, 'Ready'))) {
     const why = complaintOf(service, 'Ready');
     const text = `is not ready${why === null ? '' : ` (${why})`}`;
-    return [refuse('stable-not-healthy', text, 'Wait until it is, or repair it first.')];
+    return [refuse('stable-not-ready', text, 'Wait until it is, or repair it first.')];
   }
   if (textOf(fieldsOf(templateOf(service)['metadata'])['name']) !== null)
     return [
       refuse(
-        'route-unsupported',
+        'knative-revision-name',
         'names its revisions itself (spec.template.metadata.name), and a new one would need another name',
         'Remove that name: Knative then counts them.',
       ),
@@ -70,7 +70,7 @@ const healthFindings = (service: KubeObject, request: WorkloadRequest): readonly
   if (name.length > NAME_LIMIT || nextRevision(service) === null)
     return [
       refuse(
-        'route-unsupported',
+        'knative-revision-name',
         `has the latest revision ${latestCreated(service) || 'none'}, by which the name of the next one cannot be told`,
         `Its name may have ${NAME_LIMIT} characters, and its revisions are to be named by Knative: deploy once without a name for them.`,
       ),
@@ -119,7 +119,7 @@ const olderFindings = (service: KubeObject, request: WorkloadRequest): readonly 
   if (serving === created) return [];
   const where = `${TITLE} ${request.namespace}/${request.deployment}`;
   const message = `${where} serves by ${serving}, and the new version begins from the template of ${created}: what that changed is released too.`;
-  return [{ severity: 'warning', code: 'stable-not-healthy', message, where, advice: null }];
+  return [finding('knative-older-revision', where, message)];
 };
 
 const targetOf = (
@@ -156,7 +156,7 @@ export const resolve: Workload['resolve'] = (seen, request) => {
   const service = serviceIn(seen, request);
   if (service === null) {
     const advice = `See \`kubectl -n ${request.namespace} get ksvc\`. A Deployment is named without \`ksvc/\`.`;
-    return { target: null, findings: [refusalOf(request)('deployment-not-found', 'does not exist', advice)] };
+    return { target: null, findings: [refusalOf(request)('deployment-missing', 'does not exist', advice)] };
   }
   const health = healthFindings(service, request);
   if (health.length > 0) return { target: null, findings: health };

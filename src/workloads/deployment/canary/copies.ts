@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { COPIED } from '../../../kube/objects/copied-kinds.ts';
 import { fitName } from '../../../kube/objects/fencing-tokens.ts';
 import {
@@ -186,20 +186,20 @@ const tooLarge = (companions: readonly CopiedResource[], namespace: string): rea
   const bytes = bytesOf(companions);
   const message = `The copies for the canary would be ${companions.length} objects of ${Math.ceil(bytes / 1024)} KiB; ${MOST_COPIES} objects and ${LARGEST_COMPANIONS_BYTES / 1024} KiB can be kept in the state.`;
   const advice = 'Copy fewer kinds, or let the large policies select the canary too.';
-  return [{ severity: 'error', code: 'policy-mismatch', where: `namespace ${namespace}`, message, advice }];
+  return [finding('copies-too-large', `namespace ${namespace}`, message, advice)];
 };
 
 /** A budget of nothing is copied as it is: the user said so, and should hear what it means. */
 const strictBudgets = (companions: readonly CopiedResource[]): readonly Finding[] =>
   companions
     .filter(({ ref, body }) => ref.kind === 'PodDisruptionBudget' && isZero(body))
-    .map(({ ref }) => ({
-      severity: 'warning',
-      code: 'policy-mismatch',
-      where: refText(ref),
-      message: `${refText(ref)} will let no pod of the canary be evicted, as the one that it is a copy of: draining their nodes waits for the end of the rollout.`,
-      advice: null,
-    }));
+    .map(({ ref }) =>
+      finding(
+        'pdb-blocks-eviction',
+        refText(ref),
+        `${refText(ref)} will let no pod of the canary be evicted, as the one that it is a copy of: draining their nodes waits for the end of the rollout.`,
+      ),
+    );
 
 const isZero = (body: CopiedResource['body']): boolean =>
   ['0', '0%'].includes(String(fieldsOf(fieldsOf(body)['spec'])['maxUnavailable']));

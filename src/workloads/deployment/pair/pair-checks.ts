@@ -1,9 +1,8 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { changedPaths } from '../../../kube/objects/changed-paths.ts';
 import { guardOf, MARK_PREFIX } from '../../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../../kube/objects/image-name.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
-import type { ReasonCode } from '../../../rollout/model/reason.ts';
 import { nearest } from '../../../util/nearest.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 import type { Discovery } from '../read/discovery.ts';
@@ -13,22 +12,6 @@ import type { Version } from '../version/version.ts';
 /** How messages name the user's own canary Deployment. */
 export const pairWhere = ({ request }: Discovery): string =>
   `Deployment ${request.namespace}/${request.canaryDeployment ?? request.deployment}`;
-
-export const error = (code: ReasonCode, where: string, message: string, advice: string | null): Finding => ({
-  severity: 'error',
-  code,
-  where,
-  message,
-  advice,
-});
-
-export const warning = (where: string, message: string, advice: string | null): Finding => ({
-  severity: 'warning',
-  code: 'invalid-config',
-  where,
-  message,
-  advice,
-});
 
 /** Names for a message: the first ten, sorted. */
 export const some = (names: readonly string[]): string =>
@@ -41,7 +24,7 @@ export const missingPair = (survey: Discovery, name: string): Finding => {
     near === null
       ? 'Leave `canary-deployment` out: the canary is created and removed then.'
       : `Did you mean "${near}"? Or leave \`canary-deployment\` out: the canary is created and removed then.`;
-  return error('deployment-not-found', pairWhere(survey), `${pairWhere(survey)} does not exist.`, advice);
+  return finding('pair-missing', pairWhere(survey), `${pairWhere(survey)} does not exist.`, advice);
 };
 
 /** Another rollout's marks: it writes this Deployment, as its canary or as its stable. */
@@ -59,8 +42,8 @@ const ownershipFindings = (survey: Discovery, pair: Deployment): readonly Findin
   const owners = (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true);
   return [
     ...owners.map(({ kind, name }) =>
-      error(
-        'owned-by-controller',
+      finding(
+        'controller-owns-canary',
         where,
         `${where} is owned by ${plain(`${kind} ${name}`)}, which would undo what the rollout writes.`,
         'Name a Deployment that nothing owns, or leave `canary-deployment` out.',
@@ -68,8 +51,8 @@ const ownershipFindings = (survey: Discovery, pair: Deployment): readonly Findin
     ),
     ...(metadata.labels?.[MANAGED_BY] === MANAGER
       ? [
-          error(
-            'object-exists',
+          finding(
+            'pair-made-by-rollout',
             where,
             `${where} was created by a rollout, which removes it at its end: it is not a canary Deployment of yours.`,
             'Leave `canary-deployment` out.',
@@ -79,8 +62,8 @@ const ownershipFindings = (survey: Discovery, pair: Deployment): readonly Findin
     ...(marks.length === 0
       ? []
       : [
-          error(
-            'lock-held',
+          finding(
+            'pair-in-use',
             where,
             `${where} carries the marks of a rollout of another Deployment (${some(marks)}).`,
             'Wait until that one has ended; if none is open, remove these labels.',
@@ -92,7 +75,7 @@ const ownershipFindings = (survey: Discovery, pair: Deployment): readonly Findin
 const healthFindings = (survey: Discovery, pair: Deployment): readonly Finding[] => {
   const where = pairWhere(survey);
   const refuse = (text: string, advice: string): readonly Finding[] => [
-    error('canary-not-ready', where, `${where} ${text}.`, advice),
+    finding('pair-not-healthy', where, `${where} ${text}.`, advice),
   ];
   const { status, replicas } = pair;
   if (pair.object.metadata.deletionTimestamp !== undefined)
@@ -104,7 +87,7 @@ const healthFindings = (survey: Discovery, pair: Deployment): readonly Finding[]
   }
   if (isRolledOut(pair)) return [];
   const text = `${where} has ${status.ready} of ${replicas} pods ready: it cannot be given back better than it was found.`;
-  return [warning(where, text, null)];
+  return [finding('pair-pods-not-ready', where, text)];
 };
 
 const imageFindings = (survey: Discovery, pair: Deployment, version: Version): readonly Finding[] =>
@@ -113,8 +96,8 @@ const imageFindings = (survey: Discovery, pair: Deployment, version: Version): r
     .map(({ container }) => {
       const names = pair.containers.map(({ name }) => name);
       const near = nearest(container, names) ?? (names.length === 1 ? names[0] : null);
-      return error(
-        'invalid-config',
+      return finding(
+        'pair-container-missing',
         pairWhere(survey),
         `${pairWhere(survey)} has no container "${container}", which stable has and which is released. Its containers: ${some(names)}.`,
         `Call ${near == null ? 'the one that runs this image' : `its container "${near}"`} "${container}" too; or remove that Deployment, and leave \`canary-deployment\` out.`,
@@ -127,8 +110,8 @@ const versionFindings = (version: Version, stable: Deployment): readonly Finding
   const paths = changedPaths(stable.template, version.template, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
   return [
-    error(
-      'invalid-config',
+    finding(
+      'pair-rollback-template',
       'canary-deployment',
       `The version before differs from now in more than images (${some(paths)}), and in your canary Deployment only images are set.`,
       'Leave `canary-deployment` out, so that the canary is a copy with the whole template of that version.',
@@ -151,7 +134,7 @@ const differences = (survey: Discovery, stable: Deployment, pair: Deployment, ve
   if (paths.length === 0) return [];
   const where = pairWhere(survey);
   const text = `${where} differs from stable in more than images and labels: ${some(paths)}. The canary is judged with its own configuration, and stable keeps its own.`;
-  return [warning(where, text, null)];
+  return [finding('pair-template-differs', where, text)];
 };
 
 /** Traffic on the new version before anything was judged. */
@@ -163,7 +146,7 @@ const earlyFindings = (survey: Discovery, pair: Deployment, version: Version): r
   if (!isReleased) return [];
   const message = `${pairWhere(survey)} runs the new version already, with ${pair.replicas} pods behind the Service: users meet it before it is judged.`;
   const advice = `Scale it to 0 first: \`kubectl -n ${survey.request.namespace} scale deployment/${pair.name} --replicas=0\`.`;
-  return [error('canary-not-ready', pairWhere(survey), message, advice)];
+  return [finding('pair-already-released', pairWhere(survey), message, advice)];
 };
 
 /** Every reason why this Deployment cannot be the canary, by what it is and runs. */

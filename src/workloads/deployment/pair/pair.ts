@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { fitName } from '../../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
@@ -8,7 +8,7 @@ import { canaryServiceName, LABEL_LIMIT } from '../read/labels.ts';
 import { matches, selects } from '../read/selectors.ts';
 import type { Deployment } from '../read/shape.ts';
 import type { Version } from '../version/version.ts';
-import { error, missingPair, pairFindings, pairWhere, some, warning } from './pair-checks.ts';
+import { missingPair, pairFindings, pairWhere, some } from './pair-checks.ts';
 import { pairServiceSelector } from './pair-plan.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -54,8 +54,8 @@ const likenessFindings = (survey: Discovery, stable: Deployment, pair: Deploymen
   if (Object.keys(ownLabels(stable, pair)).length > 0) return [];
   const label = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
   return [
-    error(
-      'unsafe-labels',
+    finding(
+      'pair-same-labels',
       pairWhere(survey),
       `The pods of ${pairWhere(survey)} have no label that those of Deployment ${stable.name} have not.`,
       `Give them one more: \`kubectl -n ${survey.request.namespace} patch deployment ${pair.name} -p '${label}'\`.`,
@@ -77,25 +77,25 @@ const serviceFindings = (
   const both = selecting.filter((one) => selects(one, stable.labels));
   const alone = selecting.filter((one) => !both.includes(one));
   const direct = alone.map((one) =>
-    warning(
+    finding(
+      'pair-direct-service',
       `Service ${namespace}/${one.metadata.name}`,
       `Service ${namespace}/${one.metadata.name} selects the pods of ${pairWhere(survey)} alone: whoever calls it meets the new version from the start, whatever the weight.`,
-      null,
     ),
   );
   if (unit === 'requests')
     return [
       ...direct,
-      ...both.map((one) => ({
-        ...error(
-          'ambiguous-service',
+      ...both.map((one) =>
+        finding(
+          'pair-service-shared',
           `Service ${namespace}/${one.metadata.name}`,
           `Service ${namespace}/${one.metadata.name} selects the pods of both ${stable.name} and ${pair.name}, so requests reach the canary past the route.`,
           'Split by pods with `route: replicas`, or let the Service select the pods of stable alone.',
+          // Past the one that the route leads to, no weight could be kept.
+          one === service ? {} : { allow: `Service/${one.metadata.name}` },
         ),
-        // Past the one that the route leads to, no weight could be kept.
-        ...(one === service ? {} : { allow: `Service/${one.metadata.name}` }),
-      })),
+      ),
     ];
   if (service === null || both.includes(service)) return direct;
   const others = both.length === 0 ? 'None of the namespace selects both.' : `These select both: ${namesOf(both)}.`;
@@ -103,7 +103,7 @@ const serviceFindings = (
   const message = `${where} does not select the pods of ${pairWhere(survey)}: with \`route: replicas\` they would get no traffic.`;
   return [
     ...direct,
-    error('ambiguous-service', where, message, `${others} Name it with \`service\`, or split by a route.`),
+    finding('pair-service-mismatch', where, message, `${others} Name it with \`service\`, or split by a route.`),
   ];
 };
 
@@ -116,7 +116,7 @@ const strangerFindings = (survey: Discovery, pair: Deployment, relabel: Labels):
   const stranger = others.find(({ metadata }) => matches(selector, metadata.labels ?? {}));
   if (stranger === undefined) return [];
   const message = `The labels of ${pairWhere(survey)} would also select pod ${stranger.metadata.name}, which is not the canary's.`;
-  return [error('unsafe-labels', pairWhere(survey), message, 'Remove it, or give it other labels.')];
+  return [finding('canary-selector-overlap', pairWhere(survey), message, 'Remove it, or give it other labels.')];
 };
 
 /** A Service of ours, also where the user has one of the usual name: that one is left alone. */
@@ -161,7 +161,7 @@ export const adoptPair = (
     const message = `\`canary-deployment\` names ${pairWhere(survey)}, which is stable itself.`;
     return {
       adopted: null,
-      findings: [error('invalid-config', 'canary-deployment', message, 'Name the other Deployment.')],
+      findings: [finding('pair-is-stable', 'canary-deployment', message, 'Name the other Deployment.')],
     };
   }
   const pair = survey.deployments.find((one) => one.name === name);

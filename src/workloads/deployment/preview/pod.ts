@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { fitName, type Guard } from '../../../kube/objects/fencing-tokens.ts';
 import { isHeld } from '../../../kube/objects/managed.ts';
 import {
@@ -66,33 +66,27 @@ export const previewFindings = (survey: Discovery, next: Deployment, own: Previe
     ...survey.deployments.filter(({ selector }) => matches(selector, labels)).map(({ name }) => `Deployment ${name}`),
   ].filter((what) => what !== `Service ${own.service}` && what !== `Deployment ${own.deployment}`);
   return [
-    ...taken.map(
-      ([
-        { kind },
-        {
-          metadata: { name },
-        },
-      ]): Finding => {
-        const where = `${kind} ${request.namespace}/${name}`;
-        const remove = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
-        return {
-          severity: 'error',
-          code: 'object-exists',
-          where,
-          message: `${where} exists, and \`preview\` needs its name.`,
-          advice: `Rename it, or remove it with \`${remove}\` if nothing needs it.`,
-        };
-      },
-    ),
-    ...strangers.slice(0, 1).map(
-      (what): Finding => ({
-        severity: 'error',
-        code: 'unsafe-labels',
-        where: what,
-        message: `${what} would select the pod of \`preview\`, which answers nobody but those who ask for it.`,
-        advice: 'Let it select pods by the value of a label that its own pods have, or leave `preview` out.',
-      }),
-    ),
+    ...taken.map(([{ kind }, object]) => {
+      const { name } = object.metadata;
+      const where = `${kind} ${request.namespace}/${name}`;
+      const remove = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
+      return finding(
+        'preview-name-taken',
+        where,
+        `${where} exists, and \`preview\` needs its name.`,
+        `Rename it, or remove it with \`${remove}\` if nothing needs it.`,
+      );
+    }),
+    ...strangers
+      .slice(0, 1)
+      .map((what) =>
+        finding(
+          'preview-pod-selected',
+          what,
+          `${what} would select the pod of \`preview\`, which answers nobody but those who ask for it.`,
+          'Let it select pods by the value of a label that its own pods have, or leave `preview` out.',
+        ),
+      ),
   ];
 };
 

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, objectRef, SCALED_OBJECT } from '../../../kube/objects/objects.ts';
 import { copiedAnnotations, copiedLabels } from '../../../kube/objects/tracking.ts';
 import { MIN_REPLICAS } from '../../../rollout/machine/sizing.ts';
@@ -22,15 +22,6 @@ const PAUSED_REPLICAS = 'autoscaling.keda.sh/paused-replicas';
 const OF_V1 = 'autoscaling.alpha.kubernetes.io/';
 
 const NOTHING: Scaling = { autoscaler: null, companions: [], findings: [] };
-
-const refused = (where: string, message: string, advice: string, allow?: string): Finding => ({
-  severity: 'error',
-  code: 'autoscaler',
-  where,
-  message,
-  advice,
-  ...(allow === undefined ? {} : { allow }),
-});
 
 /** Groups that a Deployment is, or was, in: the controller finds it by group and kind, whatever the version. */
 const GROUPS = ['apps', 'extensions', ''];
@@ -91,7 +82,8 @@ const boundFindings = (
   return [
     ...(maximum < start
       ? [
-          refused(
+          finding(
+            'hpa-scaling-down',
             where,
             `${stable} ${changes} allows at most ${maximum}: it is about to scale stable down.`,
             'Wait until it has, or raise maxReplicas.',
@@ -100,7 +92,8 @@ const boundFindings = (
       : []),
     ...(survey.request.unit === 'pods' && (minimum ?? 1) > start
       ? [
-          refused(
+          finding(
+            'hpa-scaling-up',
             where,
             `${stable} ${changes} wants at least ${minimum}: it is about to scale stable up, and every pod is a part of the weight.`,
             'Wait until it has.',
@@ -110,11 +103,12 @@ const boundFindings = (
     ...(owner === undefined
       ? []
       : [
-          refused(
+          finding(
+            'hpa-owned',
             where,
             `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would undo that the rollout holds its minimum.`,
             'Let its owner keep minReplicas at the number of pods that stable has now, for the time of the release.',
-            `HorizontalPodAutoscaler/${name}`,
+            { allow: `HorizontalPodAutoscaler/${name}` },
           ),
         ]),
   ];
@@ -173,7 +167,10 @@ const scalingWithKeda = (survey: Discovery, stable: Deployment, scaler: Scaler):
   if (wanted !== undefined) {
     if (Number(wanted) === startOf(stable)) return NOTHING;
     const message = `${where} is paused at ${plain(JSON.stringify(wanted))} pods (${PAUSED_REPLICAS}), and stable has ${startOf(stable)}: KEDA is about to change them.`;
-    return { ...NOTHING, findings: [refused(where, message, 'Wait until it has, or remove the annotation.')] };
+    return {
+      ...NOTHING,
+      findings: [finding('keda-paused-replicas', where, message, 'Wait until it has, or remove the annotation.')],
+    };
   }
   if (isTrue(annotations[PAUSED])) return NOTHING;
   const path = `/metadata/annotations/${PAUSED.replaceAll('/', '~1')}`;
@@ -200,20 +197,20 @@ const canaryFindings = (survey: Discovery, companions: readonly CopiedResource[]
   );
   return [
     ...foreign.map((scaler) =>
-      refused(
+      finding(
+        'autoscaler-on-canary',
         whereOf(survey, scaler),
         `${whereOf(survey, scaler)} scales Deployment ${namespace}/${survey.canaryDeployment}, the canary, which the rollout sizes.`,
         'Remove it for the time of the release.',
       ),
     ),
-    ...taken.map(
-      ({ metadata: { name } }): Finding => ({
-        severity: 'error',
-        code: 'object-exists',
-        where: `HorizontalPodAutoscaler ${namespace}/${name}`,
-        message: `HorizontalPodAutoscaler ${namespace}/${name} exists and is not ours, and the canary's needs its name.`,
-        advice: `Rename it, or remove it with \`kubectl -n ${namespace} delete hpa ${name}\` if nothing needs it.`,
-      }),
+    ...taken.map(({ metadata: { name } }) =>
+      finding(
+        'canary-name-taken',
+        `HorizontalPodAutoscaler ${namespace}/${name}`,
+        `HorizontalPodAutoscaler ${namespace}/${name} exists and is not ours, and the canary's needs its name.`,
+        `Rename it, or remove it with \`kubectl -n ${namespace} delete hpa ${name}\` if nothing needs it.`,
+      ),
     ),
   ];
 };
@@ -226,7 +223,7 @@ export const scalingOf = (survey: Discovery, stable: Deployment): Scaling => {
   if (scalers.length > 1) {
     const names = scalers.map((scaler) => whereOf(survey, scaler)).sort();
     const message = `Several autoscalers scale Deployment ${survey.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller works with one only, and the rollout cannot hold what is in dispute.`;
-    return { ...NOTHING, findings: [refused(names[0] ?? '', message, 'Keep one of them.')] };
+    return { ...NOTHING, findings: [finding('autoscaler-multiple', names[0] ?? '', message, 'Keep one of them.')] };
   }
   const scaling =
     only.kind === 'ScaledObject' ? scalingWithKeda(survey, stable, only) : scalingWithHpa(survey, stable, only);

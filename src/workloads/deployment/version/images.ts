@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { repositoryOf } from '../../../kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import type { ImageChange } from '../../../rollout/model/spec.ts';
@@ -9,14 +9,6 @@ export interface ImageChoice {
   readonly images: readonly ContainerImage[];
   readonly findings: readonly Finding[];
 }
-
-const wrong = (message: string, advice: string | null): Finding => ({
-  severity: 'error',
-  code: 'invalid-config',
-  message,
-  where: 'image',
-  advice,
-});
 
 const named = (containers: readonly Container[]): string =>
   containers.map(({ name, list }) => (list === 'containers' ? name : `${name} (init)`)).join(', ');
@@ -34,7 +26,9 @@ const choose = (deployment: Containers, change: ImageChange): ContainerImage | F
       change.container,
       deployment.containers.map(({ name }) => name),
     );
-    return wrong(
+    return finding(
+      'image-container-missing',
+      'image',
       `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${known}.`,
       near === null ? null : `Did you mean "${near}=${change.image}"?`,
     );
@@ -44,7 +38,9 @@ const choose = (deployment: Containers, change: ImageChange): ContainerImage | F
   const [only, ...others] = same.length === 1 ? same : main;
   if (only !== undefined && others.length === 0) return { container: only.name, image: change.image };
   const lineOf = ({ name }: Container): string => `${name}=${change.image}`;
-  return wrong(
+  return finding(
+    'image-container-ambiguous',
+    'image',
     `${deployment.title ?? 'Deployment'} ${deployment.name} has ${main.length} containers (${known}), so an image must say which one it is for.`,
     same.length > 1
       ? `To release all that run its repository, write:\nimage: |\n${same.map((one) => `  ${lineOf(one)}`).join('\n')}`
@@ -68,7 +64,9 @@ const fitting = (deployment: Containers, changes: readonly ImageChange[]): reado
   return [
     ...known,
     ...strange.map(({ image }) =>
-      wrong(
+      finding(
+        'image-repository-unknown',
+        'image',
         `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} runs the repository of ${image}. Its containers: ${deployment.containers.map((one) => `${one.name} (${one.image})`).join(', ')}.`,
         'Of one image in several registries, give the one that the cluster pulls; else name its container: `container=image`.',
       ),
@@ -85,7 +83,14 @@ export const chooseImages = (deployment: Containers, changes: readonly ImageChan
     images,
     findings: [
       ...choices.filter((choice): choice is Finding => 'severity' in choice),
-      ...twice.map(({ container }) => wrong(`Container "${container}" is given two images.`, 'Leave one of them out.')),
+      ...twice.map(({ container }) =>
+        finding(
+          'image-container-repeated',
+          'image',
+          `Container "${container}" is given two images.`,
+          'Leave one of them out.',
+        ),
+      ),
     ],
   };
 };

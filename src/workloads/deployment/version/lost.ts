@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { someOf } from '../../../util/nearest.ts';
 import { type Fields, fieldsOf } from '../../../util/shape.ts';
@@ -27,13 +27,13 @@ const portFindings = (service: KubeObject, now: Fields, next: Fields, isRouted: 
   if (lost.length === 0) return [];
   const where = `Service ${service.metadata.namespace}/${service.metadata.name}`;
   return [
-    {
-      severity: isRouted && !getsTraffic(service, next) ? 'error' : 'warning',
-      code: 'invalid-config',
+    finding(
+      'service-port-lost',
       where,
-      message: `${where} leads to the port ${plain(someOf(lost))} of the pods, which the new version does not declare.`,
-      advice: 'Let `targetPort` be a name that the port has in both versions; its number may then differ.',
-    },
+      `${where} leads to the port ${plain(someOf(lost))} of the pods, which the new version does not declare.`,
+      'Let `targetPort` be a name that the port has in both versions; its number may then differ.',
+      { severity: isRouted && !getsTraffic(service, next) ? 'error' : 'warning' },
+    ),
   ];
 };
 
@@ -62,13 +62,11 @@ const droppedFindings = ({ request: { version } }: Discovery, now: Fields, next:
   const paths = [...absent(now, next), ...ofContainers];
   if (paths.length === 0) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'stable-changed',
-      where: version.manifest.file,
-      message: `the manifest leaves out what the pods have now: ${plain(someOf(paths))}`,
-      advice:
-        'If another tool or `kubectl set` has put it there and the new version needs it, write it into the manifest.',
-    },
+    finding(
+      'manifest-drops-fields',
+      version.manifest.file,
+      `the manifest leaves out what the pods have now: ${plain(someOf(paths))}`,
+      'If another tool or `kubectl set` has put it there and the new version needs it, write it into the manifest.',
+    ),
   ];
 };

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { addAt, jsonPatch, testOf } from '../../../kube/objects/json-patch.ts';
 import { writtenTemplate } from '../../../kube/objects/manifest.ts';
 import { DEPLOYMENT, type ObjectCache, objectRef, type Request } from '../../../kube/objects/objects.ts';
@@ -18,13 +18,7 @@ export type ManifestVersion = Extract<RequestedVersion, { readonly kind: 'manife
 
 const LISTED = 10;
 
-const wrong = ({ file }: Manifest, { line, column }: FilePlace, message: string, advice: string | null): Finding => ({
-  severity: 'error',
-  code: 'invalid-config',
-  where: `${file}:${line}:${column}`,
-  message,
-  advice,
-});
+const placeText = ({ file }: Manifest, { line, column }: FilePlace): string => `${file}:${line}:${column}`;
 
 const namespaceFindings = (
   manifest: Manifest,
@@ -33,9 +27,9 @@ const namespaceFindings = (
   manifest.namespace === null || manifest.namespace === namespace
     ? []
     : [
-        wrong(
-          manifest,
-          manifest.places.namespace,
+        finding(
+          'manifest-namespace-mismatch',
+          placeText(manifest, manifest.places.namespace),
           `the Deployment ${deployment} is for the namespace ${manifest.namespace}, and the release is in ${namespace}`,
           `Give \`namespace: ${manifest.namespace}\`, or change the file.`,
         ),
@@ -57,9 +51,9 @@ const selectorFindings = (manifest: Manifest, stable: Deployment): readonly Find
   if (selectorOf(live) === selectorOf(written)) return [];
   const [now, next] = [fieldsOf(live)['selector'], fieldsOf(written)['selector']].map(selectorText);
   return [
-    wrong(
-      manifest,
-      manifest.places.selector,
+    finding(
+      'manifest-selector-changed',
+      placeText(manifest, manifest.places.selector),
       `the selector of the Deployment ${stable.name} is ${now} in the cluster and ${next} here, and it can never be changed`,
       'Write the selector that the Deployment has, or release under another name.',
     ),
@@ -73,13 +67,14 @@ const misplacedFindings = ({ file, places, deployment }: Manifest): readonly Fin
   HOMES.flatMap(([home, keys]) =>
     keys
       .filter((key) => fieldsOf(deployment['spec'])[key] != null)
-      .map((key) => ({
-        severity: 'warning',
-        code: 'invalid-config',
-        where: `${file}:${places.deployment.line}`,
-        message: `\`spec.${key}\` is no field of a ${String(deployment['kind'])}, and the pods do not get it`,
-        advice: `Indent it so that it stands in \`${home}\`.`,
-      })),
+      .map((key) =>
+        finding(
+          'manifest-misplaced-field',
+          `${file}:${places.deployment.line}`,
+          `\`spec.${key}\` is no field of a ${String(deployment['kind'])}, and the pods do not get it`,
+          `Indent it so that it stands in \`${home}\`.`,
+        ),
+      ),
   );
 
 /** They differ in every release of a chart, and change nothing: https://helm.sh/docs/chart_best_practices/labels/ */
@@ -98,15 +93,14 @@ const leftFindings = (manifest: Manifest, stable: Deployment): readonly Finding[
   if (paths.length === 0) return [];
   const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
   return [
-    {
-      severity: 'warning',
-      code: 'stable-changed',
-      where: `${manifest.file}:${manifest.places.deployment.line}`,
-      message: `of the ${String(manifest.deployment['kind'])} ${stable.name} only the pod template is released; these differ from the cluster and stay as they are there: ${paths.slice(0, LISTED).join(', ')}${more}`,
-      advice: bringsRecreate
+    finding(
+      'manifest-unreleased-fields',
+      `${manifest.file}:${manifest.places.deployment.line}`,
+      `of the ${String(manifest.deployment['kind'])} ${stable.name} only the pod template is released; these differ from the cluster and stay as they are there: ${paths.slice(0, LISTED).join(', ')}${more}`,
+      bringsRecreate
         ? 'Take the strategy Recreate out of the file before you apply it: the next release would be refused for it.'
         : 'Apply them with your own deploy step, and only after a promotion: the file has the new pod template too.',
-    },
+    ),
   ];
 };
 
@@ -135,7 +129,14 @@ const creation = (manifest: Manifest, { namespace, deployment }: WorkloadRequest
 
 const noReplicas = (manifest: Manifest): readonly Finding[] =>
   fieldsOf(manifest.deployment['spec'])['replicas'] === 0
-    ? [wrong(manifest, manifest.places.deployment, 'with `replicas: 0` nothing would run', 'Write at least 1.')]
+    ? [
+        finding(
+          'manifest-zero-replicas',
+          placeText(manifest, manifest.places.deployment),
+          'with `replicas: 0` nothing would run',
+          'Write at least 1.',
+        ),
+      ]
     : [];
 
 /**

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { changedPaths } from '../../../kube/objects/changed-paths.ts';
 import { lastReleaseOf } from '../../../kube/objects/last-release.ts';
 import { manifestHash } from '../../../kube/objects/manifest.ts';
@@ -38,15 +38,14 @@ const nothing = (survey: Discovery, stable: Deployment): Finding => {
   const where = whereOf(survey);
   const keepsNone = fieldsOf(stable.object['spec'])['revisionHistoryLimit'] === 0;
   const again = 'Release the earlier image with `command: run`';
-  return {
-    severity: 'error',
-    code: 'nothing-to-roll-back',
+  return finding(
+    'rollback-no-revision',
     where,
-    message: keepsNone
+    keepsNone
       ? `${where} keeps no earlier ReplicaSet (revisionHistoryLimit: 0), so nothing says what it ran before.`
       : `${where} has no earlier ReplicaSet with another pod template.`,
-    advice: keepsNone ? `${again}, and set revisionHistoryLimit to 1 or more for the next time.` : `${again}.`,
-  };
+    keepsNone ? `${again}, and set revisionHistoryLimit to 1 or more for the next time.` : `${again}.`,
+  );
 };
 
 /** The newest ReplicaSet of stable's that is neither of its current version nor of a promotion that was undone. */
@@ -63,16 +62,15 @@ const previousOf = (survey: Discovery, stable: Deployment): KubeObject | null =>
 const nameOf = ({ request }: Discovery): string =>
   request.version.kind === 'manifest' ? 'the manifest' : 'the version before';
 
-const unsafe = (survey: Discovery, message: string): Finding => ({
-  severity: 'error',
-  code: 'unsafe-labels',
-  where: whereOf(survey),
-  message,
-  advice:
+const unsafe = (survey: Discovery, message: string): Finding =>
+  finding(
+    'template-labels-changed',
+    whereOf(survey),
+    message,
     survey.request.version.kind === 'manifest'
       ? 'Keep this label in the pod template as it is in the cluster.'
       : 'Release the earlier image with `command: run`, which keeps the labels as they are now.',
-});
+  );
 
 /** The old labels once kept its pods in these selectors; who has changed a selector since would lose them by a promotion. */
 const labelFindings = (survey: Discovery, stable: Deployment, next: Deployment): readonly Finding[] => {
@@ -104,7 +102,7 @@ const moreThanImages = (
   if (paths.length === 0) return [];
   const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
   const message = `Revision ${revision} of ${whereOf(survey)} differs from now in more than images: ${paths.slice(0, LISTED).join(', ')}${more}.`;
-  return [{ severity: 'warning', code: 'stable-changed', where: whereOf(survey), message, advice: null }];
+  return [finding('rollback-changes-config', whereOf(survey), message)];
 };
 
 const named = (containers: Deployment['containers']): readonly ContainerImage[] =>

@@ -1,4 +1,4 @@
-import type { Finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import { isMoving, isSameImage, repositoryOf } from '../../../kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import { someOf } from '../../../util/nearest.ts';
@@ -6,14 +6,6 @@ import { fieldsOf } from '../../../util/shape.ts';
 import type { Discovery } from '../read/discovery.ts';
 import { selects } from '../read/selectors.ts';
 import { type Container, type Deployment, items } from '../read/shape.ts';
-
-const warned = (message: string, advice: string | null): Finding => ({
-  severity: 'warning',
-  code: 'invalid-config',
-  where: 'image',
-  message,
-  advice,
-});
 
 /** Of the containers of one repository, the one that most likely runs the build that is released. */
 const releasedAmong = (same: readonly Container[], isChanged: (one: Container) => boolean): Container | undefined => {
@@ -48,7 +40,9 @@ export const leftBehind = (stable: Deployment, next: readonly Container[]): read
     const left = same.filter((one) => !isSameImage(one.image, released.image) && !isTool(one, released));
     if (left.length === 0) return [];
     const lines = [released, ...left].map(({ name }) => `  ${name}=IMAGE`);
-    return warned(
+    return finding(
+      'image-container-left-behind',
+      'image',
       `In Deployment ${stable.name} the ${left.map(state).join(', the ')}, while "${released.name}" gets another image of the same repository.`,
       `To release them together, name each container in the workflow:\nimage: |\n${lines.join('\n')}`,
     );
@@ -95,7 +89,9 @@ const workers = (survey: Discovery, stable: Deployment, images: readonly Contain
   const then = "After a promotion, copy stable's image:";
   if (left.length <= MOST_APART)
     return left.map(({ name, command }) =>
-      warned(
+      finding(
+        'image-worker-left-behind',
+        'image',
         `Deployment ${namespace}/${name} runs the image that stable has now, and keeps it.`,
         `${then}\n${command}`,
       ),
@@ -103,7 +99,9 @@ const workers = (survey: Discovery, stable: Deployment, images: readonly Contain
   const commands = left.slice(0, MOST_COMMANDS).map(({ command }) => command);
   const more = left.length > MOST_COMMANDS ? [`# and ${left.length - MOST_COMMANDS} more`] : [];
   return [
-    warned(
+    finding(
+      'image-worker-left-behind',
+      'image',
       `${left.length} Deployments of ${namespace} run the image that stable has now, and keep it: ${someOf(left.map(({ name }) => name))}.`,
       [then, ...commands, ...more].join('\n'),
     ),
@@ -118,9 +116,10 @@ const moving = (images: readonly ContainerImage[]): readonly Finding[] =>
   images
     .filter(({ image }) => isMoving(image))
     .map(({ image }) =>
-      warned(
+      finding(
+        'image-mutable-tag',
+        'image',
         `${image} goes by a tag that usually moves: pods that start later may run another build than the one that was judged, and a build that is pushed to it again is not released. Give each build a tag of its own, such as the commit, or name its digest.`,
-        null,
       ),
     );
 
@@ -136,7 +135,9 @@ const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readon
     const running = repositoryOf(old);
     if (running === repositoryOf(image) || !running.endsWith(`/${name}`)) return [];
     return [
-      warned(
+      finding(
+        'image-without-registry',
+        'image',
         `${image} names no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}; container "${container}" runs ${old} now.`,
         `If that is the name of the build before it was pushed, write ${running} in place of ${name}`,
       ),
