@@ -1,4 +1,5 @@
 import type { Finding } from '../findings/finding.ts';
+import { finding } from '../findings/finding.ts';
 import { conditionOf } from '../kube/objects/conditions.ts';
 import { addAt } from '../kube/objects/json-patch.ts';
 import {
@@ -88,7 +89,6 @@ const activity = (route: Route): readonly Finding[] =>
     ? []
     : [
         routeFinding(
-          'error',
           'route-not-accepted',
           route,
           ' is not active: the App Mesh controller has not given it to AWS as it is now',
@@ -136,23 +136,21 @@ const settingFindings = (stable: KubeObject | null, canary: KubeObject, ref: Obj
   const fields = SETTINGS.filter((key) => canonical(one[key] ?? null) !== canonical(other[key] ?? null));
   if (fields.length === 0) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'policy-mismatch',
-      where: refText(ref),
-      message: `${refText(ref)} has other settings than VirtualNode ${stable.metadata.name}: ${fields.join(', ')}`,
-      advice: 'Give it the same, if the two versions are to be compared.',
-    },
+    finding(
+      'appmesh-node-mismatch',
+      refText(ref),
+      `${refText(ref)} has other settings than VirtualNode ${stable.metadata.name}: ${fields.join(', ')}`,
+      'Give it the same, if the two versions are to be compared.',
+    ),
   ];
 };
 
-const ended: Finding = {
-  severity: 'warning',
-  code: 'route-unsupported',
-  where: 'route',
-  message: 'AWS ended App Mesh on 2026-09-30: weights change traffic only where its control plane still answers',
-  advice: 'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
-};
+const ended = finding(
+  'router-end-of-life',
+  'route',
+  'AWS ended App Mesh on 2026-09-30: weights change traffic only where its control plane still answers',
+  'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
+);
 
 const nodeFindings: NonNullable<Parameters<typeof weightedRouter>[0]['checkSeen']> = (seen, target) => {
   const ref = nodeRef(target, target.canaryService);
@@ -160,13 +158,12 @@ const nodeFindings: NonNullable<Parameters<typeof weightedRouter>[0]['checkSeen'
   const of = nodeRef(target, target.service);
   if (ref === null) return [ended];
   if (node !== null) return [ended, ...settingFindings(of === null ? null : objectIn(seen, of), node, ref)];
-  const missing: Finding = {
-    severity: 'error',
-    code: 'route-unsupported',
-    where: refText(ref),
-    message: `${refText(ref)} does not exist: the canary's pods get their proxy by it when they start`,
-    advice: `Make it as a copy of VirtualNode ${target.service}, with a podSelector for the canary's pods and the hostname of Service ${ref.name}.`,
-  };
+  const missing = finding(
+    'appmesh-node-missing',
+    refText(ref),
+    `${refText(ref)} does not exist: the canary's pods get their proxy by it when they start`,
+    `Make it as a copy of VirtualNode ${target.service}, with a podSelector for the canary's pods and the hostname of Service ${ref.name}.`,
+  );
   return [ended, missing];
 };
 

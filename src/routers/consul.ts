@@ -86,7 +86,6 @@ const acceptance = (route: Route): readonly Finding[] => {
   const text = synced === null ? '' : complaint(synced);
   return [
     routeFinding(
-      'error',
       'route-not-accepted',
       route,
       ` is not synced with Consul${text === '' ? ': its status has no condition Synced=True' : `: ${text}`}`,
@@ -102,8 +101,7 @@ const migration = (route: Route): readonly Finding[] =>
   route.object.metadata.annotations?.[MIGRATE] === 'true'
     ? [
         routeFinding(
-          'error',
-          'route-unsupported',
+          'consul-migrate-entry',
           route,
           ` has the annotation ${MIGRATE}, with which Consul takes no change of it`,
           'Remove the annotation: the splitter is synced, so it has done its work.',
@@ -113,9 +111,6 @@ const migration = (route: Route): readonly Finding[] =>
 
 /** Entries of stable that a copy for the canary would not do justice to. */
 const entryFindings = (route: Route, sides: Sides): readonly Finding[] => {
-  const refuse = (text: string, advice: string): readonly Finding[] => [
-    routeFinding('error', 'route-unsupported', route, `: ${text}`, advice),
-  ];
   const namespace = route.object.metadata.namespace ?? sides.namespace;
   return listOf(fieldsOf(route.object['spec'])['splits'])
     .map(fieldsOf)
@@ -124,17 +119,25 @@ const entryFindings = (route: Route, sides: Sides): readonly Finding[] => {
       const subset = filled(entry['serviceSubset']);
       if (serviceOf(entry, route.object) !== sides.service) return [];
       if (isElsewhere(entry, namespace))
-        return refuse(
-          `${at} names service ${sides.service} in a namespace or partition of Consul, which may not be that of Service ${sides.service}`,
-          'Leave `namespace` and `partition` out of the entry, where they are those of the splitter itself.',
-        );
+        return [
+          routeFinding(
+            'consul-split-scope',
+            route,
+            `: ${at} names service ${sides.service} in a namespace or partition of Consul, which may not be that of Service ${sides.service}`,
+            'Leave `namespace` and `partition` out of the entry, where they are those of the splitter itself.',
+          ),
+        ];
       // The subset is one of stable's ServiceResolver, and the canary's pods are another service: agent/consul/discoverychain/compile.go.
       return subset === null
         ? []
-        : refuse(
-            `${at} leads to the subset ${subset} of service ${sides.service}, and service ${sides.canaryService} has no subsets`,
-            'Leave `serviceSubset` out of the entry: the canary is a service of its own, so none is needed to tell the versions apart.',
-          );
+        : [
+            routeFinding(
+              'consul-split-scope',
+              route,
+              `: ${at} leads to the subset ${subset} of service ${sides.service}, and service ${sides.canaryService} has no subsets`,
+              'Leave `serviceSubset` out of the entry: the canary is a service of its own, so none is needed to tell the versions apart.',
+            ),
+          ];
     });
 };
 
@@ -144,8 +147,7 @@ const callerFindings = (route: Route, { service }: Sides): readonly Finding[] =>
     ? []
     : [
         routeFinding(
-          'warning',
-          'route-unsupported',
+          'route-partial-split',
           route,
           `: only requests to service ${route.ref.name} of Consul are split, and those to service ${service} stay with stable`,
           `To split them all, name the ServiceSplitter ${service}; if there is none, write it: \`splits: [{ service: ${service}, weight: 100 }]\`.`,

@@ -1,4 +1,5 @@
 import type { Finding } from '../findings/finding.ts';
+import { finding } from '../findings/finding.ts';
 import { isTrue } from '../kube/objects/conditions.ts';
 import { type FencingToken, type Guard, markOn, markPath } from '../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../kube/objects/json-patch.ts';
@@ -183,30 +184,49 @@ const servingIn = (object: KubeObject): readonly string[] =>
     .map(({ revisionName, percent }) => `${textOf(revisionName) ?? ''} ${String(percent)} %`);
 
 const startFindings = (route: Route, target: Target): readonly Finding[] => {
-  const refuse = (text: string, advice: string): readonly Finding[] => [
-    routeFinding('error', 'route-unsupported', route, text, advice),
-  ];
   const { entries, object } = route;
   const serving = entries.filter(({ percent }) => percent > 0);
   const [first] = serving;
   if (serving.length !== 1 || first?.percent !== WHOLE)
-    return refuse(
-      ` is split already: ${serving.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent} %`).join(', ')}`,
-      'Give one revision all of the traffic first. Entries without traffic, and their tags, may stay.',
-    );
+    return [
+      routeFinding(
+        'route-already-split',
+        route,
+        ` is split already: ${serving.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent} %`).join(', ')}`,
+        'Give one revision all of the traffic first. Entries without traffic, and their tags, may stay.',
+      ),
+    ];
   const name = first.revision === '' ? latestReady(object) : first.revision;
   if (name !== target.succeeds?.stable)
-    return refuse(
-      ` leads to ${name || 'no revision that is ready'}, and ${target.succeeds?.stable} was read`,
-      'Run again.',
-    );
+    return [
+      routeFinding(
+        'knative-traffic-moving',
+        route,
+        ` leads to ${name || 'no revision that is ready'}, and ${target.succeeds?.stable} was read`,
+        'Run again.',
+      ),
+    ];
   // Of `serving.knative.dev/rollout-duration`: each revision of an entry is told (GetRevisionTrafficTargets).
   const moving = servingIn(object);
   if (moving.length > 1)
-    return refuse(`: Knative is still moving its traffic (${moving.join(', ')})`, 'Run again when it has ended.');
+    return [
+      routeFinding(
+        'knative-traffic-moving',
+        route,
+        `: Knative is still moving its traffic (${moving.join(', ')})`,
+        'Run again when it has ended.',
+      ),
+    ];
   // Knative makes one of two entries that differ in nothing but their percent, and never reports such a list as in force.
   if (entries.some((entry) => entry !== first && entry.revision === name && entry.tag === first.tag))
-    return refuse(`: spec.traffic names ${name} twice without a tag`, 'Remove the entry without traffic.');
+    return [
+      routeFinding(
+        'knative-duplicate-target',
+        route,
+        `: spec.traffic names ${name} twice without a tag`,
+        'Remove the entry without traffic.',
+      ),
+    ];
   return [];
 };
 
@@ -217,8 +237,8 @@ const check: TrafficRouter['check'] = (seen, target) => {
     return [...objectFindings(route.value), ...startFindings(route.value, target)];
   }
   const where = target.routes.map(refText).join(', ');
-  const code = target.routes.some((ref) => objectIn(seen, ref) !== null) ? 'route-unsupported' : 'route-not-found';
-  return [{ severity: 'error', code, message: route.problem, where, advice: null }];
+  const exists = target.routes.some((ref) => objectIn(seen, ref) !== null);
+  return [finding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
 };
 
 /** `RoutesReady` follows the probes of all gateways (pkg/reconciler/route, knative.dev/networking/pkg/status). */

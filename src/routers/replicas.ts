@@ -24,6 +24,7 @@ import { type Traffic, type Verification, weightOnly } from '../rollout/model/tr
 import { formatWeight } from '../util/format.ts';
 import { countOf, fieldsOf, listOf, textOf } from '../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem } from '../util/units.ts';
+import { routeFinding } from './base/findings.ts';
 
 const stableRef = (target: Target): ObjectRef => objectRef(DEPLOYMENT, target.namespace, target.deployment);
 const canaryRef = (target: Target): ObjectRef => objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment);
@@ -150,28 +151,31 @@ const serviceWarnings = (seen: ObjectCache, target: Target): readonly Finding[] 
   const service = ref === null ? null : objectIn(seen, ref);
   if (ref === null || service === null) return [];
   const spec = fieldsOf(service['spec']);
-  const warn = (message: string, advice: string | null = null): Finding => ({
-    severity: 'warning',
-    code: 'route-unsupported',
-    message: `${refText(ref)} ${message}`,
-    where: refText(ref),
-    advice,
-  });
   const near = (field: string): Finding =>
-    warn(
-      'prefers near pods: the share depends on where canary pods run',
+    routeFinding(
+      'replicas-topology',
+      { ref },
+      ' prefers near pods: the share depends on where canary pods run',
       `for the share that is planned, remove its \`${field}\` for the release, or split by a route`,
     );
   return [
     ...(spec['sessionAffinity'] === 'ClientIP'
-      ? [warn('has sessionAffinity ClientIP: clients stay with the version that they met first')]
+      ? [
+          routeFinding(
+            'route-version-affinity',
+            { ref },
+            ' has sessionAffinity ClientIP: clients stay with the version that they met first',
+          ),
+        ]
       : []),
     ...(spec['internalTrafficPolicy'] === 'Local' ? [near('internalTrafficPolicy: Local')] : []),
     ...(typeof spec['trafficDistribution'] === 'string' ? [near('trafficDistribution')] : []),
     ...(spec['publishNotReadyAddresses'] === true && spec['clusterIP'] !== 'None'
       ? [
-          warn(
-            "has publishNotReadyAddresses: the canary's pods get their share before they are ready, and also if they never are",
+          routeFinding(
+            'replicas-not-ready-addresses',
+            { ref },
+            " has publishNotReadyAddresses: the canary's pods get their share before they are ready, and also if they never are",
             'keep the field for a headless Service by which pods find each other, and remove it from this one',
           ),
         ]
@@ -183,12 +187,9 @@ const check: TrafficRouter['check'] = (seen, target) => {
   const ref = stableRef(target);
   const stable = objectIn(seen, ref);
   const replicas = replicasOf(stable);
-  const refuse = (code: Finding['code'], message: string): readonly Finding[] => [
-    { severity: 'error', code, message, where: refText(ref), advice: null },
-  ];
-  if (stable === null) return refuse('deployment-not-found', `${refText(ref)} does not exist`);
-  if (replicas === null) return refuse('route-unsupported', `${refText(ref)}: spec.replicas is not a number of pods`);
-  if (replicas === 0) return refuse('stable-not-healthy', `${refText(ref)} has no replicas to share traffic with`);
+  if (stable === null) return [routeFinding('replicas-stable-missing', { ref }, ' does not exist')];
+  if (replicas === null) return [routeFinding('route-unreadable', { ref }, ': spec.replicas is not a number of pods')];
+  if (replicas === 0) return [routeFinding('replicas-stable-empty', { ref }, ' has no replicas to share traffic with')];
   return serviceWarnings(seen, target);
 };
 

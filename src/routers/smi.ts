@@ -1,4 +1,3 @@
-import type { Finding } from '../findings/finding.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import { canonical, type Fields, fieldsOf, textOf } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
@@ -38,17 +37,19 @@ const rules: Dialect['rules'] = (object, sides) => {
 
 const check: NonNullable<Dialect['check']> = (route, { service }, claimed) => {
   const { service: apex, matches } = fieldsOf(route.object['spec']);
-  const warn = (text: string, advice: string): Finding =>
-    routeFinding('warning', 'route-unsupported', route, text, advice);
   if (claimed) return [];
   return [
-    warn(
+    routeFinding(
+      'router-end-of-life',
+      route,
       ': SMI was archived in October 2023, and no mesh that is still maintained reads TrafficSplit without an extension',
       'Move to the Gateway API: an HTTPRoute whose parent is the Service (Linkerd, Istio ambient).',
     ),
     ...(apex === service
       ? [
-          warn(
+          routeFinding(
+            'smi-root-is-backend',
+            route,
             `: Service ${service} is the split's own service and a backend of it; Linkerd then takes that Service's pods for the backend, other meshes may not`,
             'Where requests go in circles, give the split a Service of its own in `spec.service`.',
           ),
@@ -56,7 +57,9 @@ const check: NonNullable<Dialect['check']> = (route, { service }, claimed) => {
       : []),
     ...(Array.isArray(matches) && matches.length > 0
       ? [
-          warn(
+          routeFinding(
+            'route-partial-split',
+            route,
             ': only requests that its `matches` name are split',
             'All other requests go to the pods of `spec.service`.',
           ),

@@ -1,3 +1,110 @@
-import type { Rule } from './rule.ts';
+// Rules of policies and monitors that do not treat both versions alike.
+import { error, type Rule, warning } from './rule.ts';
 
-export const POLICIES_CATALOG = {} satisfies Record<string, Rule>;
+export const POLICIES_CATALOG = {
+  'network-policy-mismatch': error(
+    'policy-mismatch',
+    'A NetworkPolicy of Kubernetes, Cilium or Calico covers only one version. Let it select both, or grant the RBAC permissions to copy it.',
+  ),
+  'network-policy-peer-mismatch': error(
+    'policy-mismatch',
+    "A NetworkPolicy allows stable's pods as peers but not the canary's. Grant the RBAC permissions to copy it.",
+  ),
+  'calico-selector-unknown': warning(
+    'policy-mismatch',
+    'The selector of a Calico NetworkPolicy could not be parsed. Check that it covers both versions.',
+  ),
+  'pdb-misses-canary': error(
+    'policy-mismatch',
+    'A PodDisruptionBudget covers only stable. Grant the RBAC permissions to copy it.',
+  ),
+  'monitor-misses-canary': error(
+    'policy-mismatch',
+    'A ServiceMonitor, PodMonitor or similar object scrapes only stable. Grant the RBAC permissions to copy it.',
+  ),
+  'monitor-second-service': warning(
+    'policy-mismatch',
+    'Stable is scraped through a second Service that cannot be copied for the canary. Use a PodMonitor or `scrape`.',
+  ),
+  'monitor-label-selects-stable': error(
+    'invalid-config',
+    "A query matches a `job` or `service` label that only stable's series have. Remove the matcher, or use `{{service}}`.",
+  ),
+  'monitor-label-shared': warning(
+    'invalid-config',
+    'A query tells the versions apart by a label that both get from their Service. Select by `pod=~"{{pods}}"`.',
+  ),
+  'mesh-policy-mismatch': error(
+    'policy-mismatch',
+    "An Istio or Linkerd policy selects only one version's pods. Let it select both, or grant the RBAC permissions to copy it.",
+  ),
+  'service-policy-mismatch': error(
+    'policy-mismatch',
+    'A policy is attached to the stable Service only. Attach one to the canary Service too.',
+  ),
+  'istio-destination-rule-mismatch': error(
+    'policy-mismatch',
+    "A DestinationRule covers only stable's host. Grant the RBAC permissions to copy it.",
+  ),
+  'istio-subset-labels': error(
+    'policy-mismatch',
+    "The new version's labels no longer match a DestinationRule subset. Select by labels that both versions have.",
+  ),
+  'istio-split-twice': warning(
+    'policy-mismatch',
+    'With `istio.io/ingress-use-waypoint`, the gateway and the waypoint both split. Name only the route whose parent is the Service.',
+  ),
+  'istio-host-of-caller': warning(
+    'policy-mismatch',
+    "The VirtualService's `hosts` names another workload's Service. Put the stable Service in `hosts`, and match callers by `sourceLabels`.",
+  ),
+  'mesh-consistent-hash': warning(
+    'policy-mismatch',
+    'Consistent hashing in Istio or Consul keeps a caller on a pod but not on a version. Keep session state where both versions can read it.',
+  ),
+  'linkerd-service-profile': error(
+    'policy-mismatch',
+    'Linkerd ignores the route while the Service has a ServiceProfile. Move its settings to the route, and delete it.',
+  ),
+  'linkerd-opaque-port': error(
+    'policy-mismatch',
+    'Linkerd does not route an opaque port. Remove the port from `opaque-ports`, or use `route: replicas`.',
+  ),
+  'linkerd-override-middleware': warning(
+    'policy-mismatch',
+    "A Traefik Middleware writes stable's Service into `l5d-dst-override`, so the canary may get no requests. Split by the mesh's own route.",
+  ),
+  'consul-config-mismatch': error(
+    'policy-mismatch',
+    "A ServiceDefaults, ServiceIntentions or ServiceResolver covers only stable's service. Write the same for the canary's.",
+  ),
+  'consul-protocol-mismatch': error(
+    'policy-mismatch',
+    "The canary's ServiceDefaults has another protocol than stable's. Give both the same.",
+  ),
+  'kuma-policy-mismatch': warning('policy-mismatch', 'A Kuma policy covers only stable. Let it cover the canary too.'),
+  'envoy-gateway-consistent-hash': error(
+    'policy-mismatch',
+    'With `ConsistentHash`, Envoy Gateway ignores weights. Choose another type, or give the backend a filter.',
+  ),
+  'gloo-upstream-settings': error(
+    'policy-mismatch',
+    "Stable's discovered Upstream has settings that the canary's will lack. Put them in the Service's `gloo.solo.io/upstream_config` annotation.",
+  ),
+  'traefik-shared-balancer': error(
+    'policy-mismatch',
+    'Another Traefik object reaches the Service with different settings, and Traefik would use one set for both. Give them the same settings.',
+  ),
+  'preview-route-policy': error(
+    'policy-mismatch',
+    'A policy is attached to the route but not to the preview route, so preview requests would bypass it. Attach it to both.',
+  ),
+  'preview-pod-policy': error(
+    'policy-mismatch',
+    'A policy covers stable but not the preview pod. Let it cover both, or leave `preview` out.',
+  ),
+  'preview-policies-unlisted': error(
+    'policy-mismatch',
+    'Route policies cannot be listed, so the preview route might bypass authentication. Grant the RBAC permission to list them.',
+  ),
+} satisfies Record<string, Rule>;

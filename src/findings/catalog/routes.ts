@@ -1,3 +1,431 @@
-import type { Rule } from './rule.ts';
+// Rules of routes, by router, and of the paths that bypass them.
+import { error, type Rule, warning } from './rule.ts';
 
-export const ROUTES_CATALOG = {} satisfies Record<string, Rule>;
+export const ROUTES_CATALOG = {
+  'route-missing': error(
+    'route-not-found',
+    'The object that `route` names does not exist. Check its kind, name and namespace.',
+  ),
+  'route-unreadable': error(
+    'route-unsupported',
+    "The route's rules or weights are not in a form that the router can read. Fix the field that the message names.",
+  ),
+  'route-no-stable-backend': error(
+    'route-not-found',
+    'No rule of the route leads to the stable Service. Add it as a backend, or leave `route` out to have the route discovered.',
+  ),
+  'route-delegates': error(
+    'route-not-found',
+    'The HTTPProxy or VirtualServer delegates to other objects and does not lead to the Service itself. Name the object that does.',
+  ),
+  'route-needs-service': error(
+    'route-unsupported',
+    'The router splits between Services, and none selects the stable pods. Create one, or use `route: replicas`.',
+  ),
+  'route-owned-by-controller': error(
+    'owned-by-controller',
+    'Another controller writes the route and would overwrite its weights. Name a route that you manage yourself.',
+  ),
+  'route-terminating': error('route-unsupported', 'The route is being deleted. Recreate it, or name another.'),
+  'route-not-accepted': error(
+    'route-not-accepted',
+    "The route's controller has not accepted it, or reports errors in it. Fix what its status says before releasing.",
+  ),
+  'route-changed': warning(
+    'route-changed',
+    'The route, or an object that competes with it, changed during the rollout. Some traffic may stay with stable.',
+  ),
+  'route-already-split': error(
+    'route-unsupported',
+    "The route already sends stable's traffic elsewhere. Give the stable version its traffic back first.",
+  ),
+  'route-canary-backend-exists': error(
+    'route-unsupported',
+    'The route already names the canary Service. Remove that backend; the rollout adds its own.',
+  ),
+  'route-name-conflict': error(
+    'route-unsupported',
+    'The route already defines the upstream or backend name that the canary needs. Remove or rename it.',
+  ),
+  'route-too-many-backends': error(
+    'route-unsupported',
+    'The rule has no room for another backend. Remove one for the release.',
+  ),
+  'route-used-by-other-rollout': error(
+    'route-unsupported',
+    'Another rollout is writing a route whose rule has other backends. Start again when it has ended.',
+  ),
+  'route-weights-inexact': error(
+    'route-unsupported',
+    "The rule's weights leave no exact share for the canary. Use smaller weights, or give stable the whole rule.",
+  ),
+  'route-weights-scaled': warning(
+    'route-unsupported',
+    'The rule has other backends, so all of its weights are multiplied for the rollout and restored afterwards.',
+  ),
+  'route-whole-percents': warning(
+    'route-unsupported',
+    'The rule can only be split in whole percents. Choose `weights` without tenths.',
+  ),
+  'route-default-backend': error(
+    'route-unsupported',
+    'The Ingress leads to the Service by `spec.defaultBackend`, which cannot be split. Write a rule with the path `/`.',
+  ),
+  'route-partial-split': warning(
+    'route-unsupported',
+    'The route splits only some callers or requests. The others stay on stable until promotion.',
+  ),
+  'route-splits-connections': warning(
+    'route-unsupported',
+    'The route splits connections, so open ones stay with their version. Set `drain` to how long they may last.',
+  ),
+  'route-pod-affinity': warning(
+    'route-unsupported',
+    'Session affinity keeps a user on a pod but not on a version, so one user reaches both. Keep session state where both versions can read it.',
+  ),
+  'route-version-affinity': warning(
+    'route-unsupported',
+    'Session affinity keeps users on the version that they met first, so traffic does not follow the weights. Shorten or disable it for the release.',
+  ),
+  'router-end-of-life': warning(
+    'route-unsupported',
+    'The router is retired, archived or near its end of life. Move to the Gateway API.',
+  ),
+  'mirror-route-unsupported': error(
+    'route-unsupported',
+    'The route cannot mirror requests to the canary. Leave `mirror` out.',
+  ),
+  'preview-route-unsupported': error(
+    'route-unsupported',
+    'The route cannot match the header or cookie of `preview` or `match`. Choose another, or leave the input out.',
+  ),
+  'alb-no-action': error(
+    'route-unsupported',
+    'A path leads to the Service without a forward action, so it has no weights. Add the action that the message prints.',
+  ),
+  'alb-annotation-prefix': error(
+    'route-not-found',
+    'The action annotation does not begin with `alb.ingress.kubernetes.io/`. Correct the prefix, or use `route: replicas`.',
+  ),
+  'alb-ingress-group': warning(
+    'route-unsupported',
+    "An error in any Ingress of the IngressGroup blocks weight changes for all of them. Check the group's Events before releasing.",
+  ),
+  'alb-target-type': error(
+    'route-unsupported',
+    'Target type `instance` needs a node port, which the canary Service lacks. Set the target type to `ip`.',
+  ),
+  'alb-unknown-port': error(
+    'route-unsupported',
+    "The action names a port that the Service lacks. Use the Service's own port as `servicePort`.",
+  ),
+  'alb-service-auth': error(
+    'route-unsupported',
+    "The Service's `auth-…` annotations stop applying once the action has two target groups. Put them on the Ingress, or use `route: replicas`.",
+  ),
+  'alb-app-cookie': error(
+    'route-unsupported',
+    'AWS ignores `app_cookie` stickiness with several target groups. Disable it, or use `route: replicas`.',
+  ),
+  'alb-sticky-targets': error(
+    'route-unsupported',
+    'AWS rejects two sticky target groups without `targetGroupStickinessConfig`. Add it to the action, or use `route: replicas`.',
+  ),
+  'apisix-subset': error('route-unsupported', 'The backend names a subset of the Service. Route to the whole Service.'),
+  'apisix-traffic-split-plugin': error(
+    'route-unsupported',
+    "The route's `traffic-split` plugin overrides all weights. Write its conditions as rules of the route.",
+  ),
+  'apisix-transient-errors': warning(
+    'route-unsupported',
+    'APISIX can answer 500 for some milliseconds when the canary backend is added. The `apisix-standalone` provider does not.',
+  ),
+  'apisix-upstream-mismatch': error(
+    'policy-mismatch',
+    "The canary or preview Service has no ApisixUpstream like stable's. Create one with the same spec, or set `copy: ApisixUpstream`.",
+  ),
+  'appmesh-node-missing': error(
+    'route-unsupported',
+    "The canary has no VirtualNode. Create a copy of stable's that selects the canary pods.",
+  ),
+  'appmesh-node-mismatch': warning(
+    'policy-mismatch',
+    "The canary's VirtualNode has other listeners or backends than stable's. Give both the same settings.",
+  ),
+  'consul-migrate-entry': error(
+    'route-unsupported',
+    'Consul ignores changes to a ServiceSplitter with the `migrate-entry` annotation. Remove the annotation.',
+  ),
+  'consul-split-scope': error(
+    'route-unsupported',
+    "Stable's split names a subset, namespace or partition of Consul. Leave those fields out.",
+  ),
+  'consul-service-annotation': error(
+    'policy-mismatch',
+    'A pod annotation would register the canary pods under another Consul service, or not at all. Remove it.',
+  ),
+  'consul-service-account': error(
+    'policy-mismatch',
+    "With Consul ACLs, a pod's ServiceAccount must be named after its service. Use `canary-deployment` with such a ServiceAccount.",
+  ),
+  'emissary-mapping-group': error(
+    'route-unsupported',
+    'The Mapping has a weight, or shares its prefix with another. Keep one Mapping without a weight.',
+  ),
+  'emissary-resolver': warning(
+    'route-unsupported',
+    'The Mapping names a custom resolver, and one that queries Consul does not know the canary Service. For a ConsulResolver, use `route: replicas`.',
+  ),
+  'emissary-host-rewrite': warning(
+    'route-unsupported',
+    'With `auto_host_rewrite`, the canary gets another Host header than stable. Use `host_rewrite`.',
+  ),
+  'mesh-destination-header': warning(
+    'route-unsupported',
+    "The ingress writes stable's Service into a header that a mesh proxy may route by, so the canary may get no requests. Split by the mesh's own route.",
+  ),
+  'f5-controller-warning': warning(
+    'route-unsupported',
+    'The NGINX Ingress Controller reports a warning for the route. Check its status.',
+  ),
+  'f5-subselector': error(
+    'route-unsupported',
+    'The upstream has a `subselector`, which does not match the canary pods. Route to a Service that selects those pods.',
+  ),
+  'f5-dynamic-reload': warning(
+    'route-unsupported',
+    'With `-weight-changes-dynamic-reload`, NGINX Plus may apply a weight to the wrong rule. Run the controller without that flag.',
+  ),
+  'f5-duplicate-splits': error(
+    'route-unsupported',
+    'A rule has several splits for the Service. Name it once in each rule.',
+  ),
+  'f5-body-size': error(
+    'route-unsupported',
+    "With splits, the server's body size limit applies before the upstream's. Set `client_max_body_size` in `server-snippets`.",
+  ),
+  'f5-uri-hash': error(
+    'route-unsupported',
+    'With splits, `$uri` is the same for all requests, so one pod would get them all. Hash by `$request_uri`.',
+  ),
+  'f5-location-snippets': error(
+    'route-unsupported',
+    'With splits, `location-snippets` see another path. Write them without `$uri`, `rewrite` and `location`.',
+  ),
+  'f5-trailing-slash': warning(
+    'route-unsupported',
+    'With splits, NGINX does not redirect `/path` to `/path/`. Add a route for the redirect.',
+  ),
+  'f5-unquoted-regex': error(
+    'route-unsupported',
+    'With splits, a path with braces, spaces, quotes or a semicolon breaks the NGINX configuration. Write the expression without them.',
+  ),
+  'f5-regex-order': error(
+    'route-unsupported',
+    'With splits, the route would overtake an earlier regular expression. Write the earlier path as a `^~` prefix.',
+  ),
+  'f5-rewrite-path': error(
+    'route-unsupported',
+    'With splits, `rewritePath` behaves differently, for stable too. Remove it, or use `route: replicas`.',
+  ),
+  'gateway-reference-grant': warning(
+    'route-unsupported',
+    'The route is in another namespace than the Service. Its ReferenceGrant must cover the canary Service too.',
+  ),
+  'linkerd-unsupported-filter': error(
+    'route-unsupported',
+    'Linkerd ignores a whole route that has a filter it does not support. Remove the filter, or move its rule to another route.',
+  ),
+  'linkerd-inbound-route': error(
+    'route-not-found',
+    'A route whose parent is a Linkerd Server authorises requests and does not split them. Name a route of the Service or a Gateway.',
+  ),
+  'gloo-upstream-name': error(
+    'route-unsupported',
+    "The name of the canary's discovered Upstream would be truncated and hashed. Use a `kube` destination.",
+  ),
+  'gloo-subset': warning(
+    'route-unsupported',
+    "The destination is a subset, which the canary's Upstream may lack. Route to the whole Service.",
+  ),
+  'gloo-indirect-destination': error(
+    'route-unsupported',
+    'The route delegates, or leads to an UpstreamGroup or a hand-written Upstream. Name the RouteTable with a `kube` destination for the Service.',
+  ),
+  'istio-delegate': error(
+    'route-unsupported',
+    'A rule is delegated to another VirtualService, which holds the weights. Name that one in `route`.',
+  ),
+  'istio-zero-weights': error(
+    'route-unsupported',
+    'A rule has several destinations and all have weight 0, which proxies reject. Give one of them a weight.',
+  ),
+  'istio-several-subsets': error(
+    'route-unsupported',
+    'A rule splits the Service between several subsets, so stable is ambiguous. Give one of them all of the weight.',
+  ),
+  'istio-shared-service': error(
+    'ambiguous-service',
+    "A rule reaches pods of the Service that are not stable's. Route to stable's subset, or give the other pods their own Service.",
+  ),
+  'istio-subset-unrouted': error(
+    'route-not-found',
+    "No rule leads to stable's subset. Route to it, or name the Deployment that gets the traffic.",
+  ),
+  'istio-undefined-subset': warning(
+    'route-unsupported',
+    'No DestinationRule of the namespace defines a subset that the VirtualService uses. Define it, or remove `subset`.',
+  ),
+  'istio-existing-mirror': error(
+    'route-unsupported',
+    'A rule mirrors requests to the canary or to stable, and they count in its metrics. Remove the mirror.',
+  ),
+  'istio-partial-host': warning(
+    'route-unsupported',
+    'istiod does not complete a host name that contains a dot. Use the short name or the FQDN.',
+  ),
+  'istio-fault-injection': warning(
+    'route-unsupported',
+    'A rule injects faults, which proxy metrics count as failures of both versions.',
+  ),
+  'istio-ambient': error(
+    'route-unsupported',
+    'In ambient mode, calls inside the mesh do not follow a VirtualService. Split by an HTTPRoute with a waypoint.',
+  ),
+  'istio-no-waypoint': warning(
+    'route-unsupported',
+    'The Service has no waypoint, so callers in ambient mode are not split. Set the label `istio.io/use-waypoint`.',
+  ),
+  'knative-traffic-moving': error(
+    'route-unsupported',
+    'Knative is still moving traffic, or the serving revision just changed. Run again when it has settled.',
+  ),
+  'knative-duplicate-target': error(
+    'route-unsupported',
+    '`spec.traffic` names a revision twice without a tag. Remove the entry without traffic.',
+  ),
+  'kuma-no-backend-refs': error(
+    'route-unsupported',
+    'A rule has no `backendRefs`, so it has no weights. Name the Service as its backend.',
+  ),
+  'kuma-subset': error(
+    'route-unsupported',
+    'A rule splits the Service by tags with MeshServiceSubset. Use `kind: MeshService`.',
+  ),
+  'nginx-other-controller': error(
+    'route-unsupported',
+    "The Ingress belongs to a controller that does not read canary annotations. Name that controller's own route.",
+  ),
+  'nginx-unknown-class': warning(
+    'route-unsupported',
+    'The Ingress class does not show whether its controller reads canary annotations. Check that it does.',
+  ),
+  'nginx-canary-exists': error(
+    'route-unsupported',
+    'The Ingress is a canary Ingress, or one of its paths has one already. Remove the canary Ingress; the rollout makes its own.',
+  ),
+  'nginx-canary-service-in-use': warning(
+    'route-unsupported',
+    'A regular Ingress leads to the canary Service, so ingress-nginx gives it no share. Remove that Ingress, and use `preview`.',
+  ),
+  'nginx-empty-path': error(
+    'route-unsupported',
+    'A rule has no path, so a canary Ingress cannot match it. Write `path: /`.',
+  ),
+  'nginx-ssl-passthrough': error(
+    'route-unsupported',
+    'A canary Ingress cannot split TLS passthrough. Terminate TLS at the controller, or use `route: replicas`.',
+  ),
+  'nginx-hash-by-subset': error(
+    'route-unsupported',
+    'With `upstream-hash-by-subset`, weights take effect only when nginx reloads. Remove the annotation for the release.',
+  ),
+  'nginx-error-pages': warning(
+    'route-unsupported',
+    'Requests for custom error pages are split too and reach the canary. Remove the `default-backend` annotation for the release.',
+  ),
+  'nginx-path-conflict': error(
+    'route-unsupported',
+    'An older Ingress sends the same path to another Service. Remove the path from one of them.',
+  ),
+  'openshift-reencrypt': error(
+    'route-unsupported',
+    "With `reencrypt`, the router rejects canary pods because their certificate names stable's Service. Set `destinationCACertificate`.",
+  ),
+  'openshift-leastconn': error(
+    'route-unsupported',
+    'With `balance: leastconn`, idle pods get requests regardless of weight. Use `roundrobin` or `random`.',
+  ),
+  'openshift-source-balance': warning(
+    'route-unsupported',
+    'The router picks pods by client address, so a weight moves clients unevenly or between stable pods. Set the `balance` annotation that the message names.',
+  ),
+  'skipper-traffic-predicate': error(
+    'route-unsupported',
+    'A `Traffic()` predicate cannot be combined with weights. Write the split as weights.',
+  ),
+  'skipper-route-priority': error(
+    'route-unsupported',
+    "The canary's route could outrank another route with the same path. Add a `Weight()` predicate to the other route.",
+  ),
+  'smi-root-is-backend': warning(
+    'route-unsupported',
+    "The TrafficSplit's root Service is also a backend, which some meshes do not support. Give the split its own root Service.",
+  ),
+  'traefik-empty-services': warning(
+    'route-unsupported',
+    'Without `allowEmptyServices`, Traefik answers 404 while no canary pod is ready. Enable that option.',
+  ),
+  'traefik-pod-affinity': error(
+    'route-unsupported',
+    'A sticky cookie or `hrw` keeps users on a pod but not on a version. Use a TraefikService with `weighted.sticky.cookie`.',
+  ),
+  'traefik-node-port': error(
+    'route-unsupported',
+    '`nodePortLB` needs node ports, which the canary Service lacks. Let Traefik reach pods directly.',
+  ),
+  'traefik-conflicting-settings': error(
+    'route-unsupported',
+    'Two rules reach the Service with different settings, and Traefik would use one set for both. Give them the same settings.',
+  ),
+  'replicas-stable-missing': error(
+    'deployment-not-found',
+    'With `route: replicas`, the stable Deployment does not exist. Check `deployment` and `namespace`.',
+  ),
+  'replicas-stable-empty': error(
+    'stable-not-healthy',
+    'With `route: replicas`, stable has no pods to share traffic with. Scale it up first.',
+  ),
+  'replicas-topology': warning(
+    'route-unsupported',
+    'The Service prefers nearby pods, so the share depends on where canary pods run. Remove the field for the release, or split by a route.',
+  ),
+  'replicas-not-ready-addresses': warning(
+    'route-unsupported',
+    'With `publishNotReadyAddresses`, canary pods get traffic before they are ready. Keep the field on a headless Service only.',
+  ),
+  'replicas-rounding': error(
+    'route-unsupported',
+    'One canary pod would get more than twice the first weight. Raise the weight, run more stable pods, or use a route that splits requests.',
+  ),
+  'bypass-service': warning(
+    'ambiguous-service',
+    "A second Service selects stable's pods, and its callers are not split. Send them through the route.",
+  ),
+  'bypass-load-balancer': warning(
+    'ambiguous-route',
+    'The Service has its own load balancer, whose callers are not split. Send them through the route, or use `route: replicas`.',
+  ),
+  'bypass-ingress': warning(
+    'ambiguous-route',
+    'An Ingress leads to stable past the route, and its users are not split. Name it in `route`, or move its paths to the route.',
+  ),
+  'bypass-route': warning(
+    'ambiguous-route',
+    'Another route leads to stable, and its users are not split. Name it in `route`.',
+  ),
+  'route-also-split': warning(
+    'ambiguous-route',
+    'An object that `route` does not name is split too, because it leads to the same Service port. Name it, or give it its own Service.',
+  ),
+} satisfies Record<string, Rule>;

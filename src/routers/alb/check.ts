@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { someOf } from '../../util/nearest.ts';
 import { countOf, fieldsOf, listOf } from '../../util/shape.ts';
@@ -51,8 +52,7 @@ const pathFindings = (route: Route, { service }: Sides): readonly Finding[] => {
   return firsts.map((use, index) => {
     const paths = uses.filter(({ port }) => port === use.port).map(({ text }) => text);
     return routeFinding(
-      'error',
-      'route-unsupported',
+      'alb-no-action',
       route,
       `: ${someOf(paths)} ${paths.length === 1 ? 'leads' : 'lead'} to Service ${service} without an action, so that there is no place for weights`,
       snippet(route, use, index === 0, paths.length === 1 ? 'the path' : 'each of these paths'),
@@ -69,8 +69,7 @@ const prefixFindings = (route: Route): readonly Finding[] => {
     if (other === undefined) return [];
     return [
       routeFinding(
-        'error',
-        'route-not-found',
+        'alb-annotation-prefix',
         route,
         ` has its action in the annotation ${quoted(other)}, and only those that begin with ${PREFIX} are split`,
         'If the prefix is a slip, correct it. If your controller is set to read it, use `route: replicas`.',
@@ -88,8 +87,7 @@ const stickinessFindings = (route: Route, rule: Rule): readonly Finding[] => {
   if (memberOf(stickiness, 'enabled') !== true) return [];
   return [
     routeFinding(
-      'warning',
-      'route-unsupported',
+      'route-version-affinity',
       route,
       `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds} s`}: clients stay with the version of their first request, at weight 0 too`,
       'Where the targets are not sticky themselves, make it short, as `"durationSeconds":1`, or switch it off. Where they are, users whom a short one lets go come back to another pod of stable. Users return to stable when the entry is removed, at the end of a roll back.',
@@ -102,8 +100,7 @@ const groupFindings = (route: Route): readonly Finding[] => {
   if (group === undefined) return [];
   return [
     routeFinding(
-      'warning',
-      'route-unsupported',
+      'alb-ingress-group',
       route,
       ` is in IngressGroup ${quoted(group)}: where another Ingress of the group has a mistake, the controller changes nothing for any of them, and weights stay as they were`,
       'Look at the Events of the group before the release: the last one should be SuccessfullyReconciled.',
@@ -135,13 +132,12 @@ export const targetTypeFindings = (ingresses: readonly KubeObject[], service: Ku
     const where = `${kind} ${metadata.namespace}/${metadata.name}`;
     const found = type === undefined ? 'does not say its target type' : `has target type ${quoted(type)}`;
     return [
-      {
-        severity: 'error',
-        code: 'route-unsupported',
-        message: `${where} ${found}, and the canary Service has no node port for \`instance\``,
+      finding(
+        'alb-target-type',
         where,
-        advice: `Set the annotation ${TARGET_TYPE}: ip, so that the load balancer sends requests to pods directly.`,
-      },
+        `${where} ${found}, and the canary Service has no node port for \`instance\``,
+        `Set the annotation ${TARGET_TYPE}: ip, so that the load balancer sends requests to pods directly.`,
+      ),
     ];
   });
 };
@@ -154,8 +150,7 @@ export const portFindings = (route: Pick<Route, 'ref' | 'rules'>, service: KubeO
   if (unknown === undefined || ports.length === 0) return [];
   return [
     routeFinding(
-      'error',
-      'route-unsupported',
+      'alb-unknown-port',
       route,
       ` has an action for the port ${quoted(unknown.pair)}, which Service ${service.metadata.name} lacks: the controller applies nothing of it, and would apply no weight`,
       `Write the Service's own port as \`servicePort\`: ${someOf(ports.map(({ port }) => String(port)))}.`,

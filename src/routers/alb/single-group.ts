@@ -45,8 +45,7 @@ const loginFinding = (route: Route, { text }: Rule, service: KubeObject): Findin
   const why =
     ofIngress === null ? 'other paths of the Ingress would get that login by it' : 'the Ingress has another login';
   return routeFinding(
-    'error',
-    'route-unsupported',
+    'alb-service-auth',
     route,
     `: the login of ${text} is set by the annotations ${PREFIX}auth-… of Service ${service.metadata.name}, which count only while the action has one target group: with the canary's beside it, ${outcome}, on stable too. The rollout cannot write them on the Ingress: ${why}`,
     loginAdvice(ofIngress !== null),
@@ -83,25 +82,25 @@ const stickyFindings = (route: Route, rule: Pick<Rule, 'text' | 'form'>, service
   const attributes = attributesIn(ofService ?? annotationsOf(route.object)[ATTRIBUTES] ?? '');
   if (attributes.get('stickiness.enabled') !== 'true') return [];
   const where = ofService === undefined ? 'the Ingress' : `Service ${service.metadata.name}`;
-  const refuse = (text: string, advice: string): Finding =>
-    routeFinding('error', 'route-unsupported', route, `: the annotation ${ATTRIBUTES} of ${where} has ${text}`, advice);
   if (attributes.get('stickiness.type') === 'app_cookie')
     return [
-      {
-        ...refuse(
-          "stickiness.type=app_cookie, which AWS does not follow with several target groups: with the canary's beside it, users would change from pod to pod, on stable too",
-          'Use `route: replicas`. Where the application works without it, set stickiness.enabled=false.',
-        ),
-        allow: 'app_cookie',
-      },
+      routeFinding(
+        'alb-app-cookie',
+        route,
+        `: the annotation ${ATTRIBUTES} of ${where} has stickiness.type=app_cookie, which AWS does not follow with several target groups: with the canary's beside it, users would change from pod to pod, on stable too`,
+        'Use `route: replicas`. Where the application works without it, set stickiness.enabled=false.',
+        { allow: 'app_cookie' },
+      ),
     ];
   const form = formOf(rule.form);
   const action = (form === null ? null : decodedFrom(route.object, form.key)) ?? {};
   const ofGroups = fieldsOf(memberOf(fieldsOf(memberOf(action, 'forwardConfig')), 'targetGroupStickinessConfig'));
   if (memberOf(ofGroups, 'enabled') === true) return [];
   return [
-    refuse(
-      `stickiness.enabled=true, and ${rule.text} no targetGroupStickinessConfig: AWS refuses that for two target groups, and the controller would change nothing more for any Ingress of this load balancer`,
+    routeFinding(
+      'alb-sticky-targets',
+      route,
+      `: the annotation ${ATTRIBUTES} of ${where} has stickiness.enabled=true, and ${rule.text} no targetGroupStickinessConfig: AWS refuses that for two target groups, and the controller would change nothing more for any Ingress of this load balancer`,
       `Use \`route: replicas\`. Or write \`"targetGroupStickinessConfig":{"enabled":true,"durationSeconds":${secondsOf(attributes)}}\` into the forwardConfig of the action, which changes nothing while it has one target group: users then stay with the version that they met, with the canary until a roll back has removed it. With 1 second they follow the weights, and whoever met the canary comes back to another pod of stable.`,
     ),
   ];

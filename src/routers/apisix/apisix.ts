@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import {
   type KubeObject,
   type ObjectRef,
@@ -104,8 +105,7 @@ const streamFindings = (route: Route, sides: Sides): readonly Finding[] => {
   if (!isStream(route.object, sides)) return [];
   return [
     routeFinding(
-      'warning',
-      'route-unsupported',
+      'route-partial-split',
       route,
       ': spec.stream leads to the Service too: such a rule has one backend, its connections stay with stable',
     ),
@@ -119,8 +119,7 @@ const subsetFindings = (route: Route): readonly Finding[] =>
       textOf(fields['subset'])
         ? [
             routeFinding(
-              'error',
-              'route-unsupported',
+              'apisix-subset',
               route,
               `: ${rule.text} names a subset of the Service`,
               'Lead to the whole Service: the versions are told apart by their Services.',
@@ -145,8 +144,7 @@ const pluginFindings = (route: Route): readonly Finding[] =>
     )
     .map(({ index }) =>
       routeFinding(
-        'error',
-        'route-unsupported',
+        'apisix-traffic-split-plugin',
         route,
         `: spec.http[${index}].plugins has traffic-split, which takes the place of all weights: the canary would get none of its share`,
         'Write what it splits by as rules of the route, with `match` and `backends`, or use `route: replicas`.',
@@ -160,8 +158,7 @@ const pluginFindings = (route: Route): readonly Finding[] =>
  */
 const entering = (route: Route): Finding =>
   routeFinding(
-    'warning',
-    'route-unsupported',
+    'apisix-transient-errors',
     route,
     ': when the canary gets its entry, APISIX can answer requests of the route with 500 for some milliseconds, those for stable too',
     'With the provider `apisix-standalone` of the ingress controller it does not.',
@@ -171,9 +168,7 @@ const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
   const condition = acceptedOf(route);
   const isRefused = condition !== null && condition['status'] === 'False';
   return [
-    ...(isRefused
-      ? [routeFinding('error', 'route-not-accepted', route, ` is not accepted: ${complaint(condition)}`)]
-      : []),
+    ...(isRefused ? [routeFinding('route-not-accepted', route, ` is not accepted: ${complaint(condition)}`)] : []),
     ...(claimed
       ? []
       : [entering(route), ...streamFindings(route, sides), ...subsetFindings(route), ...pluginFindings(route)]),
@@ -203,25 +198,25 @@ const upstreamFindings: NonNullable<WeightedRouter['checkSeen']> = (seen, target
   const [canary] = upstreamRef(target, target.canaryService);
   const [of, copy] = [stable, canary].map((ref) => (ref === undefined ? null : objectIn(seen, ref)));
   if (stable === undefined || canary === undefined || of == null) return [];
-  const at = { code: 'policy-mismatch', where: refText(stable) } as const;
+
   const sticky = isSticky(of) ? [stickyFinding({ ref: stable }, 'loadbalancer chash')] : [];
   if (target.companions.some(({ ref }) => refKey(ref) === refKey(canary))) return sticky;
   if (copy == null)
     return [
-      {
-        ...at,
-        severity: 'error',
-        message: `${refText(stable)} says how the Service is spoken to, and the canary's Service has none`,
-        advice: `\`copy: ${stable.kind}\` makes one for the canary for the time of the rollout; or make ${refText(canary)} with the same spec, which can stay.`,
-        allow: `${stable.kind}/${stable.name}`,
-      },
+      finding(
+        'apisix-upstream-mismatch',
+        refText(stable),
+        `${refText(stable)} says how the Service is spoken to, and the canary's Service has none`,
+        `\`copy: ${stable.kind}\` makes one for the canary for the time of the rollout; or make ${refText(canary)} with the same spec, which can stay.`,
+        { allow: `${stable.kind}/${stable.name}` },
+      ),
       ...sticky,
     ];
   const fields = differences(of, copy);
   if (fields.length === 0) return sticky;
   const message = `${refText(canary)} has other settings than ${refText(stable)}: ${fields.slice(0, 5).join(', ')}`;
   const advice = `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`;
-  return [{ ...at, severity: 'warning', message, advice }, ...sticky];
+  return [finding('apisix-upstream-mismatch', refText(stable), message, advice, { severity: 'warning' }), ...sticky];
 };
 
 /** The pod of the preview has a Service of its own as well. */
@@ -231,14 +226,13 @@ const previewFindings: NonNullable<WeightedRouter['checkSeen']> = (seen, target)
   if (stable === undefined || preview === undefined || objectIn(seen, stable) === null) return [];
   if (objectIn(seen, preview) !== null) return [];
   return [
-    {
-      severity: 'error',
-      code: 'policy-mismatch',
-      where: refText(stable),
-      message: `${refText(stable)} says how the Service is spoken to, and the Service of \`preview\` has none`,
-      advice: `Make ${refText(preview)} with the same spec, which can stay, or leave \`preview\` out.`,
-      allow: `${stable.kind}/${stable.name}`,
-    },
+    finding(
+      'apisix-upstream-mismatch',
+      refText(stable),
+      `${refText(stable)} says how the Service is spoken to, and the Service of \`preview\` has none`,
+      `Make ${refText(preview)} with the same spec, which can stay, or leave \`preview\` out.`,
+      { allow: `${stable.kind}/${stable.name}` },
+    ),
   ];
 };
 

@@ -1,8 +1,9 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { guardOf, MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, refText } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { someOf } from '../../util/nearest.ts';
 
 interface Found {
@@ -10,13 +11,14 @@ interface Found {
   readonly object: KubeObject;
 }
 
+/** A finding whose message begins with the route's name; `text` goes on from there. */
 export const routeFinding = (
-  severity: Finding['severity'],
-  code: ReasonCode,
+  rule: RuleId,
   { ref }: Pick<Found, 'ref'>,
-  message: string,
+  text: string,
   advice: string | null = null,
-): Finding => ({ severity, code, message: `${refText(ref)}${message}`, where: refText(ref), advice });
+  more: Parameters<typeof finding>[4] = {},
+): Finding => finding(rule, refText(ref), `${refText(ref)}${text}`, advice, more);
 
 /** `backends`: where it leads instead. */
 export const leadsElsewhere = (
@@ -33,8 +35,7 @@ export const leadsElsewhere = (
     ? `its backend ${service} has only the name of that Service: see to its ${fields}`
     : `name Service ${service} in ${key} of a rule`;
   return routeFinding(
-    'error',
-    'route-not-found',
+    'route-no-stable-backend',
     route,
     ` has no rule that leads to Service ${service}: it ${names.length === 0 ? 'names no backend' : `leads to ${someOf(names)}`}`,
     `If it is the right route, ${ifRight}. Else leave \`route\` out: the one that leads to the Service is looked for.`,
@@ -44,8 +45,7 @@ export const leadsElsewhere = (
 /** Of a route that does not see requests. */
 export const splitsConnections = (route: Pick<Found, 'ref'>): Finding =>
   routeFinding(
-    'warning',
-    'route-unsupported',
+    'route-splits-connections',
     route,
     ' splits connections when they are made: open ones stay with the version that they have',
     'Set `drain` to how long they may last: pods of the canary are not taken away before.',
@@ -82,11 +82,9 @@ export const isShared = (route: Pick<Found, 'object'>, target: Target): boolean 
 export const objectFindings = (route: Found): readonly Finding[] => {
   const owner = ownerOf(route);
   return [
-    ...(owner === null
-      ? []
-      : [routeFinding('error', 'owned-by-controller', route, ` has another controller: ${owner}`)]),
+    ...(owner === null ? [] : [routeFinding('route-owned-by-controller', route, ` has another controller: ${owner}`)]),
     ...(route.object.metadata.deletionTimestamp === undefined
       ? []
-      : [routeFinding('error', 'route-unsupported', route, ' is being deleted')]),
+      : [routeFinding('route-terminating', route, ' is being deleted')]),
   ];
 };

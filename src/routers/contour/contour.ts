@@ -111,15 +111,10 @@ const acceptance = (route: Route, claimed: boolean): readonly Finding[] => {
   const valid = validOf(route);
   if (valid === null)
     return [
-      routeFinding(
-        'error',
-        'route-not-accepted',
-        route,
-        ' has no status from Contour: does it run, and does the class fit?',
-      ),
+      routeFinding('route-not-accepted', route, ' has no status from Contour: does it run, and does the class fit?'),
     ];
   if (valid['status'] === 'True' || (claimed && isMissingService(valid))) return [];
-  return [routeFinding('error', 'route-not-accepted', route, ` is not valid: ${errorsOf(valid)}`)];
+  return [routeFinding('route-not-accepted', route, ` is not valid: ${errorsOf(valid)}`)];
 };
 
 const STICKY = ['Cookie', 'RequestHash'];
@@ -144,8 +139,7 @@ const delegation = (route: Route): readonly Finding[] => {
   if (names.length === 0) return [];
   return [
     routeFinding(
-      'error',
-      'route-not-found',
+      'route-delegates',
       route,
       ` includes others, and its own routes do not lead to the Service`,
       `Name the HTTPProxy that does: ${names.map((name) => `httpproxy/${name}`).join(', ')}.`,

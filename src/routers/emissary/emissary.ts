@@ -107,8 +107,7 @@ const weightFindings = (main: Main): readonly Finding[] =>
     ? []
     : [
         routeFinding(
-          'error',
-          'route-unsupported',
+          'emissary-mapping-group',
           main,
           ' has a weight of its own: only a Mapping without one gets what the canary leaves',
           'Remove `spec.weight`, and the Mappings beside it.',
@@ -121,14 +120,14 @@ const BUILT_IN_RESOLVERS = ['endpoint', 'kubernetes-endpoint', 'kubernetes-servi
 
 const servingFindings = (main: Main): readonly Finding[] => {
   const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = specOf(main.object);
-  const warn = (text: string, advice: string | null = null): Finding =>
-    routeFinding('warning', 'route-unsupported', main, text, advice);
   const policy = textOf(fieldsOf(load_balancer)['policy']) ?? '';
   return [
     ...(BUILT_IN_RESOLVERS.includes(textOf(resolver) ?? 'endpoint')
       ? []
       : [
-          warn(
+          routeFinding(
+            'emissary-resolver',
+            main,
             " names a resolver: one that asks Consul does not know the canary's Service",
             'If it is a ConsulResolver, use `route: replicas`.',
           ),
@@ -136,7 +135,9 @@ const servingFindings = (main: Main): readonly Finding[] => {
     // envoy/v3/v3route.py: the name by which the pods were found.
     ...(auto_host_rewrite === true
       ? [
-          warn(
+          routeFinding(
+            'emissary-host-rewrite',
+            main,
             ' has `auto_host_rewrite`: requests to the canary get the name of its own Service as their host',
             'Write the host as `host_rewrite`, which both versions get, if the application looks at it.',
           ),
@@ -144,7 +145,9 @@ const servingFindings = (main: Main): readonly Finding[] => {
       : []),
     ...(add_linkerd_headers === true
       ? [
-          warn(
+          routeFinding(
+            'mesh-destination-header',
+            main,
             ' has `add_linkerd_headers`, which names stable in each request: a Linkerd proxy in ingress mode sends all of them there',
             'Inject the proxy of Emissary without `ingress`, or the canary gets no requests.',
           ),
@@ -160,7 +163,6 @@ const shapeFindings = (main: Main): readonly Finding[] => {
     ...(state === 'Inactive'
       ? [
           routeFinding(
-            'error',
             'route-not-accepted',
             main,
             ` is inactive${textOf(reason) ? `: ${String(reason).slice(0, 200)}` : ''}`,
@@ -179,8 +181,7 @@ const groupFindings = (main: Main): readonly Finding[] => {
     ? []
     : [
         routeFinding(
-          'error',
-          'route-unsupported',
+          'emissary-mapping-group',
           main,
           ` shares ${placeText(specOf(main.object))} with Mapping ${rival.metadata.name}: its part would not be stable's alone`,
           'Leave one Mapping for what is released: the rollout makes the other.',

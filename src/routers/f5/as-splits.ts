@@ -22,23 +22,20 @@ const bodyLimit = (route: Route, { rule, upstream }: Opened): readonly Finding[]
   if ((bytesOf(size) ?? 0) <= DEFAULT_BODY || ofServer.includes('client_max_body_size')) return [];
   const text = `: ${rule.text} takes requests of ${size === '0' ? 'any size' : `up to ${size}`} by the client-max-body-size of its upstream: written as splits, the limit of the server holds before it, which is 1m by default, and the controller answers larger requests with 413, those of stable too`;
   const advice = `Write the limit for the server too, in the spec of the VirtualServer: \`server-snippets: client_max_body_size ${size};\` (the controller needs \`-enable-snippets\`). Or use \`route: replicas\`.`;
-  return [{ ...routeFinding('error', 'route-unsupported', route, text, advice), allow: 'client-max-body-size' }];
+  return [routeFinding('f5-body-size', route, text, advice, { allow: 'client-max-body-size' })];
 };
 
 /** `$uri` is the path of the split's location then. */
 const hashing = (route: Route, { rule, upstream }: Opened): readonly Finding[] =>
   /^\s*hash\s.*\$\{?(document_)?uri\b/.test(textOf(upstream['lb-method']) ?? '')
     ? [
-        {
-          ...routeFinding(
-            'error',
-            'route-unsupported',
-            route,
-            `: ${rule.text} leads to an upstream whose lb-method chooses a pod by $uri: written as splits, that is the same for all requests, and one pod of stable would get them all`,
-            'Write `hash $request_uri` in place of it.',
-          ),
-          allow: 'lb-method',
-        },
+        routeFinding(
+          'f5-uri-hash',
+          route,
+          `: ${rule.text} leads to an upstream whose lb-method chooses a pod by $uri: written as splits, that is the same for all requests, and one pod of stable would get them all`,
+          'Write `hash $request_uri` in place of it.',
+          { allow: 'lb-method' },
+        ),
       ]
     : [];
 
@@ -48,16 +45,13 @@ const ABOUT_PATHS = /\$\{?(document_)?uri\b|(^|[\s;{}])(rewrite|location|try_fil
 const snippets = (route: Route, { rule, fields }: Opened): readonly Finding[] =>
   ABOUT_PATHS.test((textOf(fields['location-snippets']) ?? '').replace(/#.*/g, ''))
     ? [
-        {
-          ...routeFinding(
-            'error',
-            'route-unsupported',
-            route,
-            `: ${rule.text} has location-snippets about the path: written as splits, the controller puts them where the path is another one, so that they do something else, for stable too, or NGINX refuses all of its configuration`,
-            'Write them without `$uri`, `rewrite` and `location`: `$request_uri` stays what it is. Or use `route: replicas`.',
-          ),
-          allow: 'location-snippets',
-        },
+        routeFinding(
+          'f5-location-snippets',
+          route,
+          `: ${rule.text} has location-snippets about the path: written as splits, the controller puts them where the path is another one, so that they do something else, for stable too, or NGINX refuses all of its configuration`,
+          'Write them without `$uri`, `rewrite` and `location`: `$request_uri` stays what it is. Or use `route: replicas`.',
+          { allow: 'location-snippets' },
+        ),
       ]
     : [];
 
@@ -69,8 +63,7 @@ const slash = (route: Route, { rule, path }: Opened): readonly Finding[] => {
   if (bare === undefined || paths.some((other) => other.replace(/^(=|\^~)\s*/, '') === bare)) return [];
   return [
     routeFinding(
-      'warning',
-      'route-unsupported',
+      'f5-trailing-slash',
       route,
       `: ${rule.text} has the path ${bare}/, to which NGINX redirects ${bare}: while it is written as splits, it does not`,
       [
@@ -90,8 +83,7 @@ const unquoted = (route: Route, { rule, path }: Opened): readonly Finding[] =>
   /[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')
     ? [
         routeFinding(
-          'error',
-          'route-unsupported',
+          'f5-unquoted-regex',
           route,
           `: ${rule.text} has a path with braces, spaces, quotes or a semicolon: written as splits, the controller leaves the quotes around it out, and NGINX refuses all of its configuration, for other hosts too`,
           'Write the expression without them: `[0-9][0-9]` in place of `[0-9]{2}`. Or use `route: replicas`.',

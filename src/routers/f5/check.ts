@@ -28,35 +28,38 @@ export const status: NonNullable<Dialect['status']> = (route): Verification | nu
 const acceptance = (route: Route, claimed: boolean): readonly Finding[] => {
   const { state, reason, text } = stateOf(route);
   const lacksHost = reason === 'NoVirtualServerFound';
-  if (state === 'Invalid' || lacksHost)
-    return [routeFinding('error', 'route-not-accepted', route, ` is not served: ${text}`)];
+  if (state === 'Invalid' || lacksHost) return [routeFinding('route-not-accepted', route, ` is not served: ${text}`)];
   if (state !== 'Warning' || claimed) return [];
-  return [routeFinding('warning', 'route-unsupported', route, ` has a warning of its controller: ${text}`)];
+  return [routeFinding('f5-controller-warning', route, ` has a warning of its controller: ${text}`)];
 };
 
 const upstreamFindings = (route: Route): readonly Finding[] => {
   const names = new Set(upstreamsOf(route.object).map(({ name }) => textOf(name)));
   return usedUpstreams(route).flatMap((upstream): readonly Finding[] => {
     const name = textOf(upstream['name']) ?? '';
-    const refuse = (text: string, advice: string): readonly Finding[] => [
-      routeFinding('error', 'route-unsupported', route, `: ${text}`, advice),
-    ];
     if (names.has(canaryUpstream(name)))
-      return refuse(
-        `spec.upstreams has ${canaryUpstream(name)}, the name that the canary's upstream gets`,
-        'Remove it, or give it another name: the rollout adds its own.',
-      );
+      return [
+        routeFinding(
+          'route-name-conflict',
+          route,
+          `: spec.upstreams has ${canaryUpstream(name)}, the name that the canary's upstream gets`,
+          'Remove it, or give it another name: the rollout adds its own.',
+        ),
+      ];
     if (upstream['subselector'] !== undefined)
-      return refuse(
-        `the upstream ${name} takes a part of the Service's pods by subselector, and the canary's labels differ`,
-        'Lead to a Service that selects these pods, without subselector.',
-      );
+      return [
+        routeFinding(
+          'f5-subselector',
+          route,
+          `: the upstream ${name} takes a part of the Service's pods by subselector, and the canary's labels differ`,
+          'Lead to a Service that selects these pods, without subselector.',
+        ),
+      ];
     const cookie = canaryCookie(upstream);
     if (cookie === null) return [];
     return [
       routeFinding(
-        'warning',
-        'route-unsupported',
+        'route-pod-affinity',
         route,
         `: the sessionCookie of the upstream ${name} holds users on a pod, but not on a version: the weights choose that anew for each request. On stable they find their pod again: the canary has a cookie of its own, ${cookie}`,
         'What a session needs has to be there for both versions.',
@@ -71,8 +74,7 @@ const dynamicReload = (route: Route, ours: readonly Rule[]): readonly Finding[] 
     ? []
     : [
         routeFinding(
-          'warning',
-          'route-unsupported',
+          'f5-dynamic-reload',
           route,
           `: ${ours.length} of its rules lead to the Service; with \`-weight-changes-dynamic-reload\`, NGINX Plus may give a weight to the wrong one`,
           'Run the controller without that flag (nginx/kubernetes-ingress issue 10826).',
@@ -84,8 +86,7 @@ const severalEntries = (route: Route, rule: Rule): readonly Finding[] =>
     ? []
     : [
         routeFinding(
-          'error',
-          'route-unsupported',
+          'f5-duplicate-splits',
           route,
           `: ${rule.text} has several splits for the Service, and all of them have to add up to 100`,
           'Lead to the Service once in each rule.',
@@ -101,8 +102,7 @@ const delegation = (route: Route): readonly Finding[] => {
   if (names.length === 0) return [];
   return [
     routeFinding(
-      'error',
-      'route-not-found',
+      'route-delegates',
       route,
       ' hands paths on to others, and its own routes do not lead to the Service',
       `Name the VirtualServerRoute that does: ${someOf(names.map((name) => `virtualserverroute/${name}`))}.`,

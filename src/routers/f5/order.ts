@@ -49,6 +49,6 @@ export const taken = (route: Route, one: Opened, opened: readonly Opened[]): rea
     const text = `: ${where} is a regular expression before ${one.rule.text}: written as splits, that comes first, and ${isSure ? 'takes its requests' : 'takes what both match'}`;
     const advice =
       'Write the earlier path without a regular expression: `^~ /pay/cards` comes first wherever it stands.';
-    return [routeFinding(isSure ? 'error' : 'warning', 'route-unsupported', route, text, advice)];
+    return [routeFinding('f5-regex-order', route, text, advice, { severity: isSure ? 'error' : 'warning' })];
   });
 };

@@ -57,8 +57,7 @@ export const quoting = (route: Route, rule: Rule): readonly Finding[] =>
   ofRole(rule, 'stable').some(({ fields: { action } }) => /["\\]/.test(rewritePathOf(action) ?? ''))
     ? [
         routeFinding(
-          'error',
-          'route-unsupported',
+          'f5-rewrite-path',
           route,
           `: ${rule.text} has a rewritePath with a quote or a backslash, which the controller may refuse in splits`,
           'Write the path without them.',
@@ -71,10 +70,10 @@ export const rewriting = (route: Route, { rule, path, fields, upstream }: Opened
   const outcome = to ? outcomeOf(path, to, upstream) : 'alike';
   if (outcome !== 'alike') {
     const [text, advice] = TEXTS[outcome];
-    const finding = routeFinding('error', 'route-unsupported', route, `: ${rule.text} ${text}`, advice);
-    return [CAN_BE_ALLOWED.includes(outcome) ? { ...finding, allow: 'rewritePath' } : finding];
+    const more = CAN_BE_ALLOWED.includes(outcome) ? { allow: 'rewritePath' } : {};
+    return [routeFinding('f5-rewrite-path', route, `: ${rule.text} ${text}`, advice, more)];
   }
   if (!to || !path.startsWith('~*')) return [];
   const text = `: ${rule.text} has a rewritePath, and a path in letters of any case: written as splits, the controller answers those in another case than it is written with 500, where the application got them without rewriting`;
-  return [routeFinding('warning', 'route-unsupported', route, text)];
+  return [routeFinding('f5-rewrite-path', route, text, null, { severity: 'warning' })];
 };

@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { conditionOf } from '../../kube/objects/conditions.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
@@ -11,13 +12,8 @@ import { profilesOf } from './profiles.ts';
 import { parentsOf } from './status.ts';
 
 const acceptanceFindings = (route: Route, claimed: boolean): readonly Finding[] => {
-  const refuse = (message: string, advice: string | null = null): Finding => ({
-    severity: 'error',
-    code: 'route-not-accepted',
-    message,
-    where: refText(route.ref),
-    advice,
-  });
+  const refuse = (message: string, advice?: string): Finding =>
+    finding('route-not-accepted', refText(route.ref), message, advice);
   const parents = parentsOf(route);
   if (parents.length === 0) return [refuse(`${refText(route.ref)} has no parentRefs, so that no gateway serves it`)];
   return parents.flatMap(({ text, statuses }) => {
@@ -56,15 +52,19 @@ const missesWaypoint = (statuses: readonly Fields[]): boolean =>
 
 /** A Service as parent: only callers that are in the mesh are split. */
 const meshFindings = (route: Route): readonly Finding[] => {
-  const warn = (text: string, advice: string | null): Finding =>
-    routeFinding('warning', 'route-unsupported', route, text, advice);
   return parentsOf(route)
     .filter(({ isMesh }) => isMesh)
     .flatMap(({ text, statuses }) => [
-      warn(`: ${text} is its parent, so only callers in the mesh are split: the others stay with stable`, null),
+      routeFinding(
+        'route-partial-split',
+        route,
+        `: ${text} is its parent, so only callers in the mesh are split: the others stay with stable`,
+      ),
       ...(missesWaypoint(statuses)
         ? [
-            warn(
+            routeFinding(
+              'istio-no-waypoint',
+              route,
               `: Istio knows no waypoint of ${text}, so that callers in ambient mode are not split`,
               'Set the label `istio.io/use-waypoint` on the Service or its namespace; callers with a sidecar need none.',
             ),
@@ -73,28 +73,32 @@ const meshFindings = (route: Route): readonly Finding[] => {
     ]);
 };
 
-const sessionWarning = ({ object }: Route, warn: (text: string, advice: string) => Finding): Finding =>
-  profilesOf(object).some(({ holdsPodOnly }) => holdsPodOnly === true)
-    ? warn(
-        'has sessionPersistence, which holds users on a pod and on no version here: beside the canary, requests of one user go to both',
+const sessionWarning = (route: Route, rule: Rule): Finding =>
+  profilesOf(route.object).some(({ holdsPodOnly }) => holdsPodOnly === true)
+    ? routeFinding(
+        'route-pod-affinity',
+        route,
+        `: ${rule.text} has sessionPersistence, which holds users on a pod and on no version here: beside the canary, requests of one user go to both`,
         'See that no pod alone remembers what a user did before.',
       )
-    : warn(
-        'has sessionPersistence: users with a session on the canary stay there at weight 0',
+    : routeFinding(
+        'route-version-affinity',
+        route,
+        `: ${rule.text} has sessionPersistence: users with a session on the canary stay there at weight 0`,
         'They return to stable when the entry is removed, at the end of a roll back.',
       );
 
 const ruleFindings = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
-  const warn = (text: string, advice: string): Finding =>
-    routeFinding('warning', 'route-unsupported', route, `: ${rule.text} ${text}`, advice);
   const fields = fieldsOf(listOf(fieldsOf(route.object['spec'])['rules'])[rule.index]);
   const foreignNamespace = route.ref.namespace !== sides.namespace;
   return [
-    ...(fields['sessionPersistence'] === undefined ? [] : [sessionWarning(route, warn)]),
+    ...(fields['sessionPersistence'] === undefined ? [] : [sessionWarning(route, rule)]),
     ...(foreignNamespace
       ? [
-          warn(
-            `leads into namespace ${sides.namespace}: a ReferenceGrant there must cover Service ${sides.canaryService} too`,
+          routeFinding(
+            'gateway-reference-grant',
+            route,
+            `: ${rule.text} leads into namespace ${sides.namespace}: a ReferenceGrant there must cover Service ${sides.canaryService} too`,
             'A ReferenceGrant without `to[].name` covers every Service.',
           ),
         ]

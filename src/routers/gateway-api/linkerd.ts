@@ -36,8 +36,8 @@ export const linkerdFindings = (route: Route): readonly Finding[] => {
     if (types.length === 0) return [];
     const text = `: spec.rules[${index}] has the filter ${types.join(' and ')}, and Linkerd leaves out the whole route for it: no request of its callers would be split`;
     const advice = `Take ${types.join(' and ')} out, or give a rule that does not lead to the Service a route of its own.`;
-    const finding = routeFinding(isAlone ? 'error' : 'warning', 'route-unsupported', route, text, advice);
-    return [isAlone ? { ...finding, allow: `${route.ref.kind}/${route.ref.name}` } : finding];
+    const more = isAlone ? { allow: `${route.ref.kind}/${route.ref.name}` } : ({ severity: 'warning' } as const);
+    return [routeFinding('linkerd-unsupported-filter', route, text, advice, more)];
   });
 };
 
@@ -47,8 +47,7 @@ export const inboundFinding = (route: Route): Finding | null => {
   const isInbound = parents.every(({ group, kind }) => kind === 'Server' && group === 'policy.linkerd.io');
   if (parents.length === 0 || !isInbound) return null;
   return routeFinding(
-    'error',
-    'route-not-found',
+    'linkerd-inbound-route',
     route,
     ' has a Server of Linkerd as its parent: it authorises requests that have reached a pod, and splits none',
     'Name a route whose parent is the Service or a Gateway, or use `route: replicas`.',

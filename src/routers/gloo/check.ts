@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
@@ -31,13 +32,13 @@ const refusal = (route: Route, { state, text }: Reported): string =>
   `Gloo ${state === 'Rejected' ? 'rejects' : 'warns of'} ${refText(route.ref)}: ${text}`;
 
 /** A warning from before could not be told from one of the canary. */
-const complaintFinding = (route: Route, reported: Reported): Finding => ({
-  severity: 'error',
-  code: 'route-not-accepted',
-  message: refusal(route, reported),
-  where: refText(route.ref),
-  advice: 'Mend what Gloo complains of, then release.',
-});
+const complaintFinding = (route: Route, reported: Reported): Finding =>
+  finding(
+    'route-not-accepted',
+    refText(route.ref),
+    refusal(route, reported),
+    'Mend what Gloo complains of, then release.',
+  );
 
 /** A warning is mostly an Upstream that discovery has not made yet. */
 export const status = (route: Route): Verification | null => {
@@ -50,13 +51,12 @@ export const status = (route: Route): Verification | null => {
     : { kind: 'pending', waitingFor: `Gloo to take ${refText(route.ref)} (${warned.text})`, taken: true };
 };
 
-const ended: Finding = {
-  severity: 'warning',
-  code: 'route-unsupported',
-  where: 'route',
-  message: 'the open source Gloo Gateway ends on 2026-12-31: its own kinds get no fixes after that',
-  advice: 'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
-};
+const ended = finding(
+  'router-end-of-life',
+  'route',
+  'the open source Gloo Gateway ends on 2026-12-31: its own kinds get no fixes after that',
+  'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
+);
 
 const upstreamsOf = (action: Fields): readonly string[] =>
   [action['single'], ...listOf(fieldsOf(action['multi'])['destinations']).map((one) => fieldsOf(one)['destination'])]
@@ -84,7 +84,7 @@ const nameFindings = (route: Route, sides: Sides): readonly Finding[] =>
         if (port === undefined || name.length <= LONGEST_NAME) return [];
         const message = `: ${text} names an Upstream, and that of Service ${sides.canaryService} has a name too long to know`;
         const advice = 'Name the Service itself, with `kube: { ref: { name, namespace }, port }`.';
-        return [routeFinding('error', 'route-unsupported', route, message, advice)];
+        return [routeFinding('gloo-upstream-name', route, message, advice)];
       }),
   );
 
@@ -105,8 +105,7 @@ const servingFindings = (shape: Shape, route: Route): readonly Finding[] =>
         ? []
         : [
             routeFinding(
-              'warning',
-              'route-unsupported',
+              'gloo-subset',
               route,
               `: ${text} leads to a subset of the Service: the Upstream of the canary has subsets only where annotations of the Service make them`,
               'Lead to the whole Service: the versions are told apart by their Services.',
@@ -129,6 +128,6 @@ export const checkOf =
       ...refused,
       ...nameFindings(route, sides),
       ...servingFindings(shape, route),
-      ...away.map((text) => routeFinding('error', 'route-unsupported', route, `: ${text}`, advice)),
+      ...away.map((text) => routeFinding('gloo-indirect-destination', route, `: ${text}`, advice)),
     ];
   };

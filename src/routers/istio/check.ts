@@ -8,13 +8,6 @@ import { ofRole } from '../base/weighted/rules.ts';
 import { destinationOf, isOfOthers, mirrorsOf, roleOfHost } from './destinations.ts';
 import { analysisErrors, UNUSABLE } from './status.ts';
 
-type Says = (severity: Finding['severity'], text: string, advice?: string) => Finding;
-
-const sayer =
-  (route: Route): Says =>
-  (severity, text, advice) =>
-    routeFinding(severity, 'route-unsupported', route, `: ${text}`, advice ?? null);
-
 const bounded = (text: string): string => shortened(text, 100);
 
 const fieldsAt = (route: Route, { text }: Rule): Fields => {
@@ -27,7 +20,7 @@ const leadsToStable = (rule: Rule): boolean => ofRole(rule, 'stable').length > 0
 // --- what is refused ------------------------------------------------------------
 
 /** Rules that another VirtualService of the name has: its weights are there. */
-const delegated = (route: Route, sides: Sides, says: Says): readonly Finding[] =>
+const delegated = (route: Route, sides: Sides): readonly Finding[] =>
   route.rules.flatMap((rule) => {
     const { delegate } = fieldsAt(route, rule);
     if (!isFields(delegate)) return [];
@@ -39,18 +32,27 @@ const delegated = (route: Route, sides: Sides, says: Says): readonly Finding[] =
         ? `If that one leads to Service ${sides.service}, name it in \`route\`: \`virtualservice/${name}\`.`
         : `The weights are in namespace ${namespace}: release from there, or move the delegate into namespace ${sides.namespace}.`;
     return route.rules.some(leadsToStable)
-      ? [says('warning', `${what}, which has its own weights: they are not written unless it is named too`, advice)]
-      : [says('error', `${what}: the weights are there`, advice)];
+      ? [
+          routeFinding(
+            'istio-delegate',
+            route,
+            `: ${what}, which has its own weights: they are not written unless it is named too`,
+            advice,
+            { severity: 'warning' },
+          ),
+        ]
+      : [routeFinding('istio-delegate', route, `: ${what}: the weights are there`, advice)];
   });
 
 /** Envoy refuses them, and all other routes of the same push: measured on istiod and Envoy. */
-const frozen = (route: Route, says: Says): readonly Finding[] =>
+const frozen = (route: Route): readonly Finding[] =>
   route.rules
     .filter(({ backends }) => backends.length > 1 && backends.every(({ weight }) => weight === 0))
     .map(({ text }) =>
-      says(
-        'error',
-        `${text} has several destinations and no weight above 0: proxies refuse it, and with it every change of their routes`,
+      routeFinding(
+        'istio-zero-weights',
+        route,
+        `: ${text} has several destinations and no weight above 0: proxies refuse it, and with it every change of their routes`,
         'Give one of them a weight.',
       ),
     );
@@ -59,14 +61,15 @@ const subsetsOf = (rule: Rule): readonly (string | null)[] => [
   ...new Set(ofRole(rule, 'stable').map(({ fields }) => destinationOf(fields)?.subset ?? null)),
 ];
 
-const ambiguous = (rule: Rule, { service }: Sides, says: Says): readonly Finding[] => {
+const ambiguous = (route: Route, rule: Rule, { service }: Sides): readonly Finding[] => {
   const subsets = subsetsOf(rule);
   if (subsets.length < 2) return [];
   const names = subsets.slice(0, 5).map((subset) => bounded(subset ?? 'none'));
   return [
-    says(
-      'error',
-      `${rule.text} splits the requests of Service ${service} between its subsets (${names.join(', ')}): which of them runs the stable version cannot be told`,
+    routeFinding(
+      'istio-several-subsets',
+      route,
+      `: ${rule.text} splits the requests of Service ${service} between its subsets (${names.join(', ')}): which of them runs the stable version cannot be told`,
       'Give one of them all of the weight for the time of the release, or give the pods of the other a Service of their own.',
     ),
   ];
@@ -76,24 +79,29 @@ const ambiguous = (rule: Rule, { service }: Sides, says: Says): readonly Finding
 const shared = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
   const { subsets, service } = sides;
   if (subsets === undefined) return [];
-  const refuse = (text: string, advice: string): readonly Finding[] => [
-    routeFinding('error', 'ambiguous-service', route, `: ${rule.text} ${text}`, advice),
-  ];
   if (subsetsOf(rule).some((subset) => subset === null || !subsets.own.includes(subset)))
-    return refuse(
-      `leads to pods of Service ${service} that are not stable's alone`,
-      `Give its destination \`subset: ${bounded(subsets.own[0] ?? '')}\`.`,
-    );
+    return [
+      routeFinding(
+        'istio-shared-service',
+        route,
+        `: ${rule.text} leads to pods of Service ${service} that are not stable's alone`,
+        `Give its destination \`subset: ${bounded(subsets.own[0] ?? '')}\`.`,
+      ),
+    ];
   const other = rule.backends.find(({ fields, weight }) => {
     const { host = '', subset = null } = destinationOf(fields) ?? {};
     return weight > 0 && roleOfHost(host, route.ref.namespace, sides) === 'stable' && isOfOthers(subset, sides);
   });
   return other === undefined || (sides.preview === undefined && sides.mirrors === undefined)
     ? []
-    : refuse(
-        `leads to ${other.name}, whose requests \`preview\`, \`match\` and \`mirror\` cannot tell from stable's`,
-        'Release by weights alone, or give these pods a Service of their own.',
-      );
+    : [
+        routeFinding(
+          'istio-shared-service',
+          route,
+          `: ${rule.text} leads to ${other.name}, whose requests \`preview\`, \`match\` and \`mirror\` cannot tell from stable's`,
+          'Release by weights alone, or give these pods a Service of their own.',
+        ),
+      ];
 };
 
 /** The Service is named, so that "no rule leads to it" would send people to look for what is there. */
@@ -107,8 +115,7 @@ const passedOver = (route: Route, sides: Sides): readonly Finding[] => {
   if (own === undefined || others.length === 0 || backends.some(({ role }) => role !== 'foreign')) return [];
   return [
     routeFinding(
-      'error',
-      'route-not-found',
+      'istio-subset-unrouted',
       route,
       ` sends stable nothing: its pods are the subset ${bounded(own)} of Service ${sides.service}, and the rules lead only to ${someOf([...new Set(others)].map(bounded))}`,
       `Name the Deployment that has these requests with \`deployment\`, or first let a rule lead to \`subset: ${bounded(own)}\`.`,
@@ -117,23 +124,27 @@ const passedOver = (route: Route, sides: Sides): readonly Finding[] => {
 };
 
 /** Copies of requests are counted by the version that gets them. */
-const mirrored = (route: Route, rule: Rule, sides: Sides, says: Says): readonly Finding[] => {
+const mirrored = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
   const roles = mirrorsOf(fieldsAt(route, rule)).map(({ host }) => roleOfHost(host, route.ref.namespace, sides));
   return [
     ...(roles.includes('canary')
       ? [
-          says(
-            'error',
-            `${rule.text} mirrors requests to Service ${sides.canaryService}: they would count as the canary's`,
+          routeFinding(
+            'istio-existing-mirror',
+            route,
+            `: ${rule.text} mirrors requests to Service ${sides.canaryService}: they would count as the canary's`,
             'Remove the mirror.',
           ),
         ]
       : []),
     ...(roles.includes('stable')
       ? [
-          says(
-            'warning',
-            `${rule.text} mirrors requests to Service ${sides.service}: they stay with stable, and count among its requests`,
+          routeFinding(
+            'istio-existing-mirror',
+            route,
+            `: ${rule.text} mirrors requests to Service ${sides.service}: they stay with stable, and count among its requests`,
+            null,
+            { severity: 'warning' },
           ),
         ]
       : []),
@@ -143,34 +154,42 @@ const mirrored = (route: Route, rule: Rule, sides: Sides, says: Says): readonly 
 // --- what surprises -------------------------------------------------------------
 
 /** A host with a dot is whole for istiod: it completes `checkout` alone (pilot/pkg/model, ResolveShortnameToFQDN). */
-const halfNamed = (rule: Rule, says: Says): readonly Finding[] => {
+const halfNamed = (route: Route, rule: Rule): readonly Finding[] => {
   const hosts = ofRole(rule, 'stable').flatMap(({ fields }) => destinationOf(fields)?.host ?? []);
   return hosts
     .filter((host) => [2, 3].includes(host.split('.').length))
     .map((host) => {
       const [name = ''] = host.split('.');
       const advice = `Write \`${name}\`, or the whole name such as \`${name}.NAMESPACE.svc.cluster.local\`.`;
-      return says(
-        'warning',
-        `${rule.text} names the host ${bounded(host)}, which istiod takes for a whole name: it may know no such host`,
+      return routeFinding(
+        'istio-partial-host',
+        route,
+        `: ${rule.text} names the host ${bounded(host)}, which istiod takes for a whole name: it may know no such host`,
         advice,
       );
     });
 };
 
-const surprising = (route: Route, rule: Rule, says: Says): readonly Finding[] => {
+const surprising = (route: Route, rule: Rule): readonly Finding[] => {
   const { fault } = fieldsAt(route, rule);
   return [
-    ...halfNamed(rule, says),
+    ...halfNamed(route, rule),
     ...(fault === undefined
       ? []
-      : [says('warning', `${rule.text} injects faults: where the proxies count, they are failures of both versions`)]),
+      : [
+          routeFinding(
+            'istio-fault-injection',
+            route,
+            `: ${rule.text} injects faults: where the proxies count, they are failures of both versions`,
+          ),
+        ]),
     ...(rule.text.startsWith('spec.http')
       ? []
       : [
-          says(
-            'warning',
-            `${rule.text} splits connections: those that are open stay with the version that they are with`,
+          routeFinding(
+            'route-splits-connections',
+            route,
+            `: ${rule.text} splits connections: those that are open stay with the version that they are with`,
           ),
         ]),
   ];
@@ -181,27 +200,26 @@ const analysed = (route: Route): readonly Finding[] => {
   if (codes.length === 0) return [];
   return [
     routeFinding(
-      codes.includes(UNUSABLE) ? 'error' : 'warning',
       'route-not-accepted',
       route,
       `: istiod finds errors in it: ${codes.slice(0, 5).join(', ')}`,
       '`istioctl analyze` tells what they are about.',
+      { severity: codes.includes(UNUSABLE) ? 'error' : 'warning' },
     ),
   ];
 };
 
 /** What istiod says of the object, and what its rules mean for the split. */
 export const checkVirtualService: NonNullable<Dialect['check']> = (route, sides, claimed) => {
-  const says = sayer(route);
-  const always = [...frozen(route, says), ...analysed(route)];
+  const always = [...frozen(route), ...analysed(route)];
   if (claimed) return always;
   return [
     ...always,
-    ...delegated(route, sides, says),
-    ...route.rules.flatMap((rule) => [...mirrored(route, rule, sides, says), ...shared(route, rule, sides)]),
+    ...delegated(route, sides),
+    ...route.rules.flatMap((rule) => [...mirrored(route, rule, sides), ...shared(route, rule, sides)]),
     ...route.rules
       .filter(leadsToStable)
-      .flatMap((rule) => [...ambiguous(rule, sides, says), ...surprising(route, rule, says)]),
+      .flatMap((rule) => [...ambiguous(route, rule, sides), ...surprising(route, rule)]),
     ...passedOver(route, sides),
   ];
 };

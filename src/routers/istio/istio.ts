@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import {
   DEPLOYMENT,
   type KubeObject,
@@ -66,14 +67,13 @@ const checkAmbient = (seen: ObjectCache, target: Target): readonly Finding[] => 
     const where = refText(ref);
     const fact = `the pods of Deployment ${target.deployment} are in Istio's ambient mode, where calls inside the mesh follow no VirtualService as long as no waypoint supports it`;
     return [
-      {
-        severity: reach === 'only' ? 'error' : 'warning',
-        code: 'route-unsupported',
+      finding(
+        'istio-ambient',
         where,
-        message: `${where}: ${fact}${reach === 'only' ? '' : '; those through a gateway are split'}`,
-        advice: `Split them by an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint), and name that: \`route: httproute/NAME\`.`,
-        ...(reach === 'only' ? { allow: 'ambient' } : {}),
-      } as const,
+        `${where}: ${fact}${reach === 'only' ? '' : '; those through a gateway are split'}`,
+        `Split them by an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint), and name that: \`route: httproute/NAME\`.`,
+        reach === 'only' ? { allow: 'ambient' } : { severity: 'warning' },
+      ),
     ];
   });
 };

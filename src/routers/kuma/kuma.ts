@@ -93,8 +93,7 @@ const implicitPlaces = (object: KubeObject, sides: Sides): readonly Place[] =>
 const implicitFindings = ({ object, ref }: Route, sides: Sides): readonly Finding[] =>
   implicitPlaces(object, sides).map(({ text }) =>
     routeFinding(
-      'error',
-      'route-unsupported',
+      'kuma-no-backend-refs',
       { ref },
       `: ${text} has no backendRefs, so that all its requests go to its destination, Service ${sides.service}`,
       `Write what it means: \`backendRefs: [{ kind: MeshService, name: ${sides.service}, namespace: ${sides.namespace}, port: PORT }]\`.`,
@@ -114,21 +113,18 @@ const subsetFindings = ({ object, ref }: Route, sides: Sides): readonly Finding[
     if (!isSubset) return [];
     const message = `: ${text} splits Service ${sides.service} by tags (MeshServiceSubset), which Kuma 3.0 refuses`;
     const advice = 'Name the Service as a whole, with `kind: MeshService`.';
-    return [routeFinding('error', 'route-unsupported', { ref }, message, advice)];
+    return [routeFinding('kuma-subset', { ref }, message, advice)];
   });
 
 const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
   const { object, ref } = route;
   const { labels = {} } = object.metadata;
   const { kind = 'Mesh' } = fieldsOf(fieldsOf(object['spec'])['targetRef']);
-  const warn = (text: string, advice: string | null = null): Finding =>
-    routeFinding('warning', 'route-unsupported', route, text, advice);
   // https://kuma.io/docs/latest/production/deployment/multi-zone/: a zone gets copies, and puts them back when they are changed.
   if (labels['kuma.io/origin'] === 'global')
     return [
       routeFinding(
-        'error',
-        'owned-by-controller',
+        'route-owned-by-controller',
         route,
         ' was synced from the global control plane, which would put it back (label kuma.io/origin)',
         `Write a ${ref.kind} in this zone, in namespace ${sides.namespace}.`,
@@ -138,10 +134,24 @@ const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
   return [
     ...implicitFindings(route, sides),
     ...subsetFindings(route, sides),
-    ...(kind === 'Mesh' ? [] : [warn(` is for some proxies only (spec.targetRef): all others stay with stable`)]),
+    ...(kind === 'Mesh'
+      ? []
+      : [
+          routeFinding(
+            'route-partial-split',
+            route,
+            ` is for some proxies only (spec.targetRef): all others stay with stable`,
+          ),
+        ]),
     // https://kuma.io/docs/latest/policies/introduction/#producer-consumer-model
     ...(labels['kuma.io/policy-role'] === 'consumer'
-      ? [warn(` is a consumer's policy: callers in other namespaces stay with stable`)]
+      ? [
+          routeFinding(
+            'route-partial-split',
+            route,
+            ` is a consumer's policy: callers in other namespaces stay with stable`,
+          ),
+        ]
       : []),
     ...(ref.kind === 'MeshTCPRoute' ? [splitsConnections({ ref })] : []),
   ];

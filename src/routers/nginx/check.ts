@@ -89,8 +89,7 @@ export const isOfNginx = (object: KubeObject): boolean =>
 /** https://kubernetes.io/blog/2025/11/11/ingress-nginx-retirement/ */
 const retired = ({ ref }: Main): Finding =>
   routeFinding(
-    'warning',
-    'route-unsupported',
+    'router-end-of-life',
     { ref },
     ': ingress-nginx is retired since March 2026, and holes in it are not closed any more',
     "Move to the Gateway API. Until then, Traefik's provider for these annotations and forks of ingress-nginx go on being cared for.",
@@ -104,8 +103,7 @@ const classFindings = ({ ref, object }: Main): readonly Finding[] => {
   if (isOfF5(object))
     return [
       routeFinding(
-        'error',
-        'route-unsupported',
+        'nginx-other-controller',
         { ref },
         " has annotations of F5's controller (nginx.org, nginx.com), which knows no canary Ingress",
         'Name a VirtualServer of that controller (`virtualserver/NAME`).',
@@ -116,8 +114,7 @@ const classFindings = ({ ref, object }: Main): readonly Finding[] => {
   if (others !== null)
     return [
       routeFinding(
-        'error',
-        'route-unsupported',
+        'nginx-other-controller',
         { ref },
         ` ${others.whose} does not read canary annotations`,
         `The canary's Ingress would take requests at any weight: ${others.instead}.`,
@@ -127,8 +124,7 @@ const classFindings = ({ ref, object }: Main): readonly Finding[] => {
     ? []
     : [
         routeFinding(
-          'warning',
-          'route-unsupported',
+          'nginx-unknown-class',
           { ref },
           name === null ? ' names no class' : ` is of class ${quoted(name)}`,
           name === null ? WITHOUT_NAME + SPLITTERS : SPLITTERS,
@@ -149,8 +145,7 @@ const rivalFindings = (main: Main, target: Named): readonly Finding[] => {
       ? []
       : [
           routeFinding(
-            'error',
-            'route-unsupported',
+            'nginx-canary-exists',
             main,
             `: Ingress ${rival.metadata.name} is a canary of ${pathText(hit)} already, and a rule has one at most`,
             `Remove Ingress ${rival.metadata.name}: the rollout makes its own.`,
@@ -165,8 +160,7 @@ const testHosts = (main: Main, { canaryService }: Named): readonly Finding[] =>
     .filter((one) => !isCanary(one) && classOf(one) === classOf(main.object) && pathsTo(one, canaryService).length > 0)
     .map(({ metadata: { name } }) =>
       routeFinding(
-        'warning',
-        'route-unsupported',
+        'nginx-canary-service-in-use',
         main,
         `: Ingress ${name} leads to Service ${canaryService} without being a canary, and ingress-nginx then sends that Service no share`,
         `Let Ingress ${name} lead to another Service, or remove it and use \`preview\`.`,
@@ -175,14 +169,14 @@ const testHosts = (main: Main, { canaryService }: Named): readonly Finding[] =>
 
 const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
   const { object } = main;
-  const refuse = (text: string, advice: string | null): Finding =>
-    routeFinding('error', 'route-unsupported', main, text, advice);
   const blank = pathsTo(object, service).find(({ path }) => path === '');
   const root = pathsTo(object, service).find(({ path, fields }) => path === '/' && fields['pathType'] !== 'Exact');
   return [
     ...(isCanary(object)
       ? [
-          refuse(
+          routeFinding(
+            'nginx-canary-exists',
+            main,
             ' is a canary Ingress itself, by its annotation nginx.ingress.kubernetes.io/canary',
             'Name the Ingress that has the traffic, and remove this one. If there is no other, remove its `canary` annotations.',
           ),
@@ -190,7 +184,9 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
       : []),
     ...(defaultService(object) === service
       ? [
-          refuse(
+          routeFinding(
+            'route-default-backend',
+            main,
             `: its default backend leads to Service ${service}, which no canary Ingress splits`,
             root === undefined
               ? 'Write a rule with the path / in its place.'
@@ -200,10 +196,19 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
       : []),
     ...(blank === undefined
       ? []
-      : [refuse(`: the rule of ${pathText(blank)} has no path, and is not found again`, 'Write `path: /`.')]),
+      : [
+          routeFinding(
+            'nginx-empty-path',
+            main,
+            `: the rule of ${pathText(blank)} has no path, and is not found again`,
+            'Write `path: /`.',
+          ),
+        ]),
     ...(isOn(object, 'ssl-passthrough')
       ? [
-          refuse(
+          routeFinding(
+            'nginx-ssl-passthrough',
+            main,
             ' passes TLS through to the Service, which no canary Ingress splits (annotation ssl-passthrough)',
             'Let the controller terminate TLS, or name a TLSRoute or TraefikService; `route: replicas` splits the connections by the number of pods.',
           ),

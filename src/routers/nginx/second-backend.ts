@@ -24,9 +24,6 @@ const comesFirst = (one: KubeObject, other: KubeObject): boolean => {
 const whose = ({ object }: Main, one: KubeObject): string =>
   one === object ? '' : ` of Ingress ${one.metadata.name}, which leads to the Service too,`;
 
-const warning = (main: Main, text: string, advice: string): Finding =>
-  routeFinding('warning', 'route-unsupported', main, text, advice);
-
 /**
  * One Ingress that sets cookies does so for all that lead to the Service (controller.go, getBackendServers). Traefik has a
  * cookie for the version too, and takes none of a version that has weight 0 (3.7.9, translator.go, wrr.go).
@@ -39,7 +36,14 @@ const affinity = (main: Main, all: readonly KubeObject[]): readonly Finding[] =>
   const stays = isOfTraefik(main.object)
     ? 'each client with cookies stays with the version of its first request'
     : 'users with a cookie stay with stable at any weight, until it is updated';
-  return [warning(main, `${has} cookie affinity: ${stays}`, 'The share that is seen will be lower than the weight.')];
+  return [
+    routeFinding(
+      'route-version-affinity',
+      main,
+      `${has} cookie affinity: ${stays}`,
+      'The share that is seen will be lower than the weight.',
+    ),
+  ];
 };
 
 /**
@@ -52,20 +56,22 @@ const hashing = (main: Main, all: readonly KubeObject[]): readonly Finding[] => 
   if (isSticky || (nginxValue(first, 'upstream-hash-by') ?? '') === '') return [];
   if (!isOn(first, 'upstream-hash-by-subset') || isOfTraefik(main.object))
     return [
-      warning(
+      routeFinding(
+        'route-pod-affinity',
         main,
         `: annotation upstream-hash-by${whose(main, first)} keeps a client on a pod of stable, and with a canary a part of each client's requests goes to pods of the canary`,
         'Where pods keep sessions, set `nginx.ingress.kubernetes.io/affinity: cookie` before the release: who has a cookie stays.',
       ),
     ];
-  const refusal = routeFinding(
-    'error',
-    'route-unsupported',
-    main,
-    `: annotation upstream-hash-by-subset${whose(main, first)} makes an upstream that does not learn of a canary until nginx is reloaded`,
-    'Remove it for the release. With upstream-hash-by alone, weights are in force at once',
-  );
-  return [{ ...refusal, allow: 'hash-by-subset' }];
+  return [
+    routeFinding(
+      'nginx-hash-by-subset',
+      main,
+      `: annotation upstream-hash-by-subset${whose(main, first)} makes an upstream that does not learn of a canary until nginx is reloaded`,
+      'Remove it for the release. With upstream-hash-by alone, weights are in force at once',
+      { allow: 'hash-by-subset' },
+    ),
+  ];
 };
 
 /** The upstream of the error pages is a copy of stable's, with its canary (controller.go, getBackendServers: custom-default-backend). */
@@ -76,7 +82,8 @@ const errorPages = (main: Main, all: readonly KubeObject[]): readonly Finding[] 
   return own === undefined || isOfTraefik(main.object)
     ? []
     : [
-        warning(
+        routeFinding(
+          'nginx-error-pages',
           main,
           `: error pages come from the annotation default-backend${whose(main, own)} and are split like all requests: in place of its part of them, the canary is asked for /, and answers with that`,
           'Remove the annotation default-backend for the release: error pages then come from the default backend of the controller.',
@@ -91,7 +98,8 @@ const meshNames = (main: Main, { namespace, service }: Named): readonly Finding[
   const isOverride = (nginxValue(main.object, 'configuration-snippet') ?? '').includes('l5d-dst-override');
   return isNamed || isOverride
     ? [
-        warning(
+        routeFinding(
+          'mesh-destination-header',
           main,
           `: an annotation writes the name of Service ${service} into each request. Where the proxy of a mesh goes by it, the canary gets none`,
           'In a mesh, name its own route in place of the Ingress (docs/routers/README.md).',
@@ -121,8 +129,7 @@ const shadowed = (main: Main, { service }: Named): readonly Finding[] => {
       ? []
       : [
           routeFinding(
-            'error',
-            'route-unsupported',
+            'nginx-path-conflict',
             main,
             `: Ingress ${rival.metadata.name} is older and leads ${pathText(hit)} to Service ${hit.service}, whose requests the canary would get`,
             'Remove the path from one of the two Ingresses.',

@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { conditionOf } from '../../kube/objects/conditions.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
@@ -24,13 +25,7 @@ const refusalText = (route: Route, router: string, admitted: Fields): string => 
 
 const admissionFindings = (route: Route): readonly Finding[] => {
   const seen = admissions(route);
-  const refuse = (message: string): Finding => ({
-    severity: 'error',
-    code: 'route-not-accepted',
-    message,
-    where: refText(route.ref),
-    advice: null,
-  });
+  const refuse = (message: string): Finding => finding('route-not-accepted', refText(route.ref), message);
   if (seen.length === 0)
     return [refuse(`no router says that it has admitted ${refText(route.ref)}: does one serve it?`)];
   return seen.flatMap(({ router, admitted }) =>
@@ -47,14 +42,15 @@ const admissionFindings = (route: Route): readonly Finding[] => {
 const certificateFindings = (route: Route, { service, canaryService }: Sides): readonly Finding[] => {
   const { termination, destinationCACertificate } = fieldsOf(fieldsOf(route.object['spec'])['tls']);
   if (termination !== 'reencrypt' || textOf(destinationCACertificate)) return [];
-  const finding = routeFinding(
-    'error',
-    'route-unsupported',
-    route,
-    `: spec.tls has termination reencrypt and no destinationCACertificate, so that the router takes only pods whose certificate names their Service: the canary's have that of ${service} in place of ${canaryService}, and would be down for all requests`,
-    "Set spec.tls.destinationCACertificate to the CA of the pods' certificates, and their name is not asked for: for certificates of OpenShift's service CA it stands in the ConfigMap openshift-service-ca.crt of the namespace. Or use `route: replicas`, which keeps all pods in one Service",
-  );
-  return [{ ...finding, allow: 'reencrypt' }];
+  return [
+    routeFinding(
+      'openshift-reencrypt',
+      route,
+      `: spec.tls has termination reencrypt and no destinationCACertificate, so that the router takes only pods whose certificate names their Service: the canary's have that of ${service} in place of ${canaryService}, and would be down for all requests`,
+      "Set spec.tls.destinationCACertificate to the CA of the pods' certificates, and their name is not asked for: for certificates of OpenShift's service CA it stands in the ConfigMap openshift-service-ca.crt of the namespace. Or use `route: replicas`, which keeps all pods in one Service",
+      { allow: 'reencrypt' },
+    ),
+  ];
 };
 
 /**
@@ -64,14 +60,15 @@ const certificateFindings = (route: Route, { service, canaryService }: Sides): r
  */
 const balanceFindings = (route: Route): readonly Finding[] => {
   if (route.object.metadata.annotations?.[BALANCE] !== 'leastconn') return [];
-  const finding = routeFinding(
-    'error',
-    'route-unsupported',
-    route,
-    `: with the annotation ${BALANCE}: leastconn, pods without open connections get requests in turn, whatever their weight is: beside 3 pods of stable, one of the canary would get 25 % in place of 5 %`,
-    `Remove the annotation for the release, or set it to roundrobin or random`,
-  );
-  return [{ ...finding, allow: 'leastconn' }];
+  return [
+    routeFinding(
+      'openshift-leastconn',
+      route,
+      `: with the annotation ${BALANCE}: leastconn, pods without open connections get requests in turn, whatever their weight is: beside 3 pods of stable, one of the canary would get 25 % in place of 5 %`,
+      `Remove the annotation for the release, or set it to roundrobin or random`,
+      { allow: 'leastconn' },
+    ),
+  ];
 };
 
 const isPassthrough = ({ object }: Route): boolean =>
@@ -89,27 +86,32 @@ const hasCookie = (route: Route): boolean =>
 const addressFindings = (route: Route): readonly Finding[] => {
   const isAlone = route.rules.flatMap(({ backends }) => backends).filter(({ weight }) => weight > 0).length < 2;
   const balance = route.object.metadata.annotations?.[BALANCE] ?? '';
-  const warn = (text: string, advice: string): readonly Finding[] => [
-    routeFinding('warning', 'route-unsupported', route, text, advice),
-  ];
   if (balance === 'source') {
     const moves =
       isPassthrough(route) || hasCookie(route)
         ? ''
         : ', and each new weight gives most clients another pod, on stable too';
-    return warn(
-      `: annotation balance: source picks the pod by the address of the client, so that few clients get all of a weight or nothing of it${moves}`,
-      moves === ''
-        ? `Use ${BALANCE}: roundrobin or random.`
-        : `Use ${BALANCE}: roundrobin or random; where pods keep sessions, let the router set its cookie: remove ${COOKIES_OFF}.`,
-    );
+    return [
+      routeFinding(
+        'openshift-source-balance',
+        route,
+        `: annotation balance: source picks the pod by the address of the client, so that few clients get all of a weight or nothing of it${moves}`,
+        moves === ''
+          ? `Use ${BALANCE}: roundrobin or random.`
+          : `Use ${BALANCE}: roundrobin or random; where pods keep sessions, let the router set its cookie: remove ${COOKIES_OFF}.`,
+      ),
+    ];
   }
   return !isPassthrough(route) || !isAlone || BALANCES.includes(balance)
     ? []
-    : warn(
-        ': the router picks the pod by the address of the client, and in turn while a second Service has a weight, so that clients of stable change pods too',
-        `Where pods keep sessions, set the annotation ${BALANCE}: source: then a weight moves only its part of the clients.`,
-      );
+    : [
+        routeFinding(
+          'openshift-source-balance',
+          route,
+          ': the router picks the pod by the address of the client, and in turn while a second Service has a weight, so that clients of stable change pods too',
+          `Where pods keep sessions, set the annotation ${BALANCE}: source: then a weight moves only its part of the clients.`,
+        ),
+      ];
 };
 
 /**
@@ -117,12 +119,12 @@ const addressFindings = (route: Route): readonly Finding[] => {
  * https://docs.openshift.com/container-platform/latest/networking/routes/route-configuration.html
  */
 const affinityFindings = (route: Route): readonly Finding[] => {
-  const warn = (text: string, advice: string): Finding =>
-    routeFinding('warning', 'route-unsupported', route, text, advice);
   return [
     ...(hasCookie(route)
       ? [
-          warn(
+          routeFinding(
+            'route-version-affinity',
+            route,
             ': its cookie keeps each client that accepts cookies on the pod of its first request, so that only new clients follow a weight',
             `Set the annotation ${COOKIES_OFF}: "true" where the application needs no sticky sessions. A roll back removes the canary's entry, which ends its sessions.`,
           ),
@@ -130,7 +132,9 @@ const affinityFindings = (route: Route): readonly Finding[] => {
       : []),
     ...(isPassthrough(route)
       ? [
-          warn(
+          routeFinding(
+            'route-splits-connections',
+            route,
             ': with passthrough, weights apply to connections, not to requests',
             'Clients that keep a connection open stay with the version that it began with.',
           ),

@@ -139,8 +139,7 @@ const defaultFindings = (route: Route, sides: Sides): readonly Finding[] => {
   if (!isDefault(route.object, sides)) return [];
   return [
     routeFinding(
-      'error',
-      'route-unsupported',
+      'route-default-backend',
       route,
       `: spec.defaultBackend leads to Service ${service}, and only paths can be split`,
       'Write it as a rule with the path `/`.',
@@ -152,8 +151,7 @@ const predicateFindings = (route: Route): readonly Finding[] =>
   hasTraffic(route.object.metadata.annotations?.[PREDICATE] ?? '')
     ? [
         routeFinding(
-          'error',
-          'route-unsupported',
+          'skipper-traffic-predicate',
           route,
           `: annotation ${PREDICATE} has a Traffic() predicate, which does not go together with weights`,
           `Write the split as weights in ${WEIGHTS}.`,

@@ -28,8 +28,7 @@ export const isOutranked = (own: Rival, other: Rival, backends: number): boolean
 
 const findingOf = (route: Route, own: string, other: string, backends: number): Finding => ({
   ...routeFinding(
-    'error',
-    'route-unsupported',
+    'skipper-route-priority',
     route,
     `: ${other} has the path of ${own} and hardly more predicates: requests that are for it could go to the canary`,
     `Add the predicate \`Weight(${backends})\` to ${other}, which keeps it first.`,

@@ -112,8 +112,7 @@ const nameFindings = (route: Route, sides: Sides): readonly Finding[] => {
   if (taken === undefined) return [];
   return [
     routeFinding(
-      'error',
-      'route-unsupported',
+      'route-name-conflict',
       route,
       `: spec.backends defines ${taken.name} already, which the rollout would add for Service ${sides.canaryService}`,
       'Remove or rename it.',
@@ -133,8 +132,7 @@ const trafficFindings = (route: Route): readonly Finding[] =>
     if (!(isOurs || isDefault) || !predicates.some((text) => hasTraffic(text ?? ''))) return [];
     return [
       routeFinding(
-        'error',
-        'route-unsupported',
+        'skipper-traffic-predicate',
         route,
         `: spec.routes[${index}] splits its requests by a Traffic() predicate, which does not go together with weights`,
         'Write the split as weights of its backends.',

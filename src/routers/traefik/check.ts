@@ -1,3 +1,4 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
 import { type Fields, fieldsOf } from '../../util/shape.ts';
@@ -9,30 +10,29 @@ import { ofRole } from '../base/weighted/rules.ts';
 
 const PAGE = 'docs/routers/traefik.md';
 
-type Says = (text: string, advice: string) => Finding;
+type Report = (rule: RuleId, text: string, advice: string) => Finding;
 
 const warner =
-  (route: Route): Says =>
-  (text, advice) =>
-    routeFinding('warning', 'route-unsupported', route, `: ${text}`, advice);
+  (route: Route): Report =>
+  (rule, text, advice) =>
+    routeFinding(rule, route, `: ${text}`, advice, { severity: 'warning' });
 
 /** What users on stable would notice, and a user may judge otherwise. */
 const refuser =
-  (route: Route): Says =>
-  (text, advice) => ({
-    ...routeFinding('error', 'route-unsupported', route, `: ${text}`, advice),
-    allow: `${route.ref.kind}/${route.ref.name}`,
-  });
+  (route: Route): Report =>
+  (rule, text, advice) =>
+    routeFinding(rule, route, `: ${text}`, advice, { allow: `${route.ref.kind}/${route.ref.name}` });
 
 /**
  * Measured on 3.7.10, at every weight. With `nativeLB` the only server is the address of the Service itself. The option
  * stands in Traefik's own start, in a namespace that nobody here knows.
  */
-const emptiness = (stables: readonly Backend[], warn: Says): readonly Finding[] =>
+const emptiness = (stables: readonly Backend[], warn: Report): readonly Finding[] =>
   stables.every(({ fields }) => fields['nativeLB'] === true)
     ? []
     : [
         warn(
+          'traefik-empty-services',
           'while no pod of the canary is ready, Traefik answers 404 to everybody, unless it runs with `providers.kubernetesCRD.allowEmptyServices`, which cannot be seen from here',
           `The Helm chart sets that option, the program's own default is off: ${PAGE}.`,
         ),
@@ -49,12 +49,13 @@ const holdOf = ({ sticky, strategy }: Fields): string | null => {
  * the service, and one with a name is overwritten by whichever version answers (pkg/server/cookie,
  * pkg/server/service/loadbalancer/sticky.go).
  */
-const scattered = ({ text }: Rule, stables: readonly Backend[], says: Says): readonly Finding[] => {
+const scattered = ({ text }: Rule, stables: readonly Backend[], says: Report): readonly Finding[] => {
   const hold = stables.map(({ fields }) => holdOf(fields)).find((one) => one !== null) ?? null;
   return hold === null
     ? []
     : [
         says(
+          'traefik-pod-affinity',
           `${text} holds each user on one pod by ${hold}, and nothing holds them on one version: beside the canary, requests of one user go to both, and may come back to another pod`,
           `Let a TraefikService with \`weighted.sticky.cookie\` hold them: ${PAGE} has one to paste.`,
         ),
@@ -62,10 +63,11 @@ const scattered = ({ text }: Rule, stables: readonly Backend[], says: Says): rea
 };
 
 /** The canary's Service has no node ports: Traefik calls its pods by their own addresses then. */
-const outside = ({ text }: Rule, stables: readonly Backend[], says: Says): readonly Finding[] =>
+const outside = ({ text }: Rule, stables: readonly Backend[], says: Report): readonly Finding[] =>
   stables.some(({ fields }) => fields['nodePortLB'] === true)
     ? [
         says(
+          'traefik-node-port',
           `${text} has nodePortLB, and the Service of the canary has no node ports: a Traefik outside the cluster could not reach it`,
           'Let Traefik run where it reaches the addresses of pods, or split by another route.',
         ),
@@ -73,8 +75,9 @@ const outside = ({ text }: Rule, stables: readonly Backend[], says: Says): reado
     : [];
 
 /** https://doc.traefik.io/traefik/reference/routing-configuration/http/load-balancing/service/#sticky-sessions */
-const held = (canaryService: string, warn: Says): Finding =>
+const held = (canaryService: string, warn: Report): Finding =>
   warn(
+    'route-version-affinity',
     'spec.weighted.sticky.cookie holds users on the version that they met first: a higher weight counts for new users only',
     `Whoever is on ${canaryService} leaves it when its entry goes, which a roll back does at once.`,
   );
@@ -107,7 +110,7 @@ interface Reached {
  * A service that is alone in its route is called after the route; one beside others after Service and port, however many
  * routes have it, and the last one's settings are those of all (fullServiceName).
  */
-const merged = (route: Route, says: Says): readonly Finding[] => {
+const merged = (route: Route, says: Report): readonly Finding[] => {
   const reached: readonly Reached[] = route.rules.flatMap((rule) =>
     ofRole(rule, 'stable').map((backend) => ({ rule, backend })),
   );
@@ -118,6 +121,7 @@ const merged = (route: Route, says: Says): readonly Finding[] => {
     if (before === undefined || !isNew || fields.length === 0) return [];
     return [
       says(
+        'traefik-conflicting-settings',
         `${before.rule.text} and ${one.rule.text} reach Service ${one.backend.name} with another ${fields.join(', ')}: beside the canary, Traefik takes the settings of one of them for both`,
         APART,
       ),

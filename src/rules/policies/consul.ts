@@ -10,7 +10,7 @@ import {
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { listing, type Mismatch, refuse, rowOf } from './mismatch.ts';
+import { listing, mismatch, rowOf } from './mismatch.ts';
 
 // To Consul the canary is a service of its own, and what it knows of services goes by their names. Where a file is cited alone,
 // it is of github.com/hashicorp/consul 1.22.0.
@@ -65,7 +65,7 @@ const ofStableAlone = (seen: ObjectCache, target: Target, { stable, canary }: Se
     const objects = listIn(seen, listRef(type, target.namespace));
     if (objects.some(isFor(canary))) return [];
     return objects.filter(isFor(stable)).map(({ metadata: { name } }) =>
-      refuse(target, {
+      mismatch('consul-config-mismatch', target, {
         kind: type.kind,
         name,
         fact: `is for service ${stable} of Consul, and none is for the canary's`,
@@ -83,7 +83,7 @@ const otherProtocol = (seen: ObjectCache, target: Target, { stable, canary }: Se
   const [own, copy] = [defaults.find(isFor(stable)), defaults.find(isFor(canary))];
   if (own === undefined || copy === undefined || protocolOf(own) === protocolOf(copy)) return [];
   return [
-    refuse(target, {
+    mismatch('consul-protocol-mismatch', target, {
       kind: DEFAULTS.kind,
       name: copy.metadata.name,
       fact: `gives service ${canary} the protocol ${protocolOf(copy)}, and service ${stable} has ${protocolOf(own)}`,
@@ -101,7 +101,7 @@ const asCaller = (seen: ObjectCache, target: Target, { stable, canary }: Service
     const names = sourcesOf(intentions).map(({ name }) => name);
     if (!names.includes(stable) || names.includes(canary)) return [];
     return [
-      refuse(target, {
+      mismatch('consul-config-mismatch', target, {
         kind: INTENTIONS.kind,
         name: intentions.metadata.name,
         fact: `has a rule for calls by service ${stable}, and none for those by the canary's`,
@@ -110,11 +110,6 @@ const asCaller = (seen: ObjectCache, target: Target, { stable, canary }: Service
       }),
     ];
   });
-
-const warn = (target: Target, mismatch: Mismatch): Finding => {
-  const { allow: _allow, ...finding } = refuse(target, mismatch);
-  return { ...finding, severity: 'warning' };
-};
 
 /**
  * The hash chooses among the pods of one service, after the weights have chosen the service: agent/xds/routes.go
@@ -127,7 +122,7 @@ const hashed = (seen: ObjectCache, target: Target, { stable }: Services): readon
       ['ring_hash', 'maglev'].includes(textOf(fieldsOf(fieldsOf(spec)['loadBalancer'])['policy']) ?? ''),
     )
     .map(({ metadata: { name } }) =>
-      warn(target, {
+      mismatch('mesh-consistent-hash', target, {
         kind: RESOLVER.kind,
         name,
         fact: 'holds each caller on one pod by a hash, and nothing holds them on one version',

@@ -1,3 +1,4 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { COPIED, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../../kube/objects/objects.ts';
@@ -13,7 +14,7 @@ import {
   peersRef,
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import { directionsOf, selectsPods } from '../../workloads/deployment/canary/network-policies.ts';
-import { copyAdvice, coveredIn, isMade, listing, oneSided, refuse, rowOf } from './mismatch.ts';
+import { copyAdvice, coveredIn, isMade, listing, mismatch, oneSided, rowOf } from './mismatch.ts';
 import { findLabelsOfStable } from './monitor-labels.ts';
 import { BESIDE_ROW, findScrapedBeside } from './second-service-monitors.ts';
 
@@ -56,7 +57,7 @@ const peerFindings = (target: Target, policies: readonly KubeObject[], covered: 
   lackingPeers(policies, covered)
     .filter(({ policy }) => !isMade(target, peersRef(policy, target.namespace)))
     .map(({ policy, missing }) =>
-      refuse(target, {
+      mismatch('network-policy-peer-mismatch', target, {
         kind: 'NetworkPolicy',
         name: policy.metadata.name,
         fact: `lets pods of Deployment ${target.deployment} through and not the canary's`,
@@ -79,44 +80,61 @@ const FACTS: Partial<Readonly<Record<CopiedKind, string>>> = {
   ApisixUpstream: 'is for Service',
 };
 
-const lackingFinding = (kind: CopiedKind, name: string, target: Target, consequence: string): Finding => {
+const lackingFinding = (rule: RuleId, kind: CopiedKind, name: string, target: Target, consequence: string): Finding => {
   const verb = FACTS[kind];
-  if (verb === undefined) return oneSided(target, kind, name, 'stable', consequence);
+  if (verb === undefined) return oneSided(rule, target, kind, name, 'stable', consequence);
   const fact = `${verb} ${target.service ?? ''} and not the canary's`;
-  return refuse(target, { kind, name, fact, consequence, advice: copyAdvice(kind) });
+  return mismatch(rule, target, { kind, name, fact, consequence, advice: copyAdvice(kind) });
 };
 
 /** Objects of a copied kind that cover one arm, and of which no copy is made. */
-export const findOneSided = (kind: CopiedKind, target: Target, seen: ObjectCache): readonly Finding[] => {
+export const findOneSided = (rule: RuleId, kind: CopiedKind, target: Target, seen: ObjectCache): readonly Finding[] => {
   const covered = coveredIn(seen, target);
   if (covered === null) return [];
   const objects = listIn(seen, listRef(COPIED[kind], target.namespace));
   const lacking = lackingCopies(kind, objects, covered)
     .filter((object) => !isMade(target, copyRef(kind, object, covered)))
     .map((object) =>
-      lackingFinding(kind, object.metadata.name, target, CONSEQUENCES[kind]?.(object, objects, covered, target) ?? ''),
+      lackingFinding(
+        rule,
+        kind,
+        object.metadata.name,
+        target,
+        CONSEQUENCES[kind]?.(object, objects, covered, target) ?? '',
+      ),
     );
   if (kind !== 'NetworkPolicy') return lacking;
   const ahead = canaryAlone(objects, covered).map((object) =>
-    oneSided(target, kind, object.metadata.name, 'canary', ''),
+    oneSided(rule, target, kind, object.metadata.name, 'canary', ''),
   );
   return [...lacking, ...ahead, ...peerFindings(target, objects, covered)];
 };
 
-const check = (name: string, kinds: readonly CopiedKind[], why: string, rows: readonly CheckRow[]): ClusterRule => ({
+const check = (
+  name: string,
+  rule: RuleId,
+  kinds: readonly CopiedKind[],
+  why: string,
+  rows: readonly CheckRow[],
+): ClusterRule => ({
   name,
   rows,
   reads: ({ target }) => kinds.map((kind) => listRef(COPIED[kind], target.namespace)),
   permissions: kinds.map((kind) => listing(COPIED[kind], why)),
-  find: ({ target }, seen) => kinds.flatMap((kind) => findOneSided(kind, target, seen)),
+  find: ({ target }, seen) => kinds.flatMap((kind) => findOneSided(rule, kind, target, seen)),
 });
 
-export const networkPolicies = check('network-policies', ['NetworkPolicy'], 'tell policies that miss the canary', [
-  rowOf('NetworkPolicy', "a NetworkPolicy for one version's pods only, or that lets only stable's through"),
-]);
+export const networkPolicies = check(
+  'network-policies',
+  'network-policy-mismatch',
+  ['NetworkPolicy'],
+  'tell policies that miss the canary',
+  [rowOf('NetworkPolicy', "a NetworkPolicy for one version's pods only, or that lets only stable's through")],
+);
 
 export const disruptionBudgets = check(
   'disruption-budgets',
+  'pdb-misses-canary',
   ['PodDisruptionBudget'],
   'tell budgets that miss the canary',
   [rowOf('PodDisruptionBudget', 'a PodDisruptionBudget for stable only')],
@@ -128,7 +146,7 @@ const WARNED: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPo
 const asWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
 
 export const monitors: ClusterRule = {
-  ...check('monitors', MONITOR_KINDS, 'tell monitors that miss the canary', [
+  ...check('monitors', 'monitor-misses-canary', MONITOR_KINDS, 'tell monitors that miss the canary', [
     rowOf('ServiceMonitor', 'a ServiceMonitor for stable only'),
     rowOf('PodMonitor', 'a PodMonitor for stable only'),
     {
@@ -144,7 +162,9 @@ export const monitors: ClusterRule = {
     [...MONITOR_KINDS.map((kind) => COPIED[kind]), SERVICE].map((type) => listRef(type, target.namespace)),
   find: (situation, seen) => [
     ...MONITOR_KINDS.flatMap((kind) =>
-      findOneSided(kind, situation.target, seen).map((one) => (WARNED.includes(kind) ? asWarning(one) : one)),
+      findOneSided('monitor-misses-canary', kind, situation.target, seen).map((one) =>
+        WARNED.includes(kind) ? asWarning(one) : one,
+      ),
     ),
     ...findScrapedBeside(situation, seen),
     ...findLabelsOfStable(situation, seen),

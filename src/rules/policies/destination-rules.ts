@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
@@ -9,7 +10,7 @@ import { hasService, subsetsLeft } from '../../workloads/deployment/canary/desti
 import { plain } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
 import { findOneSided } from './copied.ts';
-import { refuse } from './mismatch.ts';
+import { mismatch } from './mismatch.ts';
 import { findUndefinedSubsets } from './undefined-subsets.ts';
 
 /** A template with other labels takes stable's pods out of a subset when it is promoted: what is sent there finds nobody. */
@@ -22,7 +23,7 @@ const findLeftSubsets = (seen: ObjectCache, target: Target): readonly Finding[] 
     const names = subsetsLeft(rule, pods).slice(0, 5).map(plain);
     if (names.length === 0) return [];
     return [
-      refuse(target, {
+      mismatch('istio-subset-labels', target, {
         kind: 'DestinationRule',
         name: rule.metadata.name,
         fact: `has ${names.length === 1 ? 'the subset' : 'the subsets'} ${names.join(', ')} for the labels of stable's pods, and the new version's have others`,
@@ -58,18 +59,19 @@ const findHashedCallers = (seen: ObjectCache, target: Target): readonly Finding[
   if (router !== 'istio' || service === null || canaryService === null) return [];
   return listIn(seen, listRef(COPIED.DestinationRule, namespace))
     .filter((rule) => hasService(rule, service, namespace) && holdsCallers(rule))
-    .map(({ metadata: { name } }) => ({
-      severity: 'warning',
-      code: 'policy-mismatch',
-      where: `DestinationRule ${namespace}/${name}`,
-      message: `DestinationRule ${namespace}/${name} holds each caller on one pod by consistentHash, and nothing holds them on one version: beside the canary, requests of one caller go to both.`,
-      advice: 'see that no pod alone remembers what a user did before',
-    }));
+    .map(({ metadata: { name } }) =>
+      finding(
+        'mesh-consistent-hash',
+        `DestinationRule ${namespace}/${name}`,
+        `DestinationRule ${namespace}/${name} holds each caller on one pod by consistentHash, and nothing holds them on one version: beside the canary, requests of one caller go to both.`,
+        'see that no pod alone remembers what a user did before',
+      ),
+    );
 };
 
 /** Settings for connections to stable's host that miss the canary's, and subsets that the new version leaves. */
 export const findDestinationRules = (seen: ObjectCache, target: Target): readonly Finding[] => [
-  ...findOneSided('DestinationRule', target, seen),
+  ...findOneSided('istio-destination-rule-mismatch', 'DestinationRule', target, seen),
   ...findLeftSubsets(seen, target),
   ...findHashedCallers(seen, target),
   ...findUndefinedSubsets(seen, target),

@@ -11,7 +11,7 @@ import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
 import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
-import { refuse } from './mismatch.ts';
+import { mismatch } from './mismatch.ts';
 
 const UPSTREAM = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', plural: 'upstreams' };
 const CONFIG = 'gloo.solo.io/upstream_config';
@@ -79,7 +79,7 @@ const isOfService = (service: KubeObject | null, field: string): boolean => {
 };
 
 const findingOf = (target: Target, name: string, fields: readonly string[]): Finding => {
-  const finding = refuse(target, {
+  const finding = mismatch('gloo-upstream-settings', target, {
     kind: UPSTREAM.kind,
     name,
     fact: `was discovered, and somebody wrote ${fields.join(', ')} into it`,

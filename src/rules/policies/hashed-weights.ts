@@ -5,7 +5,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
 import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';
-import { refuse } from './mismatch.ts';
+import { mismatch } from './mismatch.ts';
 
 /**
  * Envoy Gateway makes one cluster of all backends of a rule, with their weights as those of localities, and from 1.5.0 on
@@ -110,7 +110,7 @@ export const findHashed = (seen: ObjectCache, target: Target, policies: readonly
       );
     const found = rulesInOneCluster(spec, target).flatMap((rule) => policiesOf(ref, labels, rule, parents, policies));
     return [...new Set(found)].filter(isHashed).map(({ metadata: { name } }) =>
-      refuse(target, {
+      mismatch('envoy-gateway-consistent-hash', target, {
         kind: KIND,
         name,
         fact: `has loadBalancer.type ConsistentHash for ${ref.kind} ${ref.name}`,

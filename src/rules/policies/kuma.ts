@@ -12,7 +12,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
 import { texts } from '../../workloads/deployment/read/shape.ts';
-import { coveredIn, listing, refuse } from './mismatch.ts';
+import { coveredIn, listing, mismatch } from './mismatch.ts';
 
 interface KumaPolicy {
   readonly type: ResourceKind;
@@ -82,10 +82,13 @@ const isFor =
   ({ spec }: KubeObject): boolean =>
     listOf(fieldsOf(spec)['to']).some((to) => names(fieldsOf(fieldsOf(to)['targetRef']), service, namespace));
 
-const warning = (target: Target, { type, consequence }: KumaPolicy, name: string, fact: string, advice: string) => {
-  const { allow: _allow, ...finding } = refuse(target, { kind: type.kind, name, fact, consequence, advice });
-  return { ...finding, severity: 'warning' } as const;
-};
+const warning = (
+  target: Target,
+  { type, consequence }: KumaPolicy,
+  name: string,
+  fact: string,
+  advice: string,
+): Finding => mismatch('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
 
 const ofDestinations = (seen: ObjectCache, target: Target, policy: KumaPolicy): readonly Finding[] => {
   const { service, canaryService, namespace } = target;

@@ -91,7 +91,10 @@ const findSelected = (
     const coverage = labels === null ? 'neither' : coverageOf((one) => matches(labels, one), covered.pods);
     return { object, coverage } as const;
   });
-  return [...alone(target, type.kind, selecting, consequence), ...onStableAlone(target, objects, type, consequence)];
+  return [
+    ...alone('mesh-policy-mismatch', target, type.kind, selecting, consequence),
+    ...onStableAlone(target, objects, type, consequence),
+  ];
 };
 
 export const meshPolicies: ClusterRule = {

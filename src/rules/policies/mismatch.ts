@@ -1,4 +1,6 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { copiedKindOf } from '../../kube/objects/copied-kinds.ts';
 import {
   type KubeObject,
@@ -55,14 +57,16 @@ export interface Mismatch {
   readonly advice: string;
 }
 
-export const refuse = (target: Target, { kind, name, fact, consequence, advice }: Mismatch): Finding => ({
-  severity: 'error',
-  code: 'policy-mismatch',
-  where: `${kind} ${target.namespace}/${name}`,
-  message: `${kind} ${target.namespace}/${name} ${fact}: ${consequence}.`,
-  advice,
-  allow: `${kind}/${name}`,
-});
+/** An error can be allowed by the object's kind and name. */
+export const mismatch = (
+  rule: RuleId,
+  target: Target,
+  { kind, name, fact, consequence, advice }: Mismatch,
+): Finding => {
+  const where = `${kind} ${target.namespace}/${name}`;
+  const found = finding(rule, where, `${where} ${fact}: ${consequence}.`, advice);
+  return found.severity === 'error' ? { ...found, allow: `${kind}/${name}` } : found;
+};
 
 /** What these credentials may copy is copied unasked, and never found. */
 export const copyAdvice = (kind: string): string =>
@@ -70,6 +74,7 @@ export const copyAdvice = (kind: string): string =>
 
 /** A policy that selects the pods of one version only. */
 export const oneSided = (
+  rule: RuleId,
   target: Target,
   kind: string,
   name: string,
@@ -77,7 +82,7 @@ export const oneSided = (
   consequence: string,
 ): Finding =>
   coverage === 'stable'
-    ? refuse(target, {
+    ? mismatch(rule, target, {
         kind,
         name,
         fact: `selects the pods of Deployment ${target.deployment} and not the canary's`,
@@ -86,7 +91,7 @@ export const oneSided = (
           ? copyAdvice(kind)
           : `let it select the pods of both versions by labels that both have${labelText(target)}`,
       })
-    : refuse(target, {
+    : mismatch(rule, target, {
         kind,
         name,
         fact: `selects the canary's pods and not those of Deployment ${target.deployment}`,
@@ -96,6 +101,7 @@ export const oneSided = (
 
 /** Policies for one version, unless the other has its own or gets a copy. */
 export const alone = (
+  rule: RuleId,
   target: Target,
   kind: string,
   policies: readonly { readonly object: KubeObject; readonly coverage: Coverage }[],
@@ -108,7 +114,7 @@ export const alone = (
     oneArmed.some(({ object, coverage }) => coverage !== of && isCounterpart(one, object));
   return oneArmed
     .filter(({ object, coverage }) => !isEven(object, coverage) && !hasCopy(target, object))
-    .map(({ object, coverage }) => oneSided(target, kind, object.metadata.name, coverage, consequence));
+    .map(({ object, coverage }) => oneSided(rule, target, kind, object.metadata.name, coverage, consequence));
 };
 
 export const listing = (type: ResourceKind, why: string) => ({

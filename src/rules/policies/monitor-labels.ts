@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
@@ -93,15 +94,14 @@ const byName = ({ target, spec }: Situation, metric: AskedMetric, monitored: Mon
   // Counters may come from the pods' own pages too, which no monitor labels.
   const refuses = metric.kind === 'measured' && decides && spec.command !== 'rollback';
   const instead = name === target.service ? '="{{service}}"' : `=~"${name}|${copy}"`;
-  const finding: Finding = {
-    severity: refuses ? 'error' : 'warning',
-    code: 'invalid-config',
-    where: `metric "${metric.name}"`,
-    message: `metric "${metric.name}" would find nothing of the canary: \`${found.text}\` is stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} calls series after their Service, and the canary's is ${copy}`,
-    advice: `Leave it out, as \`{{pods}}\` tells whose they are, or write \`${found.label}${instead}\`.`,
-    ...(refuses && { allow: METRIC_ALLOWANCES.unseen }),
-  };
-  return [decides ? predictingRollback(finding, 'no-series') : finding];
+  const blind = finding(
+    'monitor-label-selects-stable',
+    `metric "${metric.name}"`,
+    `metric "${metric.name}" would find nothing of the canary: \`${found.text}\` is stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} calls series after their Service, and the canary's is ${copy}`,
+    `Leave it out, as \`{{pods}}\` tells whose they are, or write \`${found.label}${instead}\`.`,
+    refuses ? { allow: METRIC_ALLOWANCES.unseen } : { severity: 'warning' },
+  );
+  return [decides ? predictingRollback(blind, 'no-series') : blind];
 };
 
 /** The labels of series whose values are those of labels of the Service, by `jobLabel` and `targetLabels` (the same source). */
@@ -128,13 +128,12 @@ const byLabel = ({ target }: Situation, metric: AskedMetric, monitored: Monitore
     );
   if (found === undefined) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'invalid-config',
-      where: `metric "${metric.name}"`,
-      message: `metric "${metric.name}" would take the canary's series for stable's by \`${found.text}\`: they get that label from Service ${monitored.copy}, which has the labels of ${monitored.name}`,
-      advice: 'Select by `pod=~"{{pods}}"` in its place.',
-    },
+    finding(
+      'monitor-label-shared',
+      `metric "${metric.name}"`,
+      `metric "${metric.name}" would take the canary's series for stable's by \`${found.text}\`: they get that label from Service ${monitored.copy}, which has the labels of ${monitored.name}`,
+      'Select by `pod=~"{{pods}}"` in its place.',
+    ),
   ];
 };
 

@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
@@ -22,6 +23,7 @@ const findCilium = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const covered = coveredIn(seen, target);
   if (covered === null) return [];
   return alone(
+    'network-policy-mismatch',
     target,
     COPIED.CiliumNetworkPolicy.kind,
     listIn(seen, listRef(COPIED.CiliumNetworkPolicy, target.namespace)).map((object) => ({
@@ -32,13 +34,12 @@ const findCilium = (seen: ObjectCache, target: Target): readonly Finding[] => {
   );
 };
 
-const notUnderstood = (target: Target, name: string): Finding => ({
-  severity: 'warning',
-  code: 'policy-mismatch',
-  where: `${CALICO_NAME} ${target.namespace}/${name}`,
-  message: `the selector of Calico's NetworkPolicy ${target.namespace}/${name} is not understood, so whether it covers the canary was not checked`,
-  advice: null,
-});
+const notUnderstood = (target: Target, name: string): Finding =>
+  finding(
+    'calico-selector-unknown',
+    `${CALICO_NAME} ${target.namespace}/${name}`,
+    `the selector of Calico's NetworkPolicy ${target.namespace}/${name} is not understood, so whether it covers the canary was not checked`,
+  );
 
 const findCalico = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const covered = coveredIn(seen, target);
@@ -53,7 +54,7 @@ const findCalico = (seen: ObjectCache, target: Target): readonly Finding[] => {
     const here = { 'projectcalico.org/namespace': target.namespace, 'projectcalico.org/orchestrator': 'k8s' };
     const coverage = coverageOf((labels) => test({ ...labels, ...here }), covered.pods);
     return coverage === 'stable' || coverage === 'canary'
-      ? [oneSided(target, CALICO_NAME, name, coverage, CONSEQUENCE)]
+      ? [oneSided('network-policy-mismatch', target, CALICO_NAME, name, coverage, CONSEQUENCE)]
       : [];
   });
 };

@@ -1,6 +1,7 @@
 // A preview is a second way to the app, which anybody can take who sends a header: what guards the first has to guard it too.
 
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import {
   groupOf,
   type KubeObject,
@@ -23,7 +24,7 @@ import { matches } from '../../workloads/deployment/read/selectors.ts';
 import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';
 import { networkPolicies } from './copied.ts';
 import { meshPolicies } from './mesh.ts';
-import { isMade, listing, refuse } from './mismatch.ts';
+import { isMade, listing, mismatch } from './mismatch.ts';
 import { networkPlugins } from './network-plugins.ts';
 import { gatewayPolicies } from './services.ts';
 
@@ -71,7 +72,7 @@ const onRouteAlone = (target: Target, seen: ObjectCache, kind: string, policy: K
     const ofCopy = sectionsOf(spec, copy, copiedLabels(object));
     const ofRoute = sectionsOf(spec, route, object.metadata.labels ?? {});
     if (ofCopy.includes('') || ofRoute.every((section) => ofCopy.includes(section))) return [];
-    return refuse(target, {
+    return mismatch('preview-route-policy', target, {
       kind,
       name: policy.metadata.name,
       fact: `is attached to ${route.kind} ${route.name}, and not to ${copy.name}, which the rollout makes beside it`,
@@ -80,14 +81,14 @@ const onRouteAlone = (target: Target, seen: ObjectCache, kind: string, policy: K
     });
   });
 
-const unread = (ref: ListRef): Finding => ({
-  severity: 'error',
-  code: 'policy-mismatch',
-  where: ref.kind,
-  message: `${ref.plural}.${groupOf(ref)} cannot be listed: a login that is attached to the route would not hold for the one that the rollout makes beside it.`,
-  advice: 'give the runner the right to list them',
-  allow: UNREAD,
-});
+const unread = (ref: ListRef): Finding =>
+  finding(
+    'preview-policies-unlisted',
+    ref.kind,
+    `${ref.plural}.${groupOf(ref)} cannot be listed: a login that is attached to the route would not hold for the one that the rollout makes beside it.`,
+    'give the runner the right to list them',
+    { allow: UNREAD },
+  );
 
 const mismatches = (situation: Situation, seen: ObjectCache): readonly Finding[] =>
   [networkPolicies, networkPlugins, meshPolicies, gatewayPolicies]
@@ -107,9 +108,10 @@ const missingThePod = (situation: Situation, seen: ObjectCache): readonly Findin
   const labels = Object.entries(own.relabel).map(([key, value]) => `${key}=${value}`);
   return mismatches({ ...situation, target: { ...asCanary(target, own), companions } }, seen)
     .filter(({ where }) => !known.includes(where))
-    .map((finding) => ({
-      ...finding,
-      message: `${finding.where} holds for stable and not for the pod of \`preview\`: whoever asks for that would get past it.`,
+    .map((one) => ({
+      ...one,
+      rule: 'preview-pod-policy',
+      message: `${one.where} holds for stable and not for the pod of \`preview\`: whoever asks for that would get past it.`,
       advice: `let it cover Service ${own.service} and the pod with ${labels.join(', ')} too, or leave \`preview\` out`,
     }));
 };

@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow, Situation } from '../../ports/rule.ts';
@@ -51,5 +52,5 @@ export const findScrapedBeside = ({ target, spec }: Situation, seen: ObjectCache
   const message = `${finder} finds stable's pods through Service ${name}, which does not select the canary's: the store gets nothing of what the canary's pods count, and a metric that needs it ends the release as \`metric-no-data\``;
   const [hindrance] = all.flatMap((one) => hindrances(one, seen, target));
   const advice = hindrance === undefined ? OTHER_WAYS : `${hindrance}; or ${OTHER_WAYS}`;
-  return [predictingRollback({ severity: 'warning', code: 'policy-mismatch', where, message, advice }, 'no-series')];
+  return [predictingRollback(finding('monitor-second-service', where, message, advice), 'no-series')];
 };

@@ -11,7 +11,7 @@ import {
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { refuse, rowOf } from './mismatch.ts';
+import { mismatch, rowOf } from './mismatch.ts';
 
 /** https://linkerd.io/2/reference/service-profiles/ */
 export const SERVICE_PROFILE: ResourceKind = {
@@ -55,7 +55,7 @@ export const findServiceProfiles = (seen: ObjectCache, target: Target): readonly
   return listIn(seen, listRef(SERVICE_PROFILE, target.namespace))
     .filter(({ metadata }) => prefixes.some((prefix) => metadata.name.startsWith(prefix)))
     .map(({ metadata }) =>
-      refuse(target, {
+      mismatch('linkerd-service-profile', target, {
         kind: SERVICE_PROFILE.kind,
         name: metadata.name,
         fact: 'is for the Service that is the parent of the route',

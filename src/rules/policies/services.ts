@@ -6,7 +6,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { targetServices } from '../../workloads/deployment/canary/attached-policies.ts';
 import { findUpstreams, UPSTREAM_ROW, upstreamReads } from './gloo-upstreams.ts';
 import { findHashed, HASHED_ROW } from './hashed-weights.ts';
-import { copyAdvice, hasCopy, listing, refuse, rowsOf } from './mismatch.ts';
+import { copyAdvice, hasCopy, listing, mismatch, rowsOf } from './mismatch.ts';
 import { BALANCERS_ROW, findSharedBalancers } from './traefik-balancers.ts';
 
 interface ServicePolicy {
@@ -76,7 +76,7 @@ export const onStableAlone = (
   const attach = `attach one to Service ${canaryService} too; it may name it before the Service is there`;
   const alone = policies.filter((policy) => isOn(service)(policy) && !hasCopy(target, policy));
   return alone.map(({ metadata }) =>
-    refuse(target, {
+    mismatch('service-policy-mismatch', target, {
       kind: type.kind,
       name: metadata.name,
       fact: `is attached to Service ${service}, and none is to the canary's`,

@@ -11,7 +11,7 @@ import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { refuse } from './mismatch.ts';
+import { mismatch } from './mismatch.ts';
 
 const kindOf = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'traefik.io/v1alpha1', kind, plural });
 const INGRESS_ROUTE = kindOf('IngressRoute', 'ingressroutes');
@@ -78,7 +78,7 @@ export const findSharedBalancers = (seen: ObjectCache, target: Target): readonly
       );
       if (fields.length === 0) return [];
       return [
-        refuse(target, {
+        mismatch('traefik-shared-balancer', target, {
           kind: other.kind,
           name: other.metadata.name,
           fact: `reaches Service ${target.service} with another ${[...new Set(fields)].join(', ')} than IngressRoute ${route.metadata.name}`,

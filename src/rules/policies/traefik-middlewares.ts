@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import {
   type KubeObject,
   type ListRef,
@@ -51,11 +52,12 @@ export const findMiddlewares = (seen: ObjectCache, target: Target): readonly Fin
   if (used.length === 0) return [];
   return listIn(seen, listRef(MIDDLEWARE, target.namespace))
     .filter((one) => used.includes(one.metadata.name) && namesStable(one, target))
-    .map(({ metadata: { name } }) => ({
-      severity: 'warning',
-      code: 'policy-mismatch',
-      where: `Middleware ${target.namespace}/${name}`,
-      message: `Middleware ${name} writes Service ${target.service} into \`${OVERRIDE}\` of each request. Where the proxy of Linkerd goes by it, the canary gets none`,
-      advice: 'In a mesh, name its own route in place of the IngressRoute (docs/routers/README.md).',
-    }));
+    .map(({ metadata: { name } }) =>
+      finding(
+        'linkerd-override-middleware',
+        `Middleware ${target.namespace}/${name}`,
+        `Middleware ${name} writes Service ${target.service} into \`${OVERRIDE}\` of each request. Where the proxy of Linkerd goes by it, the canary gets none`,
+        'In a mesh, name its own route in place of the IngressRoute (docs/routers/README.md).',
+      ),
+    );
 };

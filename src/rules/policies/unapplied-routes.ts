@@ -1,6 +1,7 @@
 // Where a mesh does not apply a route to stable's Service as its weights say.
 
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, objectIn, SERVICE } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
 import type { CheckRow } from '../../ports/rule.ts';
@@ -9,7 +10,7 @@ import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { selects, serviceSelector } from '../../workloads/deployment/read/selectors.ts';
 import { items, plain } from '../../workloads/deployment/read/shape.ts';
-import { refuse } from './mismatch.ts';
+import { mismatch } from './mismatch.ts';
 import { isLinkerd } from './service-profiles.ts';
 import { destinationsIn } from './undefined-subsets.ts';
 
@@ -59,7 +60,7 @@ const opaque = (target: Target, service: KubeObject, routes: readonly KubeObject
   );
   if (list === undefined || route === undefined) return [];
   return [
-    refuse(target, {
+    mismatch('linkerd-opaque-port', target, {
       kind: SERVICE.kind,
       name: service.metadata.name,
       fact: `has the port of ${route.kind} ${route.metadata.name} in ${OPAQUE}`,
@@ -76,13 +77,12 @@ const splitTwice = (target: Target, { metadata }: KubeObject, routes: readonly K
     return [];
   const where = `Service ${target.namespace}/${metadata.name}`;
   return [
-    {
-      severity: 'warning',
-      code: 'policy-mismatch',
+    finding(
+      'istio-split-twice',
       where,
-      message: `${where} has ${THROUGH_WAYPOINT}: what the gateway leaves to stable is split again by the waypoint, so that its users meet the canary up to twice as often as the weight says`,
-      advice: 'Name in `route` only the one whose parent is the Service: the requests of the gateway pass it too.',
-    },
+      `${where} has ${THROUGH_WAYPOINT}: what the gateway leaves to stable is split again by the waypoint, so that its users meet the canary up to twice as often as the weight says`,
+      'Name in `route` only the one whose parent is the Service: the requests of the gateway pass it too.',
+    ),
   ];
 };
 
@@ -107,13 +107,12 @@ const hostOfCaller = (
   const isFront = specs.flatMap(destinationsIn).some((destination) => isOfOthers(destination['host']));
   if (isFront || ![host, ...more].every(isOfOthers) || specs.some(({ gateways }) => gateways != null)) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'policy-mismatch',
-      where: 'route',
-      message: `the VirtualService is for calls to ${plain(String(host))}, the Service of other pods: calls to ${target.service} are not split`,
-      advice: `Write ${target.service} in \`hosts\`; who calls is told by \`sourceLabels\` in \`match\`.`,
-    },
+    finding(
+      'istio-host-of-caller',
+      'route',
+      `the VirtualService is for calls to ${plain(String(host))}, the Service of other pods: calls to ${target.service} are not split`,
+      `Write ${target.service} in \`hosts\`; who calls is told by \`sourceLabels\` in \`match\`.`,
+    ),
   ];
 };
 

@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { listRef, type ObjectCache, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
@@ -50,6 +51,6 @@ export const findUndefinedSubsets = (
     const message = `${where} leads to the subset ${someOf([...new Set(missing)])} of Service ${service}, which no DestinationRule of namespace ${namespace} defines`;
     const advice =
       'Unless one of another namespace does, these requests are answered 503: define it, or take `subset` out.';
-    return [{ severity: 'warning', code: 'route-unsupported', where, message, advice }];
+    return [finding('istio-undefined-subset', where, message, advice)];
   });
 };

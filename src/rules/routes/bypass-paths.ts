@@ -1,4 +1,6 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import { isCanary } from '../../kube/objects/nginx-ingress.ts';
 import {
@@ -14,7 +16,6 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { podLabels } from '../../workloads/deployment/canary/coverage.ts';
@@ -125,17 +126,15 @@ const named = (objects: readonly KubeObject[]): string => {
 };
 
 const warning = (
+  rule: RuleId,
   { target }: Situation,
   objects: readonly KubeObject[],
-  { code, message, advice }: { readonly code: ReasonCode; readonly message: string; readonly advice: string },
-): Finding => ({
-  severity: 'warning',
-  code,
-  where: named(objects.slice(0, 1)),
-  message,
-  advice,
-  beside: objects.map(({ kind, metadata }) => `${kind} ${target.namespace}/${metadata.name}`),
-});
+  message: string,
+  advice: string,
+): Finding =>
+  finding(rule, named(objects.slice(0, 1)), message, advice, {
+    beside: objects.map(({ kind, metadata }) => `${kind} ${target.namespace}/${metadata.name}`),
+  });
 
 const ofServices = (situation: Situation, services: readonly KubeObject[]): readonly Finding[] => {
   const { target } = situation;
@@ -143,11 +142,13 @@ const ofServices = (situation: Situation, services: readonly KubeObject[]): read
   if (others.length === 0 || target.service === null) return [];
   const verb = others.length === 1 ? 'selects' : 'select';
   return [
-    warning(situation, others, {
-      code: 'ambiguous-service',
-      message: `${named(others)} ${verb} stable's pods beside Service ${target.service}: ${UNSPLIT}`,
-      advice: `Callers that should be split must come by the route to Service ${target.service}. One that is only scraped, or leads to a port without users, has no such callers.`,
-    }),
+    warning(
+      'bypass-service',
+      situation,
+      others,
+      `${named(others)} ${verb} stable's pods beside Service ${target.service}: ${UNSPLIT}`,
+      `Callers that should be split must come by the route to Service ${target.service}. One that is only scraped, or leads to a port without users, has no such callers.`,
+    ),
   ];
 };
 
@@ -187,13 +188,14 @@ const ofIngresses = (situation: Situation, found: readonly KubeObject[]): readon
   if (found.length === 0) return [];
   const verb = found.length === 1 ? 'leads' : 'lead';
   return [
-    warning(situation, found, {
-      code: 'ambiguous-route',
-      message: `${named(found)} ${verb} to stable's pods past the route: ${UNSPLIT}`,
-      advice:
-        toPaste(situation, found) ??
+    warning(
+      'bypass-ingress',
+      situation,
+      found,
+      `${named(found)} ${verb} to stable's pods past the route: ${UNSPLIT}`,
+      toPaste(situation, found) ??
         'Move its hosts and paths to the route, or count on it that these users are on stable during the release.',
-    }),
+    ),
   ];
 };
 
@@ -201,13 +203,14 @@ const ofRoutes = (situation: Situation, found: readonly KubeObject[]): readonly 
   if (found.length === 0) return [];
   const verb = found.length === 1 ? 'leads' : 'lead';
   return [
-    warning(situation, found, {
-      code: 'ambiguous-route',
-      message: `${named(found)} ${verb} to stable's pods too, and ${found.length === 1 ? 'is' : 'are'} not named in \`route\`: their users stay on stable until promotion`,
-      advice:
-        toPaste(situation, found) ??
+    warning(
+      'bypass-route',
+      situation,
+      found,
+      `${named(found)} ${verb} to stable's pods too, and ${found.length === 1 ? 'is' : 'are'} not named in \`route\`: their users stay on stable until promotion`,
+      toPaste(situation, found) ??
         'Only routes to the Service that is released can be split with it, and only those of one router.',
-    }),
+    ),
   ];
 };
 
@@ -216,13 +219,12 @@ const ofJoined = (found: readonly KubeObject[]): readonly Finding[] =>
   found.length === 0
     ? []
     : [
-        {
-          severity: 'warning',
-          code: 'ambiguous-route',
-          where: named(found.slice(0, 1)),
-          message: `the users of ${named(found)} meet the canary too: the router splits all that leads to one port of a Service`,
-          advice: 'Name them in `route` if that is meant; to spare them, give them a Service of their own.',
-        },
+        finding(
+          'route-also-split',
+          named(found.slice(0, 1)),
+          `the users of ${named(found)} meet the canary too: the router splits all that leads to one port of a Service`,
+          'Name them in `route` if that is meant; to spare them, give them a Service of their own.',
+        ),
       ];
 
 // --- the check -----------------------------------------------------------------

@@ -1,4 +1,6 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import { type KubeObject, type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
@@ -30,8 +32,8 @@ const registered = (seen: ObjectCache, target: Target, service: string): Registe
   return { where: refText(deploymentRef(target, arm)), template, service, isPair };
 };
 
-const refuse = ({ where }: Registered, text: string, advice: string): readonly Finding[] => [
-  { severity: 'error', code: 'policy-mismatch', where, message: `${where} ${text}.`, advice },
+const refuse = (rule: RuleId, { where }: Registered, text: string, advice: string): readonly Finding[] => [
+  finding(rule, where, `${where} ${text}.`, advice),
 ];
 
 /** Pods are registered under the name of each Service that selects them, unless they say another: connect-inject/controllers/endpoints/endpoints_controller.go */
@@ -42,6 +44,7 @@ const ofAnnotations = (pods: Registered): readonly Finding[] => {
     ...(name === null || name === pods.service
       ? []
       : refuse(
+          'consul-service-annotation',
           pods,
           `has the annotation ${CONNECT_SERVICE}: ${name} in its pod template, so that Consul would take the canary's pods for service ${name}, which gets requests whatever the weight is`,
           pods.isPair
@@ -51,6 +54,7 @@ const ofAnnotations = (pods: Registered): readonly Finding[] => {
     ...(source === null || source === pods.service
       ? []
       : refuse(
+          'consul-service-annotation',
           pods,
           `has the annotation ${KUBERNETES_SERVICE}: ${source} in its pod template, so that Consul would register no pod of Service ${pods.service}`,
           'Remove the annotation, and give the other Services of these pods the label `consul.hashicorp.com/service-ignore: "true"`.',
@@ -69,6 +73,7 @@ const ofAccount = (seen: ObjectCache, target: Target, pods: Registered): readonl
   const account = textOf(fieldsOf(pods.template['spec'])['serviceAccountName']) || 'default';
   if (account === pods.service || !podsIn(seen, target, 'stable').some(logsIn)) return [];
   return refuse(
+    'consul-service-account',
     pods,
     `runs its pods as ServiceAccount ${account}, and Consul has ACLs: pods of service ${pods.service} start as ServiceAccount ${pods.service} only`,
     pods.isPair

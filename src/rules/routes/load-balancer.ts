@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { AUTONEG } from '../../kube/objects/tracking.ts';
 import type { CheckRow } from '../../ports/rule.ts';
@@ -23,10 +24,11 @@ export const ofLoadBalancer = (target: Target, services: readonly KubeObject[]):
   services
     .filter(({ metadata }) => target.canaryService !== null && metadata.name === target.service)
     .filter((service) => ownAddress(service) !== null)
-    .map((service) => ({
-      severity: 'warning',
-      code: 'ambiguous-route',
-      where: `Service ${target.namespace}/${service.metadata.name}`,
-      message: `Service ${service.metadata.name} ${ownAddress(service)}: who calls its own address comes past the route, and stays on stable until promotion`,
-      advice: 'Send these users by the route, or split by the number of pods: `route: replicas`.',
-    }));
+    .map((service) =>
+      finding(
+        'bypass-load-balancer',
+        `Service ${target.namespace}/${service.metadata.name}`,
+        `Service ${service.metadata.name} ${ownAddress(service)}: who calls its own address comes past the route, and stays on stable until promotion`,
+        'Send these users by the route, or split by the number of pods: `route: replicas`.',
+      ),
+    );

@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import { finding } from '../../findings/finding.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fittingWeights, tooCoarse } from '../../rollout/model/pod-share.ts';
 
@@ -8,7 +9,7 @@ const findings = ({ spec, plan }: Situation): readonly Finding[] => {
   const message = tooCoarse(first.weight, plan.stableReplicas);
   if (message === null) return [];
   const advice = `write ${fittingWeights(plan.stableReplicas)}, run more stable pods, or use a route that splits requests`;
-  return [{ severity: 'error', code: 'route-unsupported', where: 'weights', message, advice, allow: 'rounding' }];
+  return [finding('replicas-rounding', 'weights', message, advice, { allow: 'rounding' })];
 };
 
 /** With `route: replicas` a share is a number of pods: few of them cannot express a small one. */

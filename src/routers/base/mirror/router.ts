@@ -1,4 +1,5 @@
 import type { Finding } from '../../../findings/finding.ts';
+import { finding } from '../../../findings/finding.ts';
 import type { Operation } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
@@ -14,13 +15,13 @@ interface Route {
   readonly rules: readonly MirroredRule[];
 }
 
-const refused = (ref: ObjectRef, why: string): Finding => ({
-  severity: 'error',
-  code: 'route-unsupported',
-  where: refText(ref),
-  message: `${refText(ref)} cannot send copies of requests to the canary: ${why}`,
-  advice: 'Leave `mirror` out.',
-});
+const refused = (ref: ObjectRef, why: string): Finding =>
+  finding(
+    'mirror-route-unsupported',
+    refText(ref),
+    `${refText(ref)} cannot send copies of requests to the canary: ${why}`,
+    'Leave `mirror` out.',
+  );
 
 /**
  * A router that can send the canary copies of requests. Its entries stand in the user's rules from the start, without any

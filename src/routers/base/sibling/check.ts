@@ -8,15 +8,7 @@ import type { Named, SiblingDialect } from './dialect.ts';
 
 /** What would have refused the start and came since: the rollout lives with it, and whoever caused it is reported. */
 export const cameLater = (findings: readonly Finding[]): readonly Finding[] =>
-  findings.map((finding) => ({ ...finding, severity: 'warning', code: 'route-changed' }));
-
-const missing = (ref: Pair['ref']): Finding => ({
-  severity: 'error',
-  code: 'route-not-found',
-  message: `${refText(ref)} does not exist`,
-  where: refText(ref),
-  advice: null,
-});
+  findings.map((one) => ({ ...one, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
 
 const startFindings = (
   pair: Pair & { readonly main: NonNullable<Pair['main']> },
@@ -24,7 +16,7 @@ const startFindings = (
   dialect: SiblingDialect,
 ): readonly Finding[] => {
   const places = dialect.places(pair.main, target.namespace, target.service);
-  if (!places.ok) return [routeFinding('error', 'route-unsupported', pair, `: ${places.problem}`)];
+  if (!places.ok) return [routeFinding('route-unreadable', pair, `: ${places.problem}`)];
   return places.value.length > 0 ? [] : [leadsElsewhere(pair, target.service, dialect.backends(pair.main))];
 };
 
@@ -36,7 +28,6 @@ const laterFindings = (
 ): readonly Finding[] =>
   (original === undefined ? [] : addedPlaces(pair, target, dialect, original)).map(({ text }) =>
     routeFinding(
-      'warning',
       'route-changed',
       pair,
       `: ${text} was added during the rollout and is not in ${refText(pair.madeRef)}; its traffic may stay with stable`,
@@ -53,11 +44,11 @@ export const checkPairs = (
   const known = named(target);
   if (known === null)
     return target.routes.map((ref) =>
-      routeFinding('error', 'route-unsupported', { ref }, ' needs a Service that selects the stable pods'),
+      routeFinding('route-needs-service', { ref }, ' needs a Service that selects the stable pods'),
     );
   return pairsIn(seen, target, dialect).flatMap((pair) => {
     const { ref, main } = pair;
-    if (main === null) return [missing(ref)];
+    if (main === null) return [routeFinding('route-missing', pair, ' does not exist')];
     const claimed = isClaimed({ object: main }, target);
     return [
       ...objectFindings({ ref, object: main }),

@@ -1,4 +1,5 @@
 import type { Finding } from '../../../findings/finding.ts';
+import { finding } from '../../../findings/finding.ts';
 import { type ObjectCache, refText } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { someOf } from '../../../util/nearest.ts';
@@ -10,43 +11,60 @@ import { ofRole, readRoute } from './rules.ts';
 
 const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialect): readonly Finding[] => {
   const limits = limitsFor(dialect, route.object);
-  const refuse = (text: string, advice: string | null = null): readonly Finding[] => [
-    routeFinding('error', 'route-unsupported', route, `: ${rule.text} ${text}`, advice),
-  ];
   const stable = ofRole(rule, 'stable');
   const others = ofRole(rule, 'foreign').filter(({ weight }) => weight > 0);
   if (stable.every(({ weight }) => weight === 0))
-    return refuse(
-      `has its weights already split: Service ${target.service} has weight 0 in it${others.length === 0 ? '' : `, or none, and its requests go to ${someOf(others.map(({ name }) => name))}`}`,
-      'Give the Service that runs the stable version its traffic back first, or name the Deployment that has it.',
-    );
+    return [
+      routeFinding(
+        'route-already-split',
+        route,
+        `: ${rule.text} has its weights already split: Service ${target.service} has weight 0 in it${others.length === 0 ? '' : `, or none, and its requests go to ${someOf(others.map(({ name }) => name))}`}`,
+        'Give the Service that runs the stable version its traffic back first, or name the Deployment that has it.',
+      ),
+    ];
   if (limits.maxBackends !== null && rule.backends.length + stable.length > limits.maxBackends)
-    return refuse(
-      `has ${rule.backends.length} backends: there is no place for the canary, the limit is ${limits.maxBackends}`,
-    );
+    return [
+      routeFinding(
+        'route-too-many-backends',
+        route,
+        `: ${rule.text} has ${rule.backends.length} backends: there is no place for the canary, the limit is ${limits.maxBackends}`,
+      ),
+    ];
   if (others.length > 0 && isShared(route, target))
-    return refuse(
-      'is shared with other backends while another rollout of this action writes this route',
-      'Start again when the other rollout has ended: both would multiply the weights of this rule.',
-    );
+    return [
+      routeFinding(
+        'route-used-by-other-rollout',
+        route,
+        `: ${rule.text} is shared with other backends while another rollout of this action writes this route`,
+        'Start again when the other rollout has ended: both would multiply the weights of this rule.',
+      ),
+    ];
   const record = recordOf(rule, limits);
   if (!fits(record, limits) && limits.sum !== undefined)
-    return refuse(
-      `splits its requests with ${others.map(({ name }) => name).join(', ')}: its weights have to add up to ${limits.sum.total}, which leaves no exact part for the canary`,
-      'Release while stable has all of the rule, or give the canary a rule of its own.',
-    );
+    return [
+      routeFinding(
+        'route-weights-inexact',
+        route,
+        `: ${rule.text} splits its requests with ${others.map(({ name }) => name).join(', ')}: its weights have to add up to ${limits.sum.total}, which leaves no exact part for the canary`,
+        'Release while stable has all of the rule, or give the canary a rule of its own.',
+      ),
+    ];
   if (!fits(record, limits))
-    return refuse(
-      `has weights that cannot be split exactly: multiplied by ${record.factor} they exceed ${limits.relative?.largest}`,
-      'Use smaller weights in the same proportion.',
-    );
+    return [
+      routeFinding(
+        'route-weights-inexact',
+        route,
+        `: ${rule.text} has weights that cannot be split exactly: multiplied by ${record.factor} they exceed ${limits.relative?.largest}`,
+        'Use smaller weights in the same proportion.',
+      ),
+    ];
   if (record.factor === null || record.factor === 1) return [];
   const note = `${rule.text} also leads to ${others.map(({ name }) => name).join(', ') || 'a second port'}: its weights are multiplied by ${record.factor} for the rollout, and put back`;
   const coarse = `${rule.text} can be split by whole percents only: no weight may exceed ${limits.relative?.largest}`;
   return [
-    routeFinding('warning', 'route-unsupported', route, `: ${note}`),
+    routeFinding('route-weights-scaled', route, `: ${note}`),
     ...(limits.relative?.coarser !== undefined && isCoarse(record)
-      ? [routeFinding('warning', 'route-unsupported', route, `: ${coarse}`, 'Choose `weights` without tenths.')]
+      ? [routeFinding('route-whole-percents', route, `: ${coarse}`, 'Choose `weights` without tenths.')]
       : []),
   ];
 };
@@ -58,22 +76,26 @@ const weightOf = (backends: Rule['backends']): number => backends.reduce((sum, {
  * that has this one would set it back to 0 in the middle of a step.
  */
 const foreignEntry = (route: Route, rule: Rule, { service, canaryService }: Target): Finding => {
-  const refuse = (text: string, advice: string): Finding =>
-    routeFinding('error', 'route-unsupported', route, `: ${rule.text} ${text}`, advice);
   const weight = weightOf(ofRole(rule, 'canary'));
   const split = `has its weights already split: it names Service ${canaryService}`;
   if (weight === 0)
-    return refuse(
-      `still names Service ${canaryService}, at weight 0: the rollout would take that entry for its own, and remove it at the end`,
+    return routeFinding(
+      'route-canary-backend-exists',
+      route,
+      `: ${rule.text} still names Service ${canaryService}, at weight 0: the rollout would take that entry for its own, and remove it at the end`,
       `Remove the entry of ${canaryService}, also in the chart or file that the route comes from: it has no requests, and the rollout adds its own.`,
     );
   if (ofRole(rule, 'stable').length === 0)
-    return refuse(
-      `${split}, and not Service ${service}`,
+    return routeFinding(
+      'route-canary-backend-exists',
+      route,
+      `: ${rule.text} ${split}, and not Service ${service}`,
       `Remove the entry of ${canaryService}, or the rule, once its users may go to ${service}. Testers get a rule of the rollout's own with \`preview\`.`,
     );
-  return refuse(
-    `${split}, which has ${weight} of its ${weightOf(rule.backends)} parts`,
+  return routeFinding(
+    'route-canary-backend-exists',
+    route,
+    `: ${rule.text} ${split}, which has ${weight} of its ${weightOf(rule.backends)} parts`,
     `Remove the entry of ${canaryService} once its users may go to ${service}: the rollout adds its own.`,
   );
 };
@@ -95,8 +117,7 @@ const startFindings = (route: Route, target: Target, dialect: Dialect): readonly
 
 /** During the rollout: rules that lead to stable and that we do not write. */
 const laterFindings = (route: Route, target: Target, original: Json | undefined): readonly Finding[] => {
-  const warn = (rule: Rule, text: string): Finding =>
-    routeFinding('warning', 'route-changed', route, `: ${rule.text} ${text}`);
+  const warn = (rule: Rule, text: string): Finding => routeFinding('route-changed', route, `: ${rule.text} ${text}`);
   if (original !== undefined) {
     const { added } = locate(route, recordsIn(original, route));
     return added.map((rule) => warn(rule, 'was added during the rollout; its traffic stays with stable'));
@@ -125,12 +146,10 @@ export const checkRoutes = (
   target.routes.flatMap((ref) => {
     const dialect = dialectOf(ref);
     const route = readRoute(seen, ref, dialect, target);
-    if (!route.ok || dialect === null) {
-      const { code, text } = route.ok ? { code: 'route-not-found' as const, text: refText(ref) } : route.problem;
-      return [{ severity: 'error', code, message: text, where: refText(ref), advice: null }];
-    }
+    if (!route.ok) return [finding(route.problem.rule, refText(ref), route.problem.text)];
+    if (dialect === null) return [];
     if (target.service === null || target.canaryService === null)
-      return [routeFinding('error', 'route-unsupported', route.value, ' needs a Service that selects the stable pods')];
+      return [routeFinding('route-needs-service', route.value, ' needs a Service that selects the stable pods')];
     const claimed = isClaimed(route.value, target);
     const own = dialect.check?.(route.value, target, claimed) ?? [];
     const common = claimed ? laterFindings(route.value, target, original) : startFindings(route.value, target, dialect);

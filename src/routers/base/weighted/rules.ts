@@ -4,7 +4,7 @@ import { ok, problem, type Result } from '../../../util/units.ts';
 import type { Backend, Dialect, Role, Route, Rule, Sides } from './dialect.ts';
 
 export interface Unreadable {
-  readonly code: 'route-not-found' | 'route-unsupported';
+  readonly rule: 'route-missing' | 'route-unreadable';
   readonly text: string;
 }
 
@@ -17,11 +17,11 @@ export const readRoute = (
 ): Result<Route, Unreadable> => {
   const object = objectIn(seen, ref);
   if (object === null || dialect === null)
-    return problem({ code: 'route-not-found', text: `${refText(ref)} does not exist` });
+    return problem({ rule: 'route-missing', text: `${refText(ref)} does not exist` });
   const rules = dialect.rules(object, sides);
   return rules.ok
     ? ok({ ref, object, rules: rules.value })
-    : problem({ code: 'route-unsupported', text: `${refText(ref)}: ${rules.problem}` });
+    : problem({ rule: 'route-unreadable', text: `${refText(ref)}: ${rules.problem}` });
 };
 
 const isText = ([key]: readonly [string, string]): boolean =>
