@@ -1,4 +1,4 @@
-import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import type { KubeObject } from './objects.ts';
 
 /** The condition of that type in a status, or in the part of one that has `conditions`. null: it is not there. */
@@ -11,3 +11,8 @@ export const isTrue = (condition: Fields | null): boolean => condition?.['status
 
 /** Of a pod or a node. */
 export const isReady = (object: KubeObject): boolean => isTrue(conditionOf(object['status'], 'Ready'));
+
+/** `Reason: message` of a condition or a container state; '' if it has neither. */
+export const reasonAndMessage = (
+  of: { readonly reason?: unknown; readonly message?: unknown } | null | undefined,
+): string => [textOf(of?.reason), textOf(of?.message)].filter(Boolean).join(': ');

@@ -1,7 +1,9 @@
 import type { JobOutcome } from '../../rollout/model/checks.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { conditionOf, isTrue } from './conditions.ts';
+import type { Fields } from '../../util/shape.ts';
+import { asKind, type ContainerStatus } from './built-in.ts';
+import { conditionOf, isTrue, reasonAndMessage } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
+import { containerStatusesOf, entriesOf, phaseOf, podSpecOf } from './pods.ts';
 
 const LONGEST = 300;
 /** Waiting reasons of a pod that is on its way. */
@@ -15,53 +17,39 @@ const told = (state: JobOutcome['state'], why: string | null = null): JobOutcome
   why: why?.replace(/[\s\p{C}]+/gu, ' ').slice(0, LONGEST) ?? null,
 });
 
-const wordsOf = ({ reason, message }: Fields): string => [textOf(reason), textOf(message)].filter(Boolean).join(': ');
-
-const statusesOf = (pods: readonly KubeObject[]): readonly Fields[] =>
-  pods.flatMap(({ status }) =>
-    ['initContainerStatuses', 'containerStatuses'].flatMap((key) => listOf(fieldsOf(status)[key]).map(fieldsOf)),
-  );
-
-const stateOf = ({ state }: Fields, name: 'waiting' | 'terminated'): Fields => fieldsOf(fieldsOf(state)[name]);
-
 /** Without its message, which may be the end of its log: who sees that is for `pod-logs` to say. */
-const exitOf = (statuses: readonly Fields[]): string | null => {
+const exitOf = (statuses: readonly ContainerStatus[]): string | null => {
   for (const status of statuses) {
-    const { exitCode, reason = 'Error' } = stateOf(status, 'terminated');
+    const { exitCode, reason = 'Error' } = status.state?.terminated ?? {};
     if (typeof exitCode === 'number' && exitCode !== 0)
-      return `container ${status['name']} ended with exit code ${exitCode}${reason === 'Error' ? '' : ` (${reason})`}`;
+      return `container ${status.name} ended with exit code ${exitCode}${reason === 'Error' ? '' : ` (${reason})`}`;
   }
   return null;
 };
 
-const podSpecOf = ({ spec }: KubeObject): Fields => fieldsOf(fieldsOf(fieldsOf(spec)['template'])['spec']);
-const namesIn = (podSpec: unknown): readonly unknown[] =>
-  listOf(fieldsOf(podSpec)['containers']).map((one) => fieldsOf(one)['name']);
+const templateOf = (job: KubeObject): unknown => asKind('Job', job).spec?.template;
+const namesIn = (pod: unknown): readonly string[] => entriesOf(podSpecOf(pod).containers).map(({ name }) => name);
 
 /** Of the containers that the file names. */
-const ownStatuses = (job: KubeObject, pods: readonly KubeObject[]): readonly Fields[] =>
-  statusesOf(pods).filter(({ name }) => namesIn(podSpecOf(job)).includes(name));
+const ownStatuses = (job: KubeObject, pods: readonly KubeObject[]): readonly ContainerStatus[] =>
+  pods.flatMap(containerStatusesOf).filter(({ name }) => namesIn(templateOf(job)).includes(name));
 
 /** The proxy that a mesh puts beside a test never ends, and so the Job neither: the test's own containers tell. */
 const besideProxy = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome | null => {
-  const { completions = 1, parallelism = 1 } = fieldsOf(job['spec']);
-  const podSpec = podSpecOf(job);
-  const { length } = namesIn(podSpec);
-  const pod = pods.find(
-    ({ metadata, status }) => metadata.deletionTimestamp === undefined && fieldsOf(status)['phase'] === 'Running',
-  );
-  if (pod === undefined || completions !== 1 || parallelism !== 1 || namesIn(pod['spec']).length <= length) return null;
+  const { completions = 1, parallelism = 1 } = asKind('Job', job).spec ?? {};
+  const { length } = namesIn(templateOf(job));
+  const pod = pods.find((one) => one.metadata.deletionTimestamp === undefined && phaseOf(one) === 'Running');
+  if (pod === undefined || completions !== 1 || parallelism !== 1 || namesIn(pod).length <= length) return null;
   const own = ownStatuses(job, [pod]);
   const exit = exitOf(own);
-  if (exit !== null && podSpec['restartPolicy'] === 'Never') return told('failed', `failed: ${exit}`);
-  return own.length === length && own.every((one) => stateOf(one, 'terminated')['exitCode'] === 0)
-    ? told('passed')
-    : null;
+  if (exit !== null && podSpecOf(templateOf(job)).restartPolicy === 'Never') return told('failed', `failed: ${exit}`);
+  return own.length === length && own.every((one) => one.state?.terminated?.exitCode === 0) ? told('passed') : null;
 };
 
-const waitingOf = (pods: readonly KubeObject[]): Fields | undefined =>
-  statusesOf(pods)
-    .map((one) => stateOf(one, 'waiting'))
+const waitingOf = (pods: readonly KubeObject[]): { readonly reason?: string } | undefined =>
+  pods
+    .flatMap(containerStatusesOf)
+    .map((one) => one.state?.waiting ?? {})
     .find(({ reason }) => reason !== undefined && !STARTING.includes(reason));
 
 /** Why a Job's pod does not run: a container's waiting reason, or the scheduler's. Hostile text. */
@@ -70,15 +58,15 @@ export const podTrouble = (pods: readonly KubeObject[]): string | null => {
     .map(({ status }) => conditionOf(status, 'PodScheduled'))
     .find((one) => one?.['status'] === 'False');
   const trouble = waitingOf(pods) ?? unplaced ?? null;
-  return trouble && wordsOf(trouble);
+  return trouble && reasonAndMessage(trouble);
 };
 
 /** A test that has not begun says nothing about the canary. */
 const underWay = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
   const waiting = waitingOf(pods);
-  if (waiting !== undefined && HOPELESS.includes(waiting['reason'])) return told('unasked', wordsOf(waiting));
-  const why = fieldsOf(job['spec'])['suspend'] === true ? 'it is suspended' : podTrouble(pods);
-  const hasBegun = pods.some(({ status }) => (fieldsOf(status)['phase'] ?? 'Pending') !== 'Pending');
+  if (waiting !== undefined && HOPELESS.includes(waiting.reason)) return told('unasked', reasonAndMessage(waiting));
+  const why = asKind('Job', job).spec?.suspend === true ? 'it is suspended' : podTrouble(pods);
+  const hasBegun = pods.some((pod) => phaseOf(pod) !== 'Pending');
   return told(hasBegun ? 'started' : 'asked', why);
 };
 
@@ -90,6 +78,8 @@ export const jobOutcome = (job: KubeObject, pods: readonly KubeObject[]): JobOut
   if (failure === null)
     return holding('Complete') === null ? (besideProxy(job, pods) ?? underWay(job, pods)) : told('passed');
   const exit =
-    failure['reason'] === 'DeadlineExceeded' ? null : exitOf([...ownStatuses(job, pods), ...statusesOf(pods)]);
-  return told('failed', `failed: ${exit ?? wordsOf(failure)}`);
+    failure['reason'] === 'DeadlineExceeded'
+      ? null
+      : exitOf([...ownStatuses(job, pods), ...pods.flatMap(containerStatusesOf)]);
+  return told('failed', `failed: ${exit ?? reasonAndMessage(failure)}`);
 };

@@ -29,7 +29,7 @@ export const pointerPart = (key: string): string => key.replaceAll('~', '~0').re
 
 export const annotationPath = (key: string): string => `/metadata/annotations/${pointerPart(key)}`;
 
-const partsOf = (path: string): readonly string[] =>
+export const pointerParts = (path: string): readonly string[] =>
   path
     .split('/')
     .slice(1)
@@ -37,7 +37,7 @@ const partsOf = (path: string): readonly string[] =>
 
 /** What is at a JSON Pointer that leads through no list; undefined: nothing. */
 export const valueAt = (object: KubeObject | Fields, pointer: string): unknown =>
-  partsOf(pointer).reduce<unknown>((value, part) => {
+  pointerParts(pointer).reduce<unknown>((value, part) => {
     const fields = fieldsOf(value);
     return Object.hasOwn(fields, part) ? fields[part] : undefined;
   }, object);
@@ -60,7 +60,7 @@ const applyAt = (value: Json, [part = '', ...rest]: readonly string[], operation
 /** What additions and removals make of a value, for text that holds JSON; tests change nothing. Paths must be there. */
 export const applied = (value: Json, operations: readonly Operation[]): Json =>
   operations.reduce<Json>(
-    (now, operation) => (operation.op === 'test' ? now : applyAt(now, partsOf(operation.path), operation)),
+    (now, operation) => (operation.op === 'test' ? now : applyAt(now, pointerParts(operation.path), operation)),
     value,
   );
 

@@ -1,4 +1,5 @@
-import { fieldsOf, textOf } from '../../util/shape.ts';
+import { textOf } from '../../util/shape.ts';
+import { asKind } from './built-in.ts';
 import type { KubeObject } from './objects.ts';
 
 export const PREFIX = 'nginx.ingress.kubernetes.io/';
@@ -19,4 +20,4 @@ export const isCanary = (object: KubeObject): boolean => isOn(object, 'canary');
 
 /** The field counts before the annotation (store.GetIngressClass). null: the default class, whichever that is. */
 export const classOf = (object: KubeObject): string | null =>
-  textOf(fieldsOf(object['spec'])['ingressClassName']) ?? textOf(annotationsOf(object)[CLASS]);
+  textOf(asKind('Ingress', object).spec?.ingressClassName) ?? textOf(annotationsOf(object)[CLASS]);

@@ -149,3 +149,7 @@ export const listRef = (type: ResourceKind, namespace: string, labelSelector = '
 /** `apps` of `apps/v1`, `''` of `v1`. */
 export const groupOf = (type: Pick<ResourceKind, 'apiVersion'>): string =>
   type.apiVersion.includes('/') ? (type.apiVersion.split('/')[0] ?? '') : '';
+
+/** The owner reference with `controller: true`. */
+export const controllerOf = ({ metadata }: KubeObject): NonNullable<Metadata['ownerReferences']>[number] | undefined =>
+  metadata.ownerReferences?.find(({ controller }) => controller === true);

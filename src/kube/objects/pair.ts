@@ -1,19 +1,21 @@
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
-import { fieldsOf, listOf } from '../../util/shape.ts';
+import { asKind, type Container } from './built-in.ts';
 import { isSameImage } from './image-name.ts';
 import type { KubeObject } from './objects.ts';
 
-/** The image of a container, or init container, of a Deployment; null: it has none of that name. */
-const imageIn = (deployment: KubeObject, container: string): string | null => {
-  const pod = fieldsOf(fieldsOf(fieldsOf(deployment['spec'])['template'])['spec']);
-  const found = [...listOf(pod['containers']), ...listOf(pod['initContainers'])]
-    .map(fieldsOf)
-    .find(({ name }) => name === container);
-  return typeof found?.['image'] === 'string' ? found['image'] : null;
+const runs = (deployment: KubeObject, images: readonly ContainerImage[]): boolean => {
+  const { containers = [], initContainers = [] } = asKind('Deployment', deployment).spec?.template?.spec ?? {};
+  return runsImages([...containers, ...initContainers], images);
 };
 
-const runs = (deployment: KubeObject, images: readonly ContainerImage[]): boolean =>
-  images.every(({ container, image }) => isSameImage(imageIn(deployment, container) ?? undefined, image));
+/** Whether each of the named containers has its image, however that is spelt. */
+export const runsImages = (
+  containers: readonly Pick<Container, 'name' | 'image'>[],
+  images: readonly ContainerImage[],
+): boolean =>
+  images.every(({ container, image }) =>
+    containers.some((one) => one.name === container && isSameImage(one.image, image)),
+  );
 
 /**
  * Whether the user's own canary Deployment runs what it was found with, and that is not the new version: then none of its

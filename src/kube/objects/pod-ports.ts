@@ -1,5 +1,5 @@
-import { countOf, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import type { KubeObject } from './objects.ts';
+import { entriesOf, podSpecOf, runningContainers } from './pods.ts';
 
 export interface PodPort {
   /** '' where it has none. */
@@ -8,16 +8,8 @@ export interface PodPort {
   readonly container: string;
 }
 
-/** The ports that a pod's containers declare. Sidecars are init containers that go on. */
-export const podPorts = (pod: KubeObject): readonly PodPort[] => {
-  const { containers, initContainers } = fieldsOf(pod['spec']);
-  const sidecars = listOf(initContainers).filter((one) => fieldsOf(one)['restartPolicy'] === 'Always');
-  return [...listOf(containers), ...sidecars].map(fieldsOf).flatMap(({ name: container, ports }) =>
-    listOf(ports)
-      .map(fieldsOf)
-      .flatMap(({ name, containerPort }) => {
-        const port = countOf(containerPort);
-        return port === null ? [] : [{ name: textOf(name) ?? '', port, container: textOf(container) ?? '' }];
-      }),
+/** The ports that a pod's containers and sidecars declare. */
+export const podPorts = (pod: KubeObject): readonly PodPort[] =>
+  runningContainers(podSpecOf(pod)).flatMap(({ name: container, ports }) =>
+    entriesOf(ports).map(({ name = '', containerPort }) => ({ name, port: containerPort, container })),
   );
-};

@@ -1,6 +1,8 @@
-import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { countOf } from '../../util/shape.ts';
+import type { ContainerStatus } from './built-in.ts';
 import { isReady } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
+import { containerStatusesOf } from './pods.ts';
 
 /** What the kubelet says of an image that it has not got (kubernetes pkg/kubelet/images/types.go). */
 const PULLING: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePullBackOff']);
@@ -31,19 +33,17 @@ const refusal = (message: string): string | null => {
   return ABSENT.test(message) ? 'does not exist: push it first, or correct its name' : null;
 };
 
-const hopeless = (status: Fields, hasReadyPod: boolean): string | null => {
-  const waiting = fieldsOf(fieldsOf(status['state'])['waiting']);
-  const reason = textOf(waiting['reason']) ?? '';
-  const message = textOf(waiting['message']) ?? '';
-  const image = textOf(status['image']) || 'its image';
+const hopeless = (status: ContainerStatus, hasReadyPod: boolean): string | null => {
+  const { reason = '', message = '' } = status.state?.waiting ?? {};
+  const image = status.image || 'its image';
   if (reason === 'InvalidImageName') return `${image} is no name of an image`;
   if (PULLING.has(reason)) {
     const why = PASSING.test(message) ? null : refusal(message);
     return why === null ? null : `${image} ${why} (${reason}: ${message})`;
   }
-  const restarts = countOf(status['restartCount']) ?? 0;
+  const restarts = status.restartCount ?? 0;
   if (reason !== 'CrashLoopBackOff' || restarts < RESTARTS || hasReadyPod) return null;
-  const code = countOf(fieldsOf(fieldsOf(status['lastState'])['terminated'])['exitCode']);
+  const code = countOf(status.lastState?.terminated?.exitCode);
   return `${reason}: it ended ${restarts + 1} times${code === null ? '' : `, last with exit code ${code}`}`;
 };
 
@@ -54,14 +54,9 @@ const hopeless = (status: Fields, hasReadyPod: boolean): string | null => {
 export const cannotStart = (pods: readonly KubeObject[]): string | null => {
   const alive = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const hasReadyPod = alive.some(isReady);
-  const found = alive.flatMap((pod) => {
-    const status = fieldsOf(pod['status']);
-    return [...listOf(status['initContainerStatuses']), ...listOf(status['containerStatuses'])]
-      .filter(isFields)
-      .flatMap((container) => {
-        const why = hopeless(container, hasReadyPod);
-        return why === null ? [] : [`container ${textOf(container['name']) ?? '?'}: ${why}`];
-      });
+  const found = alive.flatMap(containerStatusesOf).flatMap((container) => {
+    const why = hopeless(container, hasReadyPod);
+    return why === null ? [] : [`container ${container.name ?? '?'}: ${why}`];
   });
   return found[0]?.replace(/\s+/g, ' ').slice(0, LONGEST) ?? null;
 };

@@ -1,4 +1,5 @@
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { asKind } from './built-in.ts';
 import type { KubeObject } from './objects.ts';
 
 /** A map of strings; entries of another type are left out. */
@@ -53,9 +54,9 @@ export const matches = (selector: LabelSelector, labels: Labels): boolean =>
 
 /** null for a Service that selects nothing by itself: without a selector, or an ExternalName. */
 export const serviceSelector = (service: KubeObject): LabelSelector | null => {
-  const spec = fieldsOf(service['spec']);
-  const matchLabels = texts(spec['selector']);
-  if (spec['type'] === 'ExternalName' || Object.keys(matchLabels).length === 0) return null;
+  const { spec } = asKind('Service', service);
+  const matchLabels = texts(spec?.selector);
+  if (spec?.type === 'ExternalName' || Object.keys(matchLabels).length === 0) return null;
   return { matchLabels, matchExpressions: [] };
 };
 

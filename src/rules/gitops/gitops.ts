@@ -1,5 +1,6 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { FieldPath } from '../../kube/objects/field-managers.ts';
+import { pointerParts } from '../../kube/objects/json-patch.ts';
 import { type ObjectCache, type ObjectRef, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
@@ -122,11 +123,7 @@ const routeFindings = ({ target, plan, fields }: Situation, seen: ObjectCache): 
   });
 
 /** `/spec/minReplicas` → `f:spec`, `f:minReplicas` */
-const pathOfPointer = (pointer: string): FieldPath =>
-  pointer
-    .split('/')
-    .slice(1)
-    .map((part) => `f:${part.replaceAll('~1', '/').replaceAll('~0', '~')}`);
+const pathOfPointer = (pointer: string): FieldPath => pointerParts(pointer).map((part) => `f:${part}`);
 
 const autoscalerFindings = ({ target: { autoscaler } }: Situation, seen: ObjectCache): readonly Finding[] => {
   if (autoscaler === null) return [];

@@ -1,3 +1,4 @@
+import { pointerPart } from '../../kube/objects/json-patch.ts';
 import { groupOf, type ObjectRef } from '../../kube/objects/objects.ts';
 import type { Owner } from '../../kube/objects/owner.ts';
 
@@ -38,7 +39,7 @@ const pointer = (field: string): string => {
   const end = tokens.findIndex(({ kind, text }) => kind === 'entry' || (kind === 'entries' && text === ''));
   return tokens
     .slice(0, end === -1 ? tokens.length : end)
-    .map(({ text }) => `/${text.replaceAll('~', '~0').replaceAll('/', '~1')}`)
+    .map(({ text }) => `/${pointerPart(text)}`)
     .join('');
 };
 

@@ -3,8 +3,7 @@ import { refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
-
-const MAXIMUM = '/spec/maxReplicas';
+import { MAX_REPLICAS } from '../../workloads/deployment/scaling/autoscaler.ts';
 
 /** Whoever holds more than the minimum takes from stable what it would get under load. */
 const standsStill = ({ target }: Situation): readonly Finding[] => {
@@ -12,7 +11,7 @@ const standsStill = ({ target }: Situation): readonly Finding[] => {
   if (autoscaler === null) return [];
   const { ref, fields } = autoscaler;
   const isPaused = ref.kind === 'ScaledObject';
-  if (!isPaused && !fields.some(({ path }) => path === MAXIMUM)) return [];
+  if (!isPaused && !fields.some(({ path }) => path === MAX_REPLICAS)) return [];
   const how = isPaused ? 'is paused' : 'has its minimum and maximum held at the number of pods that stable has now';
   const why = isPaused ? '' : ', because pods are the weight';
   const message = `${refText(ref)} ${how} while the rollout runs${why}: Deployment ${namespace}/${deployment} does not scale until the end`;

@@ -1,4 +1,5 @@
 import { type Finding, finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import { classOf, isCanary } from '../../kube/objects/nginx-ingress.ts';
 import {
   type KubeObject,
@@ -11,8 +12,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
-import { items, plain } from '../../workloads/deployment/read/shape.ts';
+import { plain } from '../../workloads/deployment/read/shape.ts';
 
 export const ELSEWHERE_ROW: CheckRow = {
   found: "a canary Ingress of nginx for the route's host and path in another namespace",
@@ -26,10 +26,10 @@ export const ingressesEverywhere = ({ router, routes }: Target): readonly ListRe
   router === 'nginx' ? routes.slice(0, 1).map((ref) => listRef(ref, '')) : [];
 
 const placesOf = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
-  items(fieldsOf(object['spec'])['rules']).flatMap(({ host, http }) =>
-    items(fieldsOf(http)['paths']).map(({ path, backend }) => ({
-      place: `${textOf(host) || '*'}${textOf(path) || '/'}`,
-      service: fieldsOf(fieldsOf(backend)['service'])['name'],
+  (asKind('Ingress', object).spec?.rules ?? []).flatMap(({ host, http }) =>
+    (http?.paths ?? []).map(({ path, backend }) => ({
+      place: `${host || '*'}${path || '/'}`,
+      service: backend.service?.name,
     })),
   );
 

@@ -1,5 +1,6 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import {
   type KubeObject,
   type ListRef,
@@ -13,7 +14,6 @@ import { quantityOf } from '../../kube/objects/quantity.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Plan, Target } from '../../rollout/model/plan.ts';
 import { formatAmount } from '../../util/format.ts';
-import { fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { type Demand, demandOf, newPodSpec } from '../../workloads/deployment/capacity.ts';
 import type { Amounts } from '../../workloads/deployment/read/pod-resources.ts';
@@ -57,13 +57,13 @@ const isMore = (one: number, other: number): boolean => one > other * (1 + 1e-9)
 
 /** What a quota has too little of, in words. */
 const shortOf = (quota: KubeObject, demand: Demand): readonly string[] => {
-  const { hard, used } = fieldsOf(quota['status']);
-  const limits = fieldsOf(hard ?? fieldsOf(quota['spec'])['hard']);
+  const { spec, status } = asKind('ResourceQuota', quota);
+  const limits = status?.hard ?? spec?.hard ?? {};
   const known: Amounts = hasScopes(quota) ? new Map() : usedByStable(demand);
   return [...addedBy(demand)].flatMap(([name, needed]) => {
     const most = quantityOf(limits[name]);
     if (most === null) return [];
-    const left = most - Math.max(quantityOf(fieldsOf(used)[name]) ?? 0, known.get(name) ?? 0);
+    const left = most - Math.max(quantityOf(status?.used?.[name]) ?? 0, known.get(name) ?? 0);
     const text = (amount: number): string => formatAmount(resourceOf(name), amount);
     return isMore(needed, left)
       ? [`${name}: ${text(needed)} more, ${text(Math.max(0, left))} of ${text(most)} left`]
@@ -72,8 +72,8 @@ const shortOf = (quota: KubeObject, demand: Demand): readonly string[] => {
 };
 
 const hasScopes = (quota: KubeObject): boolean => {
-  const spec = fieldsOf(quota['spec']);
-  return listOf(spec['scopes']).length > 0 || spec['scopeSelector'] !== undefined;
+  const { scopes = [], scopeSelector } = asKind('ResourceQuota', quota).spec ?? {};
+  return scopes.length > 0 || scopeSelector !== undefined;
 };
 
 const quotaFindings = (quota: KubeObject, target: Target, demand: Demand): readonly Finding[] => {

@@ -1,46 +1,42 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
+import type { PodSpec } from '../../kube/objects/built-in.ts';
 import { listIn, type ObjectCache, refKey, refText } from '../../kube/objects/objects.ts';
+import { entriesOf, runningContainers } from '../../kube/objects/pods.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { type Fields, fieldsOf } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { canaryLabels } from '../../workloads/deployment/canary/copy.ts';
 import { demandOf, newPodSpec } from '../../workloads/deployment/capacity.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
-import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';
+import { selectorOf } from '../../workloads/deployment/read/shape.ts';
 import { fenceposts } from '../../workloads/deployment/strategy.ts';
 import { NODES, usableNodes } from './nodes.ts';
 
 /** Ports that a pod takes of its node: hostPort, and with hostNetwork every port that it declares. */
-const portsOf = (pod: Fields): readonly number[] =>
-  [...items(pod['containers']), ...items(pod['initContainers']).filter((one) => one['restartPolicy'] === 'Always')]
-    .flatMap((container) => items(container['ports']))
-    .map((port) => port['hostPort'] ?? (pod['hostNetwork'] === true ? port['containerPort'] : 0))
+const portsOf = (pod: Partial<PodSpec>): readonly number[] =>
+  runningContainers(pod)
+    .flatMap((container) => entriesOf(container.ports))
+    .map((port) => port.hostPort ?? (pod.hostNetwork === true ? port.containerPort : 0))
     .filter((port): port is number => typeof port === 'number' && port > 0);
 
-/** The ports that the new version's pods take of their nodes, and that pod; null without stable. */
-const takenPorts = (
-  seen: ObjectCache,
-  target: Target,
-): { readonly pod: Fields; readonly ports: readonly number[] } | null => {
+/** The ports that the new version's pods take of their nodes. */
+const takenPorts = (seen: ObjectCache, target: Target): readonly number[] => {
   const stable = deploymentIn(seen, target, 'stable');
-  if (stable === null) return null;
-  const pod = newPodSpec(seen, target, stable);
-  return { pod, ports: [...new Set(portsOf(pod))].sort((one, other) => one - other) };
+  return stable === null ? [] : [...new Set(portsOf(newPodSpec(seen, target, stable)))].sort((a, b) => a - b);
 };
 
 const portFindings = ({ target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
   const stable = deploymentIn(seen, target, 'stable');
-  const taken = takenPorts(seen, target);
+  const ports = takenPorts(seen, target);
   const demand = plan === null ? null : demandOf(seen, plan);
-  if (stable === null || demand === null || taken === null || taken.ports.length === 0) return [];
-  const { pod, ports } = taken;
+  if (stable === null || demand === null || ports.length === 0) return [];
+  const pod = newPodSpec(seen, target, stable);
   // Where pods may be missing, the update of stable needs no node more.
   const { unavailable, surge } = fenceposts(stable);
   const needed = demand.pods - (unavailable > 0 ? surge : 0);
   const where = refText(deploymentRef(target, 'stable'));
-  const what = `${where} takes ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} of its nodes (${pod['hostNetwork'] === true ? 'hostNetwork' : 'hostPort'}), so no two pods can share one: the plan needs ${needed}`;
+  const what = `${where} takes ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} of its nodes (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so no two pods can share one: the plan needs ${needed}`;
   if (!seen.lists.has(refKey(NODES))) {
     const advice = `See that the cluster has ${needed} nodes for it.`;
     return [finding('host-port', where, `${what}. Nodes cannot be read.`, advice, { severity: 'warning' })];
@@ -55,8 +51,8 @@ const portFindings = ({ target, plan }: Situation, seen: ObjectCache): readonly 
  * Whether such a pod must not be on a node with one that has these labels. Terms with `matchLabelKeys` hold within a
  * version only (https://www.kubernetes.dev/resources/keps/3633/).
  */
-const keepsFrom = (pod: Fields, labels: Readonly<Record<string, string>>): boolean =>
-  items(fieldsOf(fieldsOf(pod['affinity'])['podAntiAffinity'])['requiredDuringSchedulingIgnoredDuringExecution']).some(
+const keepsFrom = (pod: Partial<PodSpec>, labels: Readonly<Record<string, string>>): boolean =>
+  entriesOf(pod.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution).some(
     ({ topologyKey, labelSelector, matchLabelKeys }) =>
       topologyKey === 'kubernetes.io/hostname' &&
       labelSelector !== undefined &&
@@ -109,8 +105,7 @@ export const hostPorts: ClusterRule = {
     },
   ],
   reads: () => [],
-  optional: ({ target }, seen) =>
-    (takenPorts(seen, target)?.ports ?? []).length > 0 || apart(seen, target) !== null ? [NODES] : [],
+  optional: ({ target }, seen) => (takenPorts(seen, target).length > 0 || apart(seen, target) !== null ? [NODES] : []),
   permissions: [],
   find: (situation, seen) => [...portFindings(situation, seen), ...affinityFindings(situation, seen)],
 };

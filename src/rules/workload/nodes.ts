@@ -1,50 +1,50 @@
+import { asKind, type PodSpec } from '../../kube/objects/built-in.ts';
 import { isReady } from '../../kube/objects/conditions.ts';
 import { type KubeObject, type ListRef, listRef, NODE, POD } from '../../kube/objects/objects.ts';
+import { entriesOf, hasFinished, podSpecOf } from '../../kube/objects/pods.ts';
 import { quantityOf } from '../../kube/objects/quantity.ts';
-import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { type Amounts, podResources, sumOf, times } from '../../workloads/deployment/read/pod-resources.ts';
-import { items, texts } from '../../workloads/deployment/read/shape.ts';
+import { texts } from '../../workloads/deployment/read/shape.ts';
 
 export const NODES: ListRef = listRef(NODE, '');
 export const PODS_OF_ALL: ListRef = listRef(POD, '');
 
-const tolerates = (pod: Fields, taint: Fields): boolean =>
-  items(pod['tolerations']).some(
+type Toleration = NonNullable<PodSpec['tolerations']>[number];
+
+const tolerates = (pod: Partial<PodSpec>, taint: Pick<Toleration, 'key' | 'value' | 'effect'>): boolean =>
+  entriesOf(pod.tolerations).some(
     ({ key, operator, value, effect }) =>
-      (effect === undefined || effect === '' || effect === taint['effect']) &&
-      (key === undefined || key === '' ? operator === 'Exists' : key === taint['key']) &&
-      (operator === 'Exists' || (value ?? '') === (taint['value'] ?? '')),
+      (effect === undefined || effect === '' || effect === taint.effect) &&
+      (key === undefined || key === '' ? operator === 'Exists' : key === taint.key) &&
+      (operator === 'Exists' || (value ?? '') === (taint.value ?? '')),
   );
 
 /**
  * Nodes that the scheduler may put such a pod on: ready, not cordoned, no taint that it does not tolerate, and with the
  * labels that its nodeSelector asks for. Node affinity is not looked at.
  */
-export const usableNodes = (nodes: readonly KubeObject[], pod: Fields): readonly KubeObject[] =>
+export const usableNodes = (nodes: readonly KubeObject[], pod: Partial<PodSpec>): readonly KubeObject[] =>
   nodes.filter((node) => {
-    const spec = fieldsOf(node['spec']);
-    const taints = items(spec['taints']).filter(({ effect }) => effect === 'NoSchedule' || effect === 'NoExecute');
+    const { spec } = asKind('Node', node);
+    const taints = entriesOf(spec?.taints).filter(({ effect }) => effect === 'NoSchedule' || effect === 'NoExecute');
     const labels = node.metadata.labels ?? {};
     return (
-      spec['unschedulable'] !== true &&
+      spec?.unschedulable !== true &&
       isReady(node) &&
       taints.every((taint) => tolerates(pod, taint)) &&
-      Object.entries(texts(pod['nodeSelector'])).every(([key, value]) => labels[key] === value)
+      Object.entries(texts(pod.nodeSelector)).every(([key, value]) => labels[key] === value)
     );
   });
-
-const isOver = (pod: KubeObject): boolean =>
-  ['Succeeded', 'Failed'].includes(textOf(fieldsOf(pod['status'])['phase']) ?? '');
 
 /** What is left on a node: allocatable, less what the pods on it ask for. */
 const freeOn = (node: KubeObject, pods: readonly KubeObject[]): Amounts => {
   const allocatable = new Map(
-    Object.entries(fieldsOf(fieldsOf(node['status'])['allocatable'])).map(
+    Object.entries(asKind('Node', node).status?.allocatable ?? {}).map(
       ([name, amount]) => [name, quantityOf(amount) ?? 0] as const,
     ),
   );
   const used = pods.reduce<Amounts>(
-    (sum, pod) => sumOf(sum, podResources(fieldsOf(pod['spec'])).requests),
+    (sum, pod) => sumOf(sum, podResources(podSpecOf(pod)).requests),
     new Map([['pods', pods.length]]),
   );
   const left = sumOf(allocatable, times(used, -1));
@@ -59,8 +59,8 @@ export const roomFor = (
   pods: readonly KubeObject[],
 ): number => {
   const byNode = Map.groupBy(
-    pods.filter((pod) => !isOver(pod)),
-    (pod) => fieldsOf(pod['spec'])['nodeName'],
+    pods.filter((pod) => !hasFinished(pod)),
+    (pod) => podSpecOf(pod).nodeName,
   );
   const room = nodes.reduce((sum, node) => {
     const free = freeOn(node, byNode.get(node.metadata.name) ?? []);

@@ -1,12 +1,14 @@
 import { type Finding, finding } from '../../findings/finding.ts';
+import type { PodSpec } from '../../kube/objects/built-in.ts';
 import { listIn, listRef, type ObjectCache, POD, REPLICA_SET, refText } from '../../kube/objects/objects.ts';
+import { entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
+import { textOf } from '../../util/shape.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { newPodSpec } from '../../workloads/deployment/capacity.ts';
 import { podsOf } from '../../workloads/deployment/read/discovery.ts';
-import { type Deployment, items, plain } from '../../workloads/deployment/read/shape.ts';
+import { type Deployment, plain } from '../../workloads/deployment/read/shape.ts';
 
 export const GATES_ROW: CheckRow = {
   found: "`readinessGates` in the template that wait for a target group of stable's Service at AWS",
@@ -21,8 +23,8 @@ export const GATES_ROW: CheckRow = {
  */
 const OF_TARGET_GROUP = /^target-health\.(alb\.ingress|elbv2)\.k8s\.aws\//;
 
-const gatesOf = (spec: unknown): readonly string[] =>
-  items(fieldsOf(spec)['readinessGates']).flatMap(({ conditionType }) => textOf(conditionType) ?? []);
+const gatesOf = (spec: Partial<PodSpec>): readonly string[] =>
+  entriesOf(spec.readinessGates).flatMap(({ conditionType }) => textOf(conditionType) ?? []);
 
 /**
  * In a namespace with the label the controller takes its old gates out of each new pod (aws-load-balancer-controller,
@@ -32,7 +34,7 @@ export const gateFindings = (seen: ObjectCache, target: Target, stable: Deployme
   if (target.canaryService === null || target.pair !== null) return [];
   const { namespace } = target;
   const pods = podsOf(stable, listIn(seen, listRef(REPLICA_SET, namespace)), listIn(seen, listRef(POD, namespace)));
-  const kept = new Set(pods.flatMap((pod) => gatesOf(pod['spec'])));
+  const kept = new Set(pods.flatMap((pod) => gatesOf(podSpecOf(pod))));
   const gate = gatesOf(newPodSpec(seen, target, stable)).find((one) => OF_TARGET_GROUP.test(one) && kept.has(one));
   if (gate === undefined) return [];
   const where = refText(deploymentRef(target, 'stable'));

@@ -1,23 +1,26 @@
 import { type Finding, finding } from '../../findings/finding.ts';
-import { type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
+import { asKind, type Container } from '../../kube/objects/built-in.ts';
+import { type KubeObject, type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
+import { entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { type Fields, fieldsOf, isFields } from '../../util/shape.ts';
+import { isFields } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef, serviceRef } from '../../workloads/deployment/canary/arms.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
-import { items, plain } from '../../workloads/deployment/read/shape.ts';
+import { plain } from '../../workloads/deployment/read/shape.ts';
 
 /** A container is not ready before its startup probe has passed (kubernetes v1.34.3, pkg/kubelet/prober/prober_manager.go). */
-const hasProbe = ({ readinessProbe, startupProbe }: Fields): boolean =>
+const hasProbe = ({ readinessProbe, startupProbe }: Container): boolean =>
   isFields(readinessProbe) || isFields(startupProbe);
 
-const declares = (container: Fields, targetPort: unknown): boolean =>
-  items(container['ports']).some(({ name, containerPort }) => name === targetPort || containerPort === targetPort);
+const declares = (container: Container, targetPort: unknown): boolean =>
+  entriesOf(container.ports).some(({ name, containerPort }) => name === targetPort || containerPort === targetPort);
 
 /** The containers behind the Service's ports. Ports need not be declared: then it may be any container. */
-const servingContainers = (pod: Fields, service: Fields): readonly Fields[] => {
-  const containers = items(pod['containers']);
-  const targetPorts = items(service['ports']).map(({ targetPort, port }) => targetPort ?? port);
+const servingContainers = (containers: readonly Container[], service: KubeObject): readonly Container[] => {
+  const targetPorts = entriesOf(asKind('Service', service).spec?.ports).map(
+    ({ targetPort, port }) => targetPort ?? port,
+  );
   const serving = containers.filter((container) => targetPorts.some((port) => declares(container, port)));
   return serving.length > 0 ? serving : containers;
 };
@@ -27,8 +30,8 @@ const findings = (target: Target, seen: ObjectCache): readonly Finding[] => {
   const stable = deploymentIn(seen, target, 'stable');
   const service = target.service === null ? null : objectIn(seen, serviceRef(target, target.service));
   if (stable === null || service === null) return [];
-  const pod = fieldsOf(fieldsOf(createSamplePod(stable, target).body)['spec']);
-  const serving = servingContainers(pod, fieldsOf(service['spec']));
+  const { containers } = podSpecOf(createSamplePod(stable, target).body);
+  const serving = servingContainers(entriesOf(containers), service);
   const [first] = serving;
   if (first === undefined || serving.some(hasProbe)) return [];
   const where = refText(deploymentRef(target, 'stable'));
@@ -36,7 +39,7 @@ const findings = (target: Target, seen: ObjectCache): readonly Finding[] => {
     finding(
       'readiness-probe-missing',
       where,
-      `${where} has no readinessProbe on container ${plain(String(first['name']))}. New pods get traffic before the app listens, and those requests fail`,
+      `${where} has no readinessProbe on container ${plain(String(first.name))}. New pods get traffic before the app listens, and those requests fail`,
       'Add a readinessProbe to the container',
     ),
   ];

@@ -1,9 +1,9 @@
 import { type Finding, finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import { formatDuration } from '../../util/format.ts';
-import { countOf, fieldsOf } from '../../util/shape.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import type { Deployment } from '../../workloads/deployment/read/shape.ts';
@@ -76,11 +76,9 @@ const unavailable = (asked: Asked): readonly Finding[] => {
   ];
 };
 
-const seconds = (stable: Deployment, field: string): number => countOf(fieldsOf(stable.object['spec'])[field]) ?? 0;
-
 /** Pods count once they are available, and `ready-timeout` ends the wait for that. */
 const minReady = (asked: Asked): readonly Finding[] => {
-  const ms = 1_000 * seconds(asked.stable, 'minReadySeconds');
+  const ms = 1_000 * (asKind('Deployment', asked.stable.object).spec?.minReadySeconds ?? 0);
   const limit = asked.spec.readyTimeoutMs;
   if (ms === 0 || 2 * ms <= limit) return [];
   const numbers = `minReadySeconds is ${formatDuration(ms)}, and \`ready-timeout\` is ${formatDuration(limit)}`;
@@ -108,7 +106,7 @@ const minReady = (asked: Asked): readonly Finding[] => {
 const USUAL_DEADLINE_MS = 600_000;
 
 const progressDeadline = (asked: Asked): readonly Finding[] => {
-  const ms = 1_000 * seconds(asked.stable, 'progressDeadlineSeconds');
+  const ms = 1_000 * (asKind('Deployment', asked.stable.object).spec?.progressDeadlineSeconds ?? 0);
   const limit = asked.spec.readyTimeoutMs;
   // With `until: promotion` a long one is for whoever updates stable, and no wish for pods that start slowly.
   const isForOthers = asked.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
@@ -125,7 +123,7 @@ const progressDeadline = (asked: Asked): readonly Finding[] => {
 };
 
 const history = (asked: Asked): readonly Finding[] =>
-  fieldsOf(asked.stable.object['spec'])['revisionHistoryLimit'] === 0
+  asKind('Deployment', asked.stable.object).spec?.revisionHistoryLimit === 0
     ? [
         finding(
           'revision-history-zero',

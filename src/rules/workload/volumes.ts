@@ -1,5 +1,7 @@
 import { type Finding, finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import {
+  type KubeObject,
   type ListRef,
   listIn,
   listRef,
@@ -7,11 +9,12 @@ import {
   type ResourceKind,
   refKey,
 } from '../../kube/objects/objects.ts';
+import { entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { textOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
-import { items, plain } from '../../workloads/deployment/read/shape.ts';
+import { plain } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
 
 const CLAIM: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
@@ -23,18 +26,16 @@ const claimNames = (seen: ObjectCache, target: Target): readonly string[] => {
   const stable = deploymentIn(seen, target, 'stable');
   if (stable === null) return [];
   const { template } = withNewTemplate(stable, target);
-  const names = items(fieldsOf(template['spec'])['volumes']).map((volume) =>
-    textOf(fieldsOf(volume['persistentVolumeClaim'])['claimName']),
-  );
-  return [...new Set(names.filter((name) => name !== null))];
+  const volumes = entriesOf(podSpecOf(template).volumes);
+  return [...new Set(volumes.flatMap((volume) => textOf(volume.persistentVolumeClaim?.claimName) ?? []))];
 };
 
 type Mode = 'shared' | 'one-node' | 'one-pod';
 
 /** What is bound may do less than what was asked for. */
-const modeOf = (claim: Readonly<Record<string, unknown>>): Mode => {
-  const bound = listOf(fieldsOf(claim['status'])['accessModes']);
-  const modes = bound.length > 0 ? bound : listOf(fieldsOf(claim['spec'])['accessModes']);
+const modeOf = (claim: KubeObject): Mode => {
+  const { spec, status } = asKind('PersistentVolumeClaim', claim);
+  const modes = status?.accessModes?.length ? status.accessModes : (spec?.accessModes ?? []);
   if (modes.includes('ReadWriteMany') || modes.includes('ReadOnlyMany')) return 'shared';
   return modes.includes('ReadWriteOnce') ? 'one-node' : modes.includes('ReadWriteOncePod') ? 'one-pod' : 'shared';
 };

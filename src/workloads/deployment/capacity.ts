@@ -1,7 +1,8 @@
+import type { PodSpec } from '../../kube/objects/built-in.ts';
 import { type ObjectCache, objectIn } from '../../kube/objects/objects.ts';
+import { podSpecOf } from '../../kube/objects/pods.ts';
 import type { Peak } from '../../rollout/model/outcome.ts';
 import type { Plan, Target } from '../../rollout/model/plan.ts';
-import { type Fields, fieldsOf } from '../../util/shape.ts';
 import { deploymentIn, podsIn } from './canary/arms.ts';
 import { createSamplePod } from './canary/copy.ts';
 import { type Amounts, largerOf, type PodResources, podResources, sumOf, times } from './read/pod-resources.ts';
@@ -19,13 +20,10 @@ export interface Demand {
 }
 
 /** The new version's pod, as the API server admitted it where that is known: defaults and injected containers count. */
-export const newPodSpec = (seen: ObjectCache, target: Target, stable: Deployment): Fields => {
+export const newPodSpec = (seen: ObjectCache, target: Target, stable: Deployment): Partial<PodSpec> => {
   const sample = createSamplePod(stable, target);
-  return fieldsOf((objectIn(seen, sample.ref) ?? fieldsOf(sample.body))['spec']);
+  return podSpecOf(objectIn(seen, sample.ref) ?? sample.body);
 };
-
-const stablePodSpec = (seen: ObjectCache, target: Target, stable: Deployment): Fields =>
-  fieldsOf(podsIn(seen, target, 'stable')[0]?.['spec'] ?? stable.template['spec']);
 
 /** The largest canary: enough for all traffic where it takes all before stable is updated. */
 export const largestCanary = ({ abilities, promoteAt, stableReplicas, steps }: Plan): number =>
@@ -42,7 +40,9 @@ export const demandOf = (seen: ObjectCache, plan: Plan): Demand | null => {
   const stable = deploymentIn(seen, plan.target, 'stable');
   if (stable === null) return null;
   const { surge } = fenceposts({ ...stable, replicas: plan.stableReplicas });
-  const before = podResources(stablePodSpec(seen, plan.target, stable));
+  const before = podResources(
+    podSpecOf({ spec: podsIn(seen, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
+  );
   const pod = podResources(newPodSpec(seen, plan.target, stable));
   const canary = Math.max(0, largestCanary(plan) - (plan.target.pair?.replicas ?? 0));
   const preview = plan.target.preview?.own == null ? 0 : 1;

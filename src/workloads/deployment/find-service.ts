@@ -1,13 +1,15 @@
 import { type Finding, finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
+import { controllerOf, type KubeObject } from '../../kube/objects/objects.ts';
+import { entriesOf, hasFinished, podSpecOf } from '../../kube/objects/pods.ts';
 import type { Workload } from '../../ports/workload.ts';
 import { suggestion } from '../../util/nearest.ts';
-import { canonical, fieldsOf } from '../../util/shape.ts';
+import { canonical } from '../../util/shape.ts';
 import { type Discovery, discoveryOf, isOfRollout, podsOf } from './read/discovery.ts';
 import { getsTraffic } from './read/ports.ts';
 import { selects, serviceSelector } from './read/selectors.ts';
-import { type Deployment, items, plain } from './read/shape.ts';
+import { type Deployment, plain } from './read/shape.ts';
 
 export interface ServiceChoice {
   /** null: none is needed, or none was found (then a finding says so). */
@@ -80,9 +82,8 @@ const findNamed = (
   const none =
     wanted.length === 0 ? 'None of the namespace does.' : `It asks for ${labelText(wanted)}, and they lack it.`;
   const others = selecting.length === 0 ? none : `These do: ${names(selecting)}.`;
-  const why = serviceSelector(service) === null ? 'has no selector' : 'does not select';
   const message =
-    why === 'has no selector'
+    serviceSelector(service) === null
       ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
       : `${where} does not select the pods of Deployment ${stable.name}.`;
   return refused('service-selector-mismatch', where, message, others);
@@ -97,7 +98,7 @@ export const services: Workload['services'] = (seen, request) => {
 };
 
 /** A headless Service names pods for each other or for a scraper: it is meant where there is no other. */
-const isHeadless = (service: KubeObject): boolean => fieldsOf(service['spec'])['clusterIP'] === 'None';
+const isHeadless = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
 
 /**
  * The one that can only be meant, where no route has told (`preflight/meant-service.ts`). Where pods are the weight, all with the
@@ -174,14 +175,7 @@ export const findService = (survey: Discovery, stable: Deployment): ServiceChoic
   return name === null ? findByLabels(survey, stable, selecting) : findNamed(survey, stable, name, selecting);
 };
 
-/** Pods of finished Jobs keep their labels but are no endpoints. */
-const hasFinished = (pod: KubeObject): boolean => {
-  const phase = fieldsOf(pod['status'])['phase'];
-  return phase === 'Succeeded' || phase === 'Failed';
-};
-
-const isOfJob = ({ metadata }: KubeObject): boolean =>
-  metadata.ownerReferences?.some(({ controller, kind }) => controller === true && kind === 'Job') === true;
+const isOfJob = (pod: KubeObject): boolean => controllerOf(pod)?.kind === 'Job';
 
 /** A second Deployment of the same app, for a share of the pods: what people have where the number of pods is the weight. */
 const isCanaryOf = (stable: Deployment, other: Deployment): boolean =>
@@ -189,8 +183,8 @@ const isCanaryOf = (stable: Deployment, other: Deployment): boolean =>
     stable.containers.some((one) => repositoryOf(one.image) === repositoryOf(image)),
   );
 
-const hasPorts = ({ template }: Deployment): boolean =>
-  items(fieldsOf(template['spec'])['containers']).some(({ ports }) => items(ports).length > 0);
+export const hasPorts = ({ template }: Deployment): boolean =>
+  entriesOf(podSpecOf(template).containers).some(({ ports }) => entriesOf(ports).length > 0);
 
 const ofDeployments = ({ request }: Discovery, stable: Deployment, others: readonly Deployment[]): string => {
   const own = `the route lead to a Service that selects the pods of this Deployment only; \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\` makes one.`;

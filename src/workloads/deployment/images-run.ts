@@ -1,12 +1,13 @@
+import { asKind, type ContainerStatus } from '../../kube/objects/built-in.ts';
 import { isSameId, pinnedId } from '../../kube/objects/image-id.ts';
 import { type KubeObject, listIn, listRef, NODE, type ObjectCache } from '../../kube/objects/objects.ts';
+import { containerStatusesOf, podSpecOf } from '../../kube/objects/pods.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { ArmStatus } from '../../rollout/model/rollout.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { canonical, textOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
 import { currentReplicaSet, podsIn, replicaSetsIn } from './canary/arms.ts';
 import { controllerUid } from './read/discovery.ts';
-import { items } from './read/shape.ts';
 
 interface RunningImage {
   readonly id: string;
@@ -20,18 +21,17 @@ const nodesIn = (seen: ObjectCache): readonly KubeObject[] => listIn(seen, listR
 
 /** What the pod asks for, or what its node says of itself, where nodes were read. */
 const platformOf = (seen: ObjectCache, pod: KubeObject): string | null => {
-  const { nodeSelector, nodeName } = fieldsOf(pod['spec']);
+  const { nodeSelector, nodeName } = podSpecOf(pod);
   const node = nodesIn(seen).find(({ metadata }) => metadata.name === nodeName);
-  return textOf(fieldsOf(nodeSelector)[ARCH]) ?? node?.metadata.labels?.[ARCH] ?? null;
+  return nodeSelector?.[ARCH] ?? node?.metadata.labels?.[ARCH] ?? null;
 };
 
-const both = (of: Fields, one: string, other: string): readonly Fields[] => [...items(of[one]), ...items(of[other])];
-
 /** A container that is to run a digest runs that one: its node may know the same image by several. */
-const idOf = (pod: KubeObject, status: Fields): string => {
-  const reported = textOf(status['imageID']) ?? '';
-  const asked = both(fieldsOf(pod['spec']), 'containers', 'initContainers').find(({ name }) => name === status['name']);
-  const pinned = reported === '' ? null : pinnedId(textOf(asked?.['image']) ?? '');
+const idOf = (pod: KubeObject, status: ContainerStatus): string => {
+  const reported = textOf(status.imageID) ?? '';
+  const { containers = [], initContainers = [] } = podSpecOf(pod);
+  const declared = [...containers, ...initContainers].find(({ name }) => name === status.name);
+  const pinned = reported === '' ? null : pinnedId(declared?.image ?? '');
   return pinned ?? reported.replace(/^[a-z-]+:\/\//, '');
 };
 
@@ -42,8 +42,8 @@ const idOf = (pod: KubeObject, status: Fields): string => {
  */
 const digestsOnNodes = (seen: ObjectCache, id: string): readonly (readonly string[])[] =>
   nodesIn(seen)
-    .flatMap((node) => items(fieldsOf(node['status'])['images']))
-    .map(({ names }) => listOf(names).flatMap((name) => (typeof name === 'string' && name.includes('@') ? [name] : [])))
+    .flatMap((node) => asKind('Node', node).status?.images ?? [])
+    .map(({ names }) => (names ?? []).filter((name) => name.includes('@')))
     .filter((names) => names.some((name) => isSameId(name, id)));
 
 const otherDigests = (seen: ObjectCache, { id, platform }: RunningImage): readonly RunningImage[] =>
@@ -59,8 +59,8 @@ const seenOf = (seen: ObjectCache, target: Target, arm: Arm): readonly RunningIm
     .filter((pod) => pod.metadata.deletionTimestamp === undefined && controllerUid(pod) === current)
     .flatMap((pod) => {
       const platform = platformOf(seen, pod);
-      return both(fieldsOf(pod['status']), 'containerStatuses', 'initContainerStatuses')
-        .filter((one) => judged.has(textOf(one['name']) ?? ''))
+      return containerStatusesOf(pod)
+        .filter((one) => judged.has(one.name))
         .map((one) => ({ id: idOf(pod, one), platform }));
     })
     .filter(({ id }) => id !== '');

@@ -1,8 +1,10 @@
+import { asKind } from '../../kube/objects/built-in.ts';
 import { conditionOf } from '../../kube/objects/conditions.ts';
 import { type KubeObject, type ObjectCache, refKey } from '../../kube/objects/objects.ts';
+import { entriesOf } from '../../kube/objects/pods.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
 import type { ArmStatus } from '../../rollout/model/rollout.ts';
-import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { textOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
 import { deploymentIn, podsIn, podsWereRead, serviceOf, serviceRef, slicesIn } from './canary/arms.ts';
 import { imagesRun } from './images-run.ts';
@@ -11,12 +13,6 @@ import { worstPod } from './read/pod-problem.ts';
 import { livesOf } from './read/restarts.ts';
 import { conditionMessage, type Deployment, isRolledOut, items, plain } from './read/shape.ts';
 import { isNewVersion, restartlessHash, templateHash } from './read/template.ts';
-
-/** Ready unless said otherwise, as the EndpointSlice API defines it, and not on its way out. */
-const takesTraffic = (endpoint: Fields): boolean => {
-  const conditions = fieldsOf(endpoint['conditions']);
-  return conditions['ready'] !== false && conditions['terminating'] !== true;
-};
 
 interface Endpoint {
   /** One pod has an endpoint in a slice of each IP family. */
@@ -29,13 +25,12 @@ const hasPorts = ({ ports }: KubeObject): boolean => ports === undefined || item
 
 const endpointsOf = (slices: readonly KubeObject[]): readonly Endpoint[] =>
   (slices.some(hasPorts) ? slices.filter(hasPorts) : slices)
-    .flatMap((slice) => items(slice['endpoints']))
-    .filter(takesTraffic)
-    .map((endpoint) => {
-      const pod = fieldsOf(endpoint['targetRef']);
-      const uid = textOf(pod['uid']) ?? '';
-      const [address] = Array.isArray(endpoint['addresses']) ? endpoint['addresses'] : [];
-      return { id: uid === '' ? (textOf(address) ?? '') : uid, pod: { uid, name: textOf(pod['name']) ?? '' } };
+    .flatMap((slice) => entriesOf(asKind('EndpointSlice', slice).endpoints))
+    // Ready unless said otherwise, as the EndpointSlice API defines it.
+    .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
+    .map(({ targetRef, addresses }) => {
+      const { uid = '', name = '' } = targetRef ?? {};
+      return { id: uid || (addresses?.[0] ?? ''), pod: { uid, name } };
     });
 
 /**
@@ -67,7 +62,7 @@ const countEndpoints = (seen: ObjectCache, target: Target, arm: Arm): number | n
  */
 const removedPod = ({ status, replicas }: Deployment, pods: readonly KubeObject[]): string | null => {
   if (status.ready > 0 || replicas === 0) return null;
-  const disruptions = pods.map((pod) => ({ pod, condition: conditionOf(fieldsOf(pod['status']), 'DisruptionTarget') }));
+  const disruptions = pods.map((pod) => ({ pod, condition: conditionOf(pod['status'], 'DisruptionTarget') }));
   const evicted = disruptions.find(({ condition }) => condition?.['status'] === 'True');
   return evicted === undefined
     ? null

@@ -1,15 +1,8 @@
-import { type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
+import { type Guard, markOn } from '../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
-import { addAt, jsonPatch, type Operation, testOf } from '../../kube/objects/json-patch.ts';
+import { addAt, testOf } from '../../kube/objects/json-patch.ts';
 import { copiedResourcesOf, isHeld } from '../../kube/objects/managed.ts';
-import {
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  objectIn,
-  type Request,
-  refText,
-} from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
 import { canonical } from '../../util/shape.ts';
@@ -17,7 +10,7 @@ import { ok, problem, unreachable } from '../../util/units.ts';
 import { deploymentIn, deploymentRef, serviceRef } from './canary/arms.ts';
 import { planCopiedResources, removeCopiedResources } from './canary/companions.ts';
 import { canaryServiceSelector, createCanaryDeployment, createCanaryService } from './canary/copy.ts';
-import { notOurs, planRemoval, type Requests } from './canary/ours.ts';
+import { guarded, notOurs, planRemoval, type Requests, setImage, setReplicas } from './canary/ours.ts';
 import { observeArm } from './observe.ts';
 import { adoptPair, giveBack, pairServiceSelector } from './pair/pair-plan.ts';
 import { planPreview, removePreview } from './preview/pod.ts';
@@ -28,13 +21,6 @@ import { oldVersion } from './revert.ts';
 import { holdAutoscaler, raiseAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling/autoscaler.ts';
 
 const missing = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not exist.`);
-
-const guarded = (object: KubeObject, ref: ObjectRef, guard: Guard, operations: readonly Operation[]): Request =>
-  jsonPatch(ref, [
-    testOf('/metadata/uid', object.metadata.uid ?? ''),
-    testOf(markPath(ref.kind, guard.holder), guard.holder.value),
-    ...operations,
-  ]);
 
 /** Of the canary's Service; null: the user's own canary Deployment is gone. */
 const selectorFor = (
@@ -81,8 +67,7 @@ const growCanary = (canary: Deployment, ref: ObjectRef, replicas: number, guard:
   if (canary.object.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is being deleted.`);
   if (!isHeld(canary.object, guard)) return notOurs(ref);
   if (canary.replicas >= replicas) return ok([]);
-  const operations = [testOf('/spec/replicas', canary.replicas), addAt('/spec/replicas', replicas)];
-  return ok([guarded(canary.object, ref, guard, operations)]);
+  return ok([guarded(canary.object, ref, guard, setReplicas(canary, replicas))]);
 };
 
 /** Its own autoscaler first: it would scale the canary back down to its minimum. */
@@ -149,15 +134,9 @@ const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: G
   }));
   const lost = changes.find(({ found }) => found === undefined);
   if (lost !== undefined) return problem(`${refText(ref)} has no container "${lost.wanted.container}" any more.`);
-  const operations = changes.flatMap(({ wanted, found }) => {
-    if (found === undefined || isSameImage(found.image, wanted.image)) return [];
-    const path = `/spec/template/spec/${found.list}/${found.index}`;
-    return [
-      testOf(`${path}/name`, found.name),
-      testOf(`${path}/image`, found.image),
-      addAt(`${path}/image`, wanted.image),
-    ];
-  });
+  const operations = changes.flatMap(({ wanted, found }) =>
+    found === undefined || isSameImage(found.image, wanted.image) ? [] : setImage(found, wanted.image),
+  );
   return ok(operations.length === 0 ? [] : [guarded(stable.object, ref, guard, operations)]);
 };
 

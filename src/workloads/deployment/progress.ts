@@ -5,15 +5,13 @@ import type { ArmStatus, Progress, WorkloadStage } from '../../rollout/model/rol
 import { type Arm, unreachable } from '../../util/units.ts';
 import { deploymentIn, deploymentRef, podsIn, serviceOf, serviceRef } from './canary/arms.ts';
 import { copiedResourcesProgress } from './canary/companions.ts';
+import { DONE, pending } from './canary/ours.ts';
 import { observeArm } from './observe.ts';
 import { giveBackProgress } from './pair/pair-plan.ts';
 import { previewProgress } from './preview/pod.ts';
 import { conditionMessage, type Deployment, plain } from './read/shape.ts';
 import { isNewVersion } from './read/template.ts';
 import { autoscalerProgress } from './scaling/autoscaler.ts';
-
-const DONE: Progress = { kind: 'done' };
-const pending = (waitingFor: string): Progress => ({ kind: 'pending', waitingFor });
 
 /** Whether an object exists; null when nobody looked. */
 const exists = (seen: ObjectCache, ref: ObjectRef): boolean | null => {
@@ -37,16 +35,16 @@ const deadlineExceeded = (deployment: Deployment, arm: ArmStatus): string | null
 const missingPods = (
   target: Target,
   arm: Arm,
-  seen: ArmStatus,
+  status: ArmStatus,
   deployment: Deployment,
   wanted: number,
 ): string | null => {
   const { ready, available, observed } = deployment.status;
-  if (ready < wanted) return `${ready} of ${wanted} pods ready${because(seen)}`;
+  if (ready < wanted) return `${ready} of ${wanted} pods ready${because(status)}`;
   if (available < wanted) return `${available} of ${wanted} pods ready for minReadySeconds`;
   if (!observed) return `the Deployment controller to see ${deployment.name}`;
-  if (seen.endpoints !== null && seen.endpoints < wanted) {
-    return `${seen.endpoints} of ${wanted} pods in the endpoints of Service ${serviceOf(target, arm) ?? ''}`;
+  if (status.endpoints !== null && status.endpoints < wanted) {
+    return `${status.endpoints} of ${wanted} pods in the endpoints of Service ${serviceOf(target, arm) ?? ''}`;
   }
   return null;
 };

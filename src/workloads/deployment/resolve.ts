@@ -1,8 +1,8 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { isSameImage } from '../../kube/objects/image-name.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
+import { runsImages } from '../../kube/objects/pair.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { copiesFor, namesTaken } from './canary/copies.ts';
@@ -157,11 +157,5 @@ export const isUnchanged = (seen: ObjectCache, request: WorkloadRequest): boolea
   if (stable === null || stable.paused || stable.replicas === 0 || !isRolledOut(stable)) return false;
   if (request.version.kind === 'manifest') return isSameTemplate(stable.template, templateOfManifest(request.version));
   const { images, findings } = chooseImages(stable, request.version.images);
-  return (
-    findings.length === 0 &&
-    images.length > 0 &&
-    images.every(({ container, image }) =>
-      stable.containers.some((one) => one.name === container && isSameImage(one.image, image)),
-    )
-  );
+  return findings.length === 0 && images.length > 0 && runsImages(stable.containers, images);
 };

@@ -1,10 +1,11 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, finding } from '../../findings/finding.ts';
-import { fieldsOf } from '../../util/shape.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
+import { controllerOf } from '../../kube/objects/objects.ts';
 import { type Discovery, podsOf } from './read/discovery.ts';
 import { areStarting, worstPod } from './read/pod-problem.ts';
 import { matches, selects } from './read/selectors.ts';
-import { type Deployment, isRolledOut, plain, texts } from './read/shape.ts';
+import { type Deployment, isRolledOut, plain } from './read/shape.ts';
 import { scalersOf } from './scaling/scaling.ts';
 import { chooseImages } from './version/images.ts';
 
@@ -28,15 +29,12 @@ const servesInstead = (survey: Discovery, stable: Deployment): string | null => 
   if (service === undefined || selects(service, stable.labels)) return null;
   const other = survey.deployments.find((one) => one.replicas > 0 && selects(service, one.labels));
   if (other === undefined) return null;
-  const owner = other.object.metadata.ownerReferences?.find(({ controller }) => controller === true);
+  const owner = controllerOf(other.object);
   const serves = `Service ${stable.name} leads to Deployment ${other.name}`;
   if (owner === undefined) return `${serves}: name that one.`;
   const name = plain(`${owner.kind} ${owner.name}`);
   return `${serves}, which ${name} owns: release through ${name}, or take the Deployment back from it first.`;
 };
-
-const labelsOf = (spec: unknown): Readonly<Record<string, string>> =>
-  texts(fieldsOf(fieldsOf(fieldsOf(spec)['template'])['metadata'])['labels']);
 
 /**
  * Argo Rollouts takes the template of a Deployment and scales that to zero (`workloadRef`):
@@ -45,7 +43,7 @@ const labelsOf = (spec: unknown): Readonly<Record<string, string>> =>
 const rolloutInstead = ({ replicaSets }: Discovery, stable: Deployment): string | null => {
   const own = { matchLabels: stable.labels, matchExpressions: [] };
   const owner = replicaSets
-    .filter(({ spec }) => matches(own, labelsOf(spec)))
+    .filter((one) => matches(own, asKind('ReplicaSet', one).spec?.template?.metadata?.labels ?? {}))
     .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
     .find(({ kind }) => kind === 'Rollout');
   if (owner === undefined) return null;

@@ -1,4 +1,3 @@
-import { fieldsOf, textOf } from '../../util/shape.ts';
 import type { Deployment } from './read/shape.ts';
 
 const rounded = (value: unknown, of: number, round: (value: number) => number): number => {
@@ -8,8 +7,7 @@ const rounded = (value: unknown, of: number, round: (value: number) => number): 
   return percent === undefined ? of : round((Number(percent) / 100) * of);
 };
 
-export const isRecreate = ({ strategy }: Pick<Deployment, 'strategy'>): boolean =>
-  textOf(strategy['type']) === 'Recreate';
+export const isRecreate = ({ strategy }: Pick<Deployment, 'strategy'>): boolean => strategy.type === 'Recreate';
 
 /**
  * How many pods an update may take away, and add, at once (ResolveFenceposts of the Deployment controller: where both come
@@ -20,8 +18,8 @@ export const fenceposts = (
 ): { readonly unavailable: number; readonly surge: number } => {
   const { strategy, replicas } = deployment;
   if (isRecreate(deployment)) return { unavailable: replicas, surge: 0 };
-  const rolling = fieldsOf(strategy['rollingUpdate']);
-  const unavailable = rounded(rolling['maxUnavailable'], replicas, Math.floor);
-  const surge = rounded(rolling['maxSurge'], replicas, Math.ceil);
+
+  const unavailable = rounded(strategy.rollingUpdate?.maxUnavailable, replicas, Math.floor);
+  const surge = rounded(strategy.rollingUpdate?.maxSurge, replicas, Math.ceil);
   return { unavailable: unavailable === 0 && surge === 0 ? 1 : unavailable, surge };
 };

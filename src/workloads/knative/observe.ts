@@ -12,6 +12,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 import type { ArmStatus, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
+import { DONE, pending } from '../deployment/canary/ours.ts';
 import { worstPod } from '../deployment/read/pod-problem.ts';
 import { livesOf } from '../deployment/read/restarts.ts';
 import { containersOf, items, plain } from '../deployment/read/shape.ts';
@@ -64,9 +65,6 @@ export const observe = (seen: ObjectCache, target: Target): Readonly<Record<Arm,
   stable: observeArm(seen, target, 'stable'),
   canary: observeArm(seen, target, 'canary'),
 });
-
-const DONE: Progress = { kind: 'done' };
-const pending = (waitingFor: string): Progress => ({ kind: 'pending', waitingFor });
 
 const pinProgress = (service: KubeObject, target: Target): Progress =>
   isPinned(service, target) && isTrue(conditionNow(service, 'RoutesReady')) && isPinnedByStatus(service)

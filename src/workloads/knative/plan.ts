@@ -1,14 +1,13 @@
 import { type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../../kube/objects/json-patch.ts';
 import { isSameTemplate, knativeRef, pinned, placesIn, templateOf, trafficOf } from '../../kube/objects/knative.ts';
-import { type KubeObject, type ObjectCache, objectIn, type Request, refText } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
-import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import { type Json, ok, problem } from '../../util/units.ts';
+import type { Requests } from '../deployment/canary/ours.ts';
 import { toJson } from '../deployment/read/shape.ts';
 import { isPinned } from './read.ts';
-
-type Requests = Result<readonly Request[], string>;
 
 const patch = (service: KubeObject, target: Target, guard: Guard, operations: readonly Operation[]): Requests => {
   const ref = knativeRef(target);

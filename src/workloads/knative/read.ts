@@ -1,4 +1,4 @@
-import { isTrue } from '../../kube/objects/conditions.ts';
+import { isTrue, reasonAndMessage } from '../../kube/objects/conditions.ts';
 import { conditionNow, knativeRef, latestReady, placesIn, REVISION, trafficOf } from '../../kube/objects/knative.ts';
 import {
   type KubeObject,
@@ -13,8 +13,9 @@ import {
   type ReadRef,
 } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
+import { fieldsOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
+import { items } from '../deployment/read/shape.ts';
 
 /** On revisions, and on all that Knative makes for them (pkg/reconciler/revision/resources/meta.go). */
 export const SERVICE_LABEL = 'serving.knative.dev/service';
@@ -62,8 +63,7 @@ export const isAsleep = (seen: ObjectCache, target: Target, arm: Arm): boolean =
 export const complaintOf = (object: KubeObject, type: string): string | null => {
   const condition = conditionNow(object, type);
   if (condition === null || isTrue(condition)) return null;
-  const parts = [condition['reason'], condition['message']].map(textOf).filter((part) => part !== null && part !== '');
-  return parts.length === 0 ? null : parts.join(': ');
+  return reasonAndMessage(condition) || null;
 };
 
 /** The revision that has the traffic before the rollout; '' where none is ready. */
@@ -84,9 +84,7 @@ export const isPinned = (service: KubeObject, target: Target): boolean => {
 
 /** By the status: what has traffic now has it by its name. */
 export const isPinnedByStatus = (service: KubeObject): boolean => {
-  const told = fieldsOf(service['status'])['traffic'];
-  const serving = Array.isArray(told)
-    ? told.map(fieldsOf).filter(({ percent }) => percent !== 0 && percent !== undefined)
-    : [];
+  const traffic = items(fieldsOf(service['status'])['traffic']);
+  const serving = traffic.filter(({ percent }) => percent !== 0 && percent !== undefined);
   return serving.length > 0 && serving.every(({ latestRevision }) => latestRevision !== true);
 };

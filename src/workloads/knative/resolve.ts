@@ -1,7 +1,6 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, finding } from '../../findings/finding.ts';
 import { isTrue } from '../../kube/objects/conditions.ts';
-import { isSameImage } from '../../kube/objects/image-name.ts';
 import { conditionNow, KNATIVE, latestCreated, latestReady, REVISION, templateOf } from '../../kube/objects/knative.ts';
 import {
   type KubeObject,
@@ -11,10 +10,12 @@ import {
   objectRef,
   type ReadRef,
 } from '../../kube/objects/objects.ts';
+import { runsImages } from '../../kube/objects/pair.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
-import { containersOf, items, texts, toJson } from '../deployment/read/shape.ts';
+import { containersOf, texts, toJson } from '../deployment/read/shape.ts';
+import { podSpecWithImages } from '../deployment/read/template.ts';
 import { chooseImages } from '../deployment/version/images.ts';
 import { complaintOf, SERVICE_LABEL, servingRevision } from './read.ts';
 
@@ -84,22 +85,12 @@ const USER_IMAGE = 'client.knative.dev/user-image';
 const withImages = (template: Fields, images: readonly ContainerImage[]): Fields => {
   const metadata = fieldsOf(template['metadata']);
   const annotations = texts(metadata['annotations']);
-  const spec = fieldsOf(template['spec']);
-  const released = (containers: unknown): readonly Fields[] =>
-    items(containers).map((container) => {
-      const image = images.find((one) => one.container === container['name'])?.image;
-      return image === undefined ? container : { ...container, image };
-    });
   const [first] = images;
   const isNoted = first !== undefined && annotations[USER_IMAGE] !== undefined;
   return {
     ...template,
     ...(isNoted ? { metadata: { ...metadata, annotations: { ...annotations, [USER_IMAGE]: first.image } } } : {}),
-    spec: {
-      ...spec,
-      containers: released(spec['containers']),
-      ...(spec['initContainers'] === undefined ? {} : { initContainers: released(spec['initContainers']) }),
-    },
+    spec: podSpecWithImages(fieldsOf(template['spec']), images),
   };
 };
 
@@ -173,11 +164,5 @@ export const isUnchanged: Workload['isUnchanged'] = (seen, request) => {
   if (serving !== latestCreated(service) || serving !== ready) return false;
   const { images, findings } = choiceOf(service, request);
   const containers = containersOf(fieldsOf(templateOf(service)['spec']));
-  return (
-    findings.length === 0 &&
-    images.length > 0 &&
-    images.every(({ container, image }) =>
-      containers.some((one) => one.name === container && isSameImage(one.image, image)),
-    )
-  );
+  return findings.length === 0 && images.length > 0 && runsImages(containers, images);
 };

@@ -1,3 +1,4 @@
+import { asKind } from '../../../kube/objects/built-in.ts';
 import {
   DEPLOYMENT,
   ENDPOINT_SLICE,
@@ -17,7 +18,6 @@ import {
 } from '../../../kube/objects/objects.ts';
 import { previewObjects } from '../../../kube/objects/preview-objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import { countOf, fieldsOf } from '../../../util/shape.ts';
 import type { Arm } from '../../../util/units.ts';
 import { ownedBy, podsOf } from '../read/discovery.ts';
 import { CANARY_DEPLOYMENT_LIMIT } from '../read/labels.ts';
@@ -113,12 +113,12 @@ export const podsWereRead = (seen: ObjectCache, target: Target): boolean => seen
 export const podsIn = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
   const deployment = deploymentIn(seen, target, arm);
   if (deployment === null) return [];
-  const born = (pod: KubeObject): string => pod.metadata.creationTimestamp ?? '';
   return [...podsOf(deployment, replicaSetsIn(seen, target, arm), allPods(seen, target))].sort(
     (one, other) => compare(born(other), born(one)) || compare(one.metadata.name, other.metadata.name),
   );
 };
 
+const born = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
 const compare = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);
 
 /** Of a ReplicaSet; 0 when it says none. */
@@ -127,7 +127,6 @@ export const revisionOf = ({ metadata }: KubeObject): number =>
 
 /** The ReplicaSet of the current template: the one of the highest revision (the controller raises it on every change). */
 export const currentReplicaSet = (replicaSets: readonly KubeObject[]): KubeObject | null => {
-  const born = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
   const [newest] = [...replicaSets].sort(
     (one, other) => revisionOf(other) - revisionOf(one) || compare(born(other), born(one)),
   );
@@ -135,6 +134,7 @@ export const currentReplicaSet = (replicaSets: readonly KubeObject[]): KubeObjec
 };
 
 /** Whether a ReplicaSet has pods, or is asked to have some. */
-export const isInUse = (replicaSet: KubeObject): boolean =>
-  (countOf(fieldsOf(replicaSet['spec'])['replicas']) ?? 1) > 0 ||
-  (countOf(fieldsOf(replicaSet['status'])['replicas']) ?? 0) > 0;
+export const isInUse = (replicaSet: KubeObject): boolean => {
+  const { spec, status } = asKind('ReplicaSet', replicaSet);
+  return (spec?.replicas ?? 1) > 0 || (status?.replicas ?? 0) > 0;
+};

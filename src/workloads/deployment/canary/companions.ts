@@ -16,7 +16,7 @@ import { fieldsOf } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { texts, toJson, without } from '../read/shape.ts';
 import { innerSpec } from './copy.ts';
-import { notOurs, planRemoval, type Requests } from './ours.ts';
+import { allOf, DONE, notOurs, pending, planRemoval, type Requests } from './ours.ts';
 
 /** All bodies together: they are saved in the rollout's state. */
 export const LARGEST_COMPANIONS_BYTES = 128 * 1024;
@@ -53,11 +53,8 @@ const planOne = (companion: CopiedResource, seen: ObjectCache, target: Target, g
 };
 
 /** Creates the copies that are not there yet, with both marks. */
-export const planCopiedResources = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
-  const planned = target.companions.map((one) => planOne(one, seen, target, guard));
-  const failed = planned.find((one) => !one.ok);
-  return failed ?? ok(planned.flatMap((one) => (one.ok ? one.value : [])));
-};
+export const planCopiedResources = (seen: ObjectCache, target: Target, guard: Guard): Requests =>
+  allOf(target.companions.map((one) => planOne(one, seen, target, guard)));
 
 /** Removes those that carry this run's mark. One that does not is reported when nothing else is left to remove. */
 export const removeCopiedResources = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
@@ -73,7 +70,7 @@ export const copiedResourcesProgress = (
   stage: 'companions' | 'remove-companions',
 ): Progress => {
   const waits = target.companions.find(({ ref }) => (objectIn(seen, ref) === null) === (stage === 'companions'));
-  if (waits === undefined) return { kind: 'done' };
+  if (waits === undefined) return DONE;
   const wanted = stage === 'companions' ? 'created' : 'removed';
-  return { kind: 'pending', waitingFor: `${refText(waits.ref)} to be ${wanted}` };
+  return pending(`${refText(waits.ref)} to be ${wanted}`);
 };

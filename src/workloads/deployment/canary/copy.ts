@@ -1,3 +1,4 @@
+import { asKind } from '../../../kube/objects/built-in.ts';
 import { fitName, type Guard, markField } from '../../../kube/objects/fencing-tokens.ts';
 import { DEPLOYMENT, type KubeObject, objectRef, POD, type Request, SERVICE } from '../../../kube/objects/objects.ts';
 import { copiedAnnotations, copiedLabels, untracked } from '../../../kube/objects/tracking.ts';
@@ -6,7 +7,7 @@ import { type Fields, fieldsOf, listOf } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { canarySelector } from '../read/labels.ts';
 import { type Deployment, type LabelSelector, texts, toJson, without } from '../read/shape.ts';
-import { withNewTemplate } from '../read/template.ts';
+import { podSpecWithImages, withNewTemplate } from '../read/template.ts';
 
 type Strings = Readonly<Record<string, string>>;
 
@@ -35,14 +36,6 @@ export const canaryLabels = (labels: Strings, relabel: Strings): Strings => ({
   ...relabel,
 });
 
-const withImages = (containers: unknown, target: Target): unknown =>
-  Array.isArray(containers)
-    ? containers.map((container: unknown) => {
-        const { image } = target.images.find((one) => one.container === fieldsOf(container)['name']) ?? {};
-        return image === undefined ? container : { ...fieldsOf(container), image };
-      })
-    : containers;
-
 /**
  * The whole new pod template (stable's, where only images are released) with the new images and labels. Topology spread constraints and pod affinities stay as they
  * are, also where they select a label that was changed: they then speak about stable's pods alone, so that "not beside
@@ -52,7 +45,7 @@ const withImages = (containers: unknown, target: Target): unknown =>
 const canaryTemplate = (stable: Deployment, target: Target): Fields => {
   const { template, labels } = withNewTemplate(stable, target);
   const metadata = fieldsOf(template['metadata']);
-  const spec = fieldsOf(template['spec']);
+
   return {
     ...template,
     metadata: {
@@ -60,11 +53,7 @@ const canaryTemplate = (stable: Deployment, target: Target): Fields => {
       labels: canaryLabels(labels, target.relabel),
       ...(metadata['annotations'] === undefined ? {} : { annotations: untracked(texts(metadata['annotations'])) }),
     },
-    spec: {
-      ...spec,
-      containers: withImages(spec['containers'], target),
-      ...(spec['initContainers'] === undefined ? {} : { initContainers: withImages(spec['initContainers'], target) }),
-    },
+    spec: podSpecWithImages(fieldsOf(template['spec']), target.images),
   };
 };
 
@@ -87,7 +76,7 @@ export const canaryDeploymentSelector = (next: Deployment, relabel: Strings): La
 
 /** The selector of the canary Service: every changed label is in it, so it cannot select a pod of stable's. */
 export const canaryServiceSelector = (service: KubeObject, relabel: Strings): Strings => ({
-  ...untracked(texts(fieldsOf(service['spec'])['selector'])),
+  ...untracked(texts(asKind('Service', service).spec?.selector)),
   ...relabel,
 });
 

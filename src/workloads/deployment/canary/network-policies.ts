@@ -1,3 +1,4 @@
+import { asKind } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../../util/shape.ts';
 import { matches } from '../read/selectors.ts';
@@ -14,18 +15,18 @@ const NAMESPACE_NAME = 'kubernetes.io/metadata.name';
 
 /** Where a policy counts: as the API server fills in, ingress always and egress when it has rules. */
 export const directionsOf = (policy: KubeObject): readonly Direction[] => {
-  const spec = fieldsOf(policy['spec']);
-  if (!Array.isArray(spec['policyTypes'])) return 'egress' in spec ? DIRECTIONS : ['ingress'];
-  const types = listOf(spec['policyTypes']).map((type) => String(type).toLowerCase());
+  const { policyTypes, egress } = asKind('NetworkPolicy', policy).spec ?? {};
+  if (policyTypes === undefined) return egress === undefined ? ['ingress'] : DIRECTIONS;
+  const types = policyTypes.map((type) => type.toLowerCase());
   return DIRECTIONS.filter((direction) => types.includes(direction));
 };
 
 export const rulesOf = (policy: KubeObject, direction: Direction): readonly Fields[] =>
-  items(fieldsOf(policy['spec'])[direction]);
+  items(asKind('NetworkPolicy', policy).spec?.[direction]);
 
 /** The policy's own pods; an empty selector is all of the namespace. */
 export const selectsPods = (policy: KubeObject, labels: Labels): boolean =>
-  matches(selectorOf(fieldsOf(policy['spec'])['podSelector']), labels);
+  matches(selectorOf(asKind('NetworkPolicy', policy).spec?.podSelector), labels);
 
 /** Whether a peer's namespaces are the rollout's among others. Their labels are not read, so but for the name it is a guess. */
 const namespaceOf = (peer: Fields, namespace: string): 'ours' | 'maybe' | 'another' => {
@@ -63,7 +64,7 @@ const samePorts = (one: Fields, other: Fields): boolean =>
 
 /** Another policy with a rule for the same pods counts as well: policies add up. */
 const isForSamePods = (policy: KubeObject, other: KubeObject): boolean => {
-  const selector = (of: KubeObject): unknown => fieldsOf(of['spec'])['podSelector'] ?? {};
+  const selector = (of: KubeObject): unknown => asKind('NetworkPolicy', of).spec?.podSelector ?? {};
   const { matchLabels, matchExpressions } = selectorOf(selector(other));
   const isAll = Object.keys(matchLabels).length === 0 && matchExpressions.length === 0;
   return isAll || canonical(selector(policy)) === canonical(selector(other));
@@ -114,7 +115,7 @@ export const specOfPeers = (
   selector: Fields,
   namespace: string,
 ): Fields => ({
-  podSelector: fieldsOf(policy['spec'])['podSelector'] ?? {},
+  podSelector: asKind('NetworkPolicy', policy).spec?.podSelector ?? {},
   policyTypes: missing.map(({ direction }) => (direction === 'ingress' ? 'Ingress' : 'Egress')),
   ...Object.fromEntries(
     missing.map(({ direction, rules }) => [

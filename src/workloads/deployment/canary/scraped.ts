@@ -1,3 +1,4 @@
+import { asKind } from '../../../kube/objects/built-in.ts';
 import { COPIED, MONITOR_KINDS } from '../../../kube/objects/copied-kinds.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../../../kube/objects/objects.ts';
@@ -44,7 +45,7 @@ export const selectsService = (monitor: Monitor, namespace: string, labels: Labe
  * that an endpoint names is kept (prometheus-operator@0022663, generateServiceMonitorConfig in pkg/prometheus/promcfg.go).
  */
 const hasPortFor = ({ object }: Monitor, service: KubeObject): boolean => {
-  const names = items(fieldsOf(service['spec'])['ports']).map(({ name }) => name);
+  const names = (asKind('Service', service).spec?.ports ?? []).map(({ name }): unknown => name);
   return items(fieldsOf(object['spec'])['endpoints']).some(({ port }) => !textOf(port) || names.includes(port));
 };
 

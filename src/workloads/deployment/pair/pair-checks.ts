@@ -1,8 +1,9 @@
 import { type Finding, finding } from '../../../findings/finding.ts';
 import { changedPaths } from '../../../kube/objects/changed-paths.ts';
 import { guardOf, MARK_PREFIX } from '../../../kube/objects/fencing-tokens.ts';
-import { isSameImage } from '../../../kube/objects/image-name.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
+import { controllerOf } from '../../../kube/objects/objects.ts';
+import { runsImages } from '../../../kube/objects/pair.ts';
 import { nearest } from '../../../util/nearest.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 import type { Discovery } from '../read/discovery.ts';
@@ -37,39 +38,23 @@ const foreignMarks = (survey: Discovery, pair: Deployment): readonly string[] =>
 
 const ownershipFindings = (survey: Discovery, pair: Deployment): readonly Finding[] => {
   const where = pairWhere(survey);
-  const { metadata } = pair.object;
+
   const marks = foreignMarks(survey, pair);
-  const owners = (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true);
-  return [
-    ...owners.map(({ kind, name }) =>
-      finding(
-        'controller-owns-canary',
-        where,
-        `${where} is owned by ${plain(`${kind} ${name}`)}, which would undo what the rollout writes.`,
-        'Name a Deployment that nothing owns, or leave `canary-deployment` out.',
-      ),
-    ),
-    ...(metadata.labels?.[MANAGED_BY] === MANAGER
-      ? [
-          finding(
-            'pair-made-by-rollout',
-            where,
-            `${where} was created by a rollout, which removes it at its end: it is not a canary Deployment of yours.`,
-            'Leave `canary-deployment` out.',
-          ),
-        ]
-      : []),
-    ...(marks.length === 0
-      ? []
-      : [
-          finding(
-            'pair-in-use',
-            where,
-            `${where} carries the marks of a rollout of another Deployment (${some(marks)}).`,
-            'Wait until that one has ended; if none is open, remove these labels.',
-          ),
-        ]),
-  ];
+  const owner = controllerOf(pair.object);
+  const findings: Finding[] = [];
+  if (owner !== undefined) {
+    const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would undo what the rollout writes.`;
+    const advice = 'Name a Deployment that nothing owns, or leave `canary-deployment` out.';
+    findings.push(finding('controller-owns-canary', where, message, advice));
+  }
+  if (pair.object.metadata.labels?.[MANAGED_BY] === MANAGER) {
+    const message = `${where} was created by a rollout, which removes it at its end: it is not a canary Deployment of yours.`;
+    findings.push(finding('pair-made-by-rollout', where, message, 'Leave `canary-deployment` out.'));
+  }
+  if (marks.length === 0) return findings;
+  const message = `${where} carries the marks of a rollout of another Deployment (${some(marks)}).`;
+  const advice = 'Wait until that one has ended; if none is open, remove these labels.';
+  return [...findings, finding('pair-in-use', where, message, advice)];
 };
 
 const healthFindings = (survey: Discovery, pair: Deployment): readonly Finding[] => {
@@ -140,10 +125,7 @@ const differences = (survey: Discovery, stable: Deployment, pair: Deployment, ve
 /** Traffic on the new version before anything was judged. */
 const earlyFindings = (survey: Discovery, pair: Deployment, version: Version): readonly Finding[] => {
   if (survey.request.unit === 'requests' || pair.replicas === 0) return [];
-  const isReleased = version.images.every(({ container, image }) =>
-    pair.containers.some((one) => one.name === container && isSameImage(one.image, image)),
-  );
-  if (!isReleased) return [];
+  if (!runsImages(pair.containers, version.images)) return [];
   const message = `${pairWhere(survey)} runs the new version already, with ${pair.replicas} pods behind the Service: users meet it before it is judged.`;
   const advice = `Scale it to 0 first: \`kubectl -n ${survey.request.namespace} scale deployment/${pair.name} --replicas=0\`.`;
   return [finding('pair-already-released', pairWhere(survey), message, advice)];

@@ -1,12 +1,12 @@
-import { type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
+import { type Guard, markOn } from '../../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../../kube/objects/image-name.ts';
-import { addAt, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
-import { type ObjectCache, type ObjectRef, type Request, refText } from '../../../kube/objects/objects.ts';
+import type { Operation } from '../../../kube/objects/json-patch.ts';
+import { type ObjectCache, type ObjectRef, refText } from '../../../kube/objects/objects.ts';
 import type { ContainerImage, Pair, Target } from '../../../rollout/model/plan.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import { deploymentIn, deploymentRef } from '../canary/arms.ts';
-import { notOurs, type Requests } from '../canary/ours.ts';
+import { allOf, DONE, guarded, notOurs, pending, type Requests, setImage, setReplicas } from '../canary/ours.ts';
 import { type Container, type Deployment, isRolledOut } from '../read/shape.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -21,31 +21,7 @@ export const pairServiceSelector = (pair: Deployment, relabel: Labels): Labels =
 const foundImage = (pair: Pair, container: string): string | null =>
   pair.images.find((one) => one.container === container)?.image ?? null;
 
-const setImage = ({ list, index, name, image }: Container, to: string): readonly Operation[] => {
-  const path = `/spec/template/spec/${list}/${index}`;
-  return image === to ? [] : [testOf(`${path}/name`, name), testOf(`${path}/image`, image), addAt(`${path}/image`, to)];
-};
-
-const setReplicas = ({ replicas }: Deployment, to: number): readonly Operation[] =>
-  replicas === to ? [] : [testOf('/spec/replicas', replicas), addAt('/spec/replicas', to)];
-
-/** Its mark alone says that it is held: it was not created by us. */
-const guarded = (
-  canary: Deployment,
-  ref: ObjectRef,
-  guard: Guard,
-  operations: readonly Operation[],
-): readonly Request[] =>
-  operations.length === 0
-    ? []
-    : [
-        jsonPatch(ref, [
-          testOf('/metadata/uid', canary.uid),
-          testOf(markPath(ref.kind, guard.holder), guard.holder.value),
-          ...operations,
-        ]),
-      ];
-
+/** Its fencing token alone says that it is held: the rollout did not create it. */
 const isHeld = (canary: Deployment, guard: Guard): boolean =>
   markOn(canary.object, guard.holder) === guard.holder.value;
 
@@ -68,12 +44,11 @@ export const adoptPair = (seen: ObjectCache, target: Target, pair: Pair, replica
   const canary = deploymentIn(seen, target, 'canary');
   if (canary === null) return problem(`${refText(ref)} does not exist any more.`);
   if (canary.object.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is being deleted.`);
-  const images = target.images.map((wanted) => adoptImage(canary, ref, pair, wanted));
-  const failed = images.find((one) => !one.ok);
-  if (failed !== undefined && !failed.ok) return failed;
+  const images = allOf(target.images.map((wanted) => adoptImage(canary, ref, pair, wanted)));
+  if (!images.ok) return images;
   const wanted = replicas === 0 ? 0 : Math.max(canary.replicas, replicas);
-  const operations = [...setReplicas(canary, wanted), ...images.flatMap((one) => (one.ok ? one.value : []))];
-  return ok(guarded(canary, ref, guard, operations));
+  const operations = [...setReplicas(canary, wanted), ...images.value];
+  return ok(operations.length === 0 ? [] : [guarded(canary.object, ref, guard, operations)]);
 };
 
 /** Its containers that still have the released image, which is not the one they were found with. */
@@ -98,19 +73,19 @@ export const giveBack = (seen: ObjectCache, target: Target, images: 'found' | 'r
     ...setReplicas(canary, pair.replicas),
     ...changed.flatMap((container) => setImage(container, foundImage(pair, container.name) ?? container.image)),
   ];
-  return operations.length > 0 && !isHeld(canary, guard) ? notOurs(ref) : ok(guarded(canary, ref, guard, operations));
+  if (operations.length === 0) return ok([]);
+  return isHeld(canary, guard) ? ok([guarded(canary.object, ref, guard, operations)]) : notOurs(ref);
 };
 
 export const giveBackProgress = (seen: ObjectCache, target: Target, images: 'found' | 'released'): Progress => {
   const { pair } = target;
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(seen, target, 'canary');
-  if (pair === null || canary === null) return { kind: 'done' };
-  const pending = (waitingFor: string): Progress => ({ kind: 'pending', waitingFor });
+  if (pair === null || canary === null) return DONE;
   if (canary.replicas !== pair.replicas) return pending(`${refText(ref)} to have its ${pair.replicas} replicas back`);
   if (images === 'found' && stillReleased(canary, target, pair).length > 0)
     return pending(`${refText(ref)} to have its image back`);
   return isRolledOut(canary)
-    ? { kind: 'done' }
+    ? DONE
     : pending(`${refText(ref)} to be as it was: ${canary.status.ready} of ${pair.replicas} pods ready`);
 };

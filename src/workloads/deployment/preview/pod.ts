@@ -16,11 +16,11 @@ import type { Progress } from '../../../rollout/model/rollout.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { deploymentIn, serviceRef } from '../canary/arms.ts';
 import { canaryLabels, canaryServiceSelector, createCanaryDeployment, createCanaryService } from '../canary/copy.ts';
-import { notOurs, planRemoval, type Requests } from '../canary/ours.ts';
+import { allOf, DONE, notOurs, pending, planRemoval, type Requests } from '../canary/ours.ts';
 import { observeArm } from '../observe.ts';
 import { type Discovery, isOfRollout } from '../read/discovery.ts';
 import { CANARY_DEPLOYMENT_LIMIT, LABEL_LIMIT } from '../read/labels.ts';
-import { matches, serviceSelector } from '../read/selectors.ts';
+import { matches, selects } from '../read/selectors.ts';
 import type { Deployment } from '../read/shape.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -59,10 +59,7 @@ export const previewFindings = (survey: Discovery, next: Deployment, own: Previe
     ...survey.services.filter(({ metadata }) => metadata.name === own.service).map((one) => [SERVICE, one] as const),
   ].filter(([, object]) => !isOfRollout(object, request));
   const strangers = [
-    ...survey.services.flatMap((one) => {
-      const selector = serviceSelector(one);
-      return selector !== null && matches(selector, labels) ? [`Service ${one.metadata.name}`] : [];
-    }),
+    ...survey.services.filter((one) => selects(one, labels)).map(({ metadata }) => `Service ${metadata.name}`),
     ...survey.deployments.filter(({ selector }) => matches(selector, labels)).map(({ name }) => `Deployment ${name}`),
   ].filter((what) => what !== `Service ${own.service}` && what !== `Deployment ${own.deployment}`);
   return [
@@ -114,20 +111,15 @@ export const planPreview = (seen: ObjectCache, target: Target, guard: Guard): Re
   return ok(requests.filter(({ ref }) => objectIn(seen, ref) === null));
 };
 
-export const removePreview = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
-  const planned = previewObjects(target).map((ref) => planRemoval(seen, ref, guard, 'Background'));
-  const failed = planned.find((one) => !one.ok);
-  return failed ?? ok(planned.flatMap((one) => (one.ok ? one.value : [])));
-};
+export const removePreview = (seen: ObjectCache, target: Target, guard: Guard): Requests =>
+  allOf(previewObjects(target).map((ref) => planRemoval(seen, ref, guard, 'Background')));
 
 export const previewProgress = (seen: ObjectCache, target: Target): Progress => {
   const own = target.preview?.own ?? null;
-  if (own === null) return { kind: 'done' };
+  if (own === null) return DONE;
   const arm = observeArm(seen, asCanary(target, own), 'canary');
   const where = refText(objectRef(DEPLOYMENT, target.namespace, own.deployment));
-  if (arm === null) return { kind: 'pending', waitingFor: `${where} to be created` };
+  if (arm === null) return pending(`${where} to be created`);
   const problemText = arm.problem === null ? '' : `: ${arm.problem}`;
-  return arm.ready > 0
-    ? { kind: 'done' }
-    : { kind: 'pending', waitingFor: `the pod of ${where} to be ready${problemText}` };
+  return arm.ready > 0 ? DONE : pending(`the pod of ${where} to be ready${problemText}`);
 };

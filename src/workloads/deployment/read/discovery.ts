@@ -2,6 +2,7 @@ import { COPIED } from '../../../kube/objects/copied-kinds.ts';
 import { guardOf } from '../../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
 import {
+  controllerOf,
   DEPLOYMENT,
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
@@ -68,8 +69,7 @@ export const isOfRollout = (object: KubeObject, request: WorkloadRequest): boole
 };
 
 /** uid of the controller that owns an object; null when none does. */
-export const controllerUid = (object: KubeObject): string | null =>
-  object.metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? null;
+export const controllerUid = (object: KubeObject): string | null => controllerOf(object)?.uid ?? null;
 
 /** ReplicaSets that a Deployment owns. */
 export const ownedBy = (deployment: Deployment, replicaSets: readonly KubeObject[]): readonly KubeObject[] =>
@@ -91,7 +91,7 @@ export const podsOf = (
  */
 export const isLeaving = (pod: KubeObject, { deployments, replicaSets }: Discovery): boolean => {
   if (pod.metadata.deletionTimestamp !== undefined) return true;
-  const owner = pod.metadata.ownerReferences?.find(({ controller }) => controller === true);
+  const owner = controllerOf(pod);
   if (owner?.kind !== 'ReplicaSet') return false;
   const replicaSet = replicaSets.find(({ metadata }) => metadata.uid === owner.uid);
   const above = replicaSet === undefined ? null : controllerUid(replicaSet);

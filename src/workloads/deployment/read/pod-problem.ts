@@ -1,7 +1,9 @@
-import { conditionOf, isReady } from '../../../kube/objects/conditions.ts';
+import { asKind, type ContainerStatus } from '../../../kube/objects/built-in.ts';
+import { conditionOf, isReady, reasonAndMessage } from '../../../kube/objects/conditions.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { countOf, type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
-import { items, plain } from './shape.ts';
+import { containerStatusesOf } from '../../../kube/objects/pods.ts';
+import { countOf, textOf } from '../../../util/shape.ts';
+import { plain } from './shape.ts';
 
 /** Waiting reasons of a pod that is on its way. */
 const STARTING = new Set(['ContainerCreating', 'PodInitializing']);
@@ -12,51 +14,46 @@ interface Trouble {
   readonly words: string;
 }
 
-const reasonAndMessage = (state: Fields): string =>
-  [textOf(state['reason']), textOf(state['message'])].filter((part) => part !== null && part !== '').join(': ');
-
-const lastState = (status: Fields): string => {
-  const terminated = fieldsOf(fieldsOf(status['lastState'])['terminated']);
-  const code = countOf(terminated['exitCode']);
-  const restarts = countOf(status['restartCount']) ?? 0;
+const lastState = (status: ContainerStatus): string => {
+  const terminated = status.lastState?.terminated;
+  const code = countOf(terminated?.exitCode);
+  const restarts = countOf(status.restartCount) ?? 0;
   const how = reasonAndMessage(terminated);
   const ended = code === null ? [] : [`last exit code ${code}${how === '' ? '' : ` (${how})`}`];
   return [...ended, ...(restarts === 0 ? [] : [`${restarts} restart${restarts === 1 ? '' : 's'}`])].join(', ');
 };
 
-const containerTrouble = (status: Fields): Trouble | null => {
-  const name = textOf(status['name']) ?? '?';
-  const state = fieldsOf(status['state']);
-  const waiting = fieldsOf(state['waiting']);
-  const terminated = fieldsOf(state['terminated']);
+const containerTrouble = (status: ContainerStatus): Trouble | null => {
+  const name = textOf(status.name) ?? '?';
+  const { waiting, terminated, running } = status.state ?? {};
   const last = lastState(status);
   const after = last === '' ? '' : `; ${last}`;
-  const reason = textOf(waiting['reason']);
+  const reason = textOf(waiting?.reason);
   if (reason !== null) {
     // Its message says how long the kubelet waits, and the name of the container again.
     const words = reason === 'CrashLoopBackOff' ? reason : reasonAndMessage(waiting);
     return { rank: STARTING.has(reason) ? 1 : 5, words: `container ${name}: ${words}${after}` };
   }
-  const code = countOf(terminated['exitCode']);
+  const code = countOf(terminated?.exitCode);
   if (code !== null && code !== 0) {
     const how = reasonAndMessage(terminated);
     return { rank: 5, words: `container ${name}: exit code ${code}${how === '' ? '' : ` (${how})`}${after}` };
   }
-  if (status['ready'] === true || state['running'] === undefined) return null;
+  if (status.ready === true || running === undefined) return null;
   return { rank: last === '' ? 2 : 4, words: `container ${name}: running, not ready${after}` };
 };
 
 const podTrouble = (pod: KubeObject): Trouble => {
-  const status = fieldsOf(pod['status']);
+  const { status } = asKind('Pod', pod);
   const scheduled = conditionOf(status, 'PodScheduled');
-  const containers = [...items(status['initContainerStatuses']), ...items(status['containerStatuses'])]
+  const containers = containerStatusesOf(pod)
     .map(containerTrouble)
     .filter((trouble) => trouble !== null);
   const conditions = [
     scheduled?.['status'] === 'False' ? { rank: 4, words: reasonAndMessage(scheduled) } : null,
     // A pod that was evicted or refused by its node.
-    status['phase'] === 'Failed' ? { rank: 4, words: reasonAndMessage(status) || 'Failed' } : null,
-    { rank: 1.5, words: reasonAndMessage(conditionOf(status, 'Ready') ?? {}) },
+    status?.phase === 'Failed' ? { rank: 4, words: reasonAndMessage(status) || 'Failed' } : null,
+    { rank: 1.5, words: reasonAndMessage(conditionOf(status, 'Ready')) },
   ].filter((trouble) => trouble !== null);
   const worst = [...containers, ...conditions]
     .filter(({ words }) => words !== '')

@@ -1,6 +1,7 @@
+import type { Container, PodSpec } from '../../../kube/objects/built-in.ts';
+import { entriesOf } from '../../../kube/objects/pods.ts';
 import { quantityOf } from '../../../kube/objects/quantity.ts';
-import { type Fields, fieldsOf } from '../../../util/shape.ts';
-import { items } from './shape.ts';
+import { fieldsOf } from '../../../util/shape.ts';
 
 /** By resource name: cores of `cpu`, bytes of `memory`, pieces of what else there is. */
 export type Amounts = ReadonlyMap<string, number>;
@@ -35,10 +36,9 @@ export const times = (amounts: Amounts, count: number): Amounts =>
   new Map([...amounts].map(([name, amount]) => [name, amount * count]));
 
 /** A limit without a request is the request too. */
-const wanted = (holder: Fields, part: Part): Amounts => {
-  const resources = fieldsOf(holder['resources']);
-  const limits = amountsOf(resources['limits']);
-  return part === 'limits' ? limits : new Map([...limits, ...amountsOf(resources['requests'])]);
+const wanted = ({ resources }: Pick<Container, 'resources'>, part: Part): Amounts => {
+  const limits = amountsOf(resources?.limits);
+  return part === 'limits' ? limits : new Map([...limits, ...amountsOf(resources?.requests)]);
 };
 
 const NONE: Amounts = new Map();
@@ -49,25 +49,21 @@ const NONE: Amounts = new Map();
  * as a whole stand for those of its containers.
  * https://kubernetes.io/docs/concepts/workloads/pods/init-containers/#resource-sharing-within-containers
  */
-export const podResources = (podSpec: Fields): PodResources => ({
+export const podResources = (podSpec: Partial<PodSpec>): PodResources => ({
   requests: partOf(podSpec, 'requests'),
   limits: partOf(podSpec, 'limits'),
 });
 
-const partOf = (podSpec: Fields, part: Part): Amounts => {
-  const running = items(podSpec['containers']).reduce((sum, one) => sumOf(sum, wanted(one, part)), NONE);
-  const { sidecars, starting } = items(podSpec['initContainers']).reduce<{ sidecars: Amounts; starting: Amounts }>(
-    (so, one) => {
-      const own = wanted(one, part);
-      const beside = sumOf(so.sidecars, own);
-      return one['restartPolicy'] === 'Always'
-        ? { sidecars: beside, starting: largerOf(so.starting, beside) }
-        : { sidecars: so.sidecars, starting: largerOf(so.starting, beside) };
-    },
-    { sidecars: NONE, starting: NONE },
-  );
+const partOf = (podSpec: Partial<PodSpec>, part: Part): Amounts => {
+  const running = entriesOf(podSpec.containers).reduce((sum, one) => sumOf(sum, wanted(one, part)), NONE);
+  let [sidecars, starting] = [NONE, NONE];
+  for (const one of entriesOf(podSpec.initContainers)) {
+    const together = sumOf(sidecars, wanted(one, part));
+    starting = largerOf(starting, together);
+    if (one.restartPolicy === 'Always') sidecars = together;
+  }
   const ofContainers = largerOf(sumOf(running, sidecars), starting);
-  const overhead = amountsOf(podSpec['overhead']);
+  const overhead = amountsOf(podSpec.overhead);
   // Overhead is added to limits only where there is one.
   const known = part === 'requests' ? overhead : new Map([...overhead].filter(([name]) => ofContainers.has(name)));
   return sumOf(new Map([...ofContainers, ...wanted(podSpec, part)]), known);

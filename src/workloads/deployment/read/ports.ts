@@ -1,19 +1,16 @@
+import { asKind, type PodSpec, type ServicePort } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
+import { entriesOf, runningContainers } from '../../../kube/objects/pods.ts';
 import { type Fields, fieldsOf } from '../../../util/shape.ts';
-import { items } from './shape.ts';
 
-const declares = (spec: Fields, target: unknown, protocol: unknown): boolean => {
-  // Of init containers only those that go on running beside the others.
-  const sidecars = items(spec['initContainers']).filter(({ restartPolicy }) => restartPolicy === 'Always');
-  return [...items(spec['containers']), ...sidecars]
-    .flatMap(({ ports }) => items(ports))
-    .some(
-      (port) =>
-        [port['name'], port['containerPort']].includes(target) && (port['protocol'] ?? 'TCP') === (protocol ?? 'TCP'),
-    );
-};
+const portsOf = (service: KubeObject): readonly ServicePort[] => asKind('Service', service).spec?.ports ?? [];
 
-const isFound = (podSpec: Fields, { targetPort, protocol }: Fields): boolean =>
+const declares = (spec: Partial<PodSpec>, target: string | number, protocol = 'TCP'): boolean =>
+  runningContainers(spec)
+    .flatMap(({ ports }) => entriesOf(ports))
+    .some((port) => [port.name, port.containerPort].includes(target) && (port.protocol ?? 'TCP') === protocol);
+
+const isFound = (podSpec: Fields, { targetPort, protocol }: ServicePort): boolean =>
   typeof targetPort !== 'string' || declares(podSpec, targetPort, protocol);
 
 /**
@@ -21,13 +18,13 @@ const isFound = (podSpec: Fields, { targetPort, protocol }: Fields): boolean =>
  * any of them stands in a slice without ports (kubernetes, staging/src/k8s.io/endpointslice/utils.go, `FindPort`).
  */
 export const getsTraffic = (service: KubeObject, podSpec: unknown): boolean => {
-  const ports = items(fieldsOf(service['spec'])['ports']);
+  const ports = portsOf(service);
   return ports.length === 0 || ports.some((port) => isFound(fieldsOf(podSpec), port));
 };
 
 /** Ports that the Service leads to, that these pods declare and the next do not. */
 export const portsLost = (service: KubeObject, now: Fields, next: Fields): readonly string[] =>
-  items(fieldsOf(service['spec'])['ports']).flatMap(({ port, targetPort = port, protocol }) =>
+  portsOf(service).flatMap(({ port, targetPort = port, protocol }) =>
     declares(now, targetPort, protocol) && !declares(next, targetPort, protocol) ? [String(targetPort)] : [],
   );
 
@@ -35,6 +32,6 @@ const OF_METRICS = /(?:^|-)metrics(?:-|$)/;
 
 /** By the names of its ports, nobody calls it but a scraper: charts have such a Service beside the one for users. */
 export const isForMetrics = (service: KubeObject): boolean => {
-  const ports = items(fieldsOf(service['spec'])['ports']);
+  const ports = portsOf(service);
   return ports.length > 0 && ports.every(({ name }) => typeof name === 'string' && OF_METRICS.test(name));
 };

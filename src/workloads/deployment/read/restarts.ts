@@ -1,6 +1,7 @@
+import type { ContainerStatus } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { countOf, fieldsOf, textOf } from '../../../util/shape.ts';
-import { items } from './shape.ts';
+import { containerStatusesOf } from '../../../kube/objects/pods.ts';
+import { countOf, textOf } from '../../../util/shape.ts';
 
 /** More pods than an arm has; a list beyond it is no reason to hold on to all of it. */
 const MOST_PODS = 1000;
@@ -8,18 +9,17 @@ const LONGEST_UID = 64;
 const TIME = /^\d{4}-\d\d-\d\dT[\d:.]{8,18}Z$/;
 
 /** RFC 3339 in UTC as the kubelet writes it; '' while no container of the pod runs. */
-const newestStart = (statuses: ReturnType<typeof items>): string =>
+const newestStart = (statuses: readonly ContainerStatus[]): string =>
   statuses
-    .map((status) => textOf(fieldsOf(fieldsOf(status['state'])['running'])['startedAt']) ?? '')
+    .map((status) => textOf(status.state?.running?.startedAt) ?? '')
     .filter((text) => TIME.test(text))
     .reduce((newest, text) => (text > newest ? text : newest), '');
 
-const lifeOf = ({ metadata, status }: KubeObject): string => {
-  const fields = fieldsOf(status);
+const lifeOf = (pod: KubeObject): string => {
   // A sidecar may be either, and counts the requests of its pod in a mesh.
-  const statuses = [...items(fields['containerStatuses']), ...items(fields['initContainerStatuses'])];
-  const restarts = statuses.reduce((sum, one) => sum + (countOf(one['restartCount']) ?? 0), 0);
-  return `${(metadata.uid ?? '').slice(0, LONGEST_UID)}/${restarts}/${newestStart(statuses)}`;
+  const statuses = containerStatusesOf(pod);
+  const restarts = statuses.reduce((sum, one) => sum + (countOf(one.restartCount) ?? 0), 0);
+  return `${(pod.metadata.uid ?? '').slice(0, LONGEST_UID)}/${restarts}/${newestStart(statuses)}`;
 };
 
 /**

@@ -1,4 +1,6 @@
+import { asKind, type BuiltIn } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
+import { entriesOf } from '../../../kube/objects/pods.ts';
 import { type LabelSelector, selectorOf, texts } from '../../../kube/objects/selecting.ts';
 import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
@@ -45,7 +47,7 @@ export interface Deployment {
   readonly template: Fields;
   readonly labels: Readonly<Record<string, string>>;
   readonly containers: readonly Container[];
-  readonly strategy: Fields;
+  readonly strategy: NonNullable<NonNullable<BuiltIn<'Deployment'>['spec']>['strategy']>;
   readonly status: DeploymentStatus;
 }
 
@@ -59,10 +61,9 @@ export interface DeploymentStatus {
   readonly ready: number;
   /** Ready for `minReadySeconds`. */
   readonly available: number;
-  readonly conditions: readonly Fields[];
+  readonly conditions: NonNullable<NonNullable<BuiltIn<'Deployment'>['status']>['conditions']>;
 }
 
-/** A label selector as the API has it; what has another shape reads as absent, and so matches more. */
 /** Containers in the order of the template, and then its init containers: names are unique over both. */
 export const containersOf = (podSpec: Fields): readonly Container[] =>
   (['containers', 'initContainers'] as const).flatMap((list) =>
@@ -75,31 +76,32 @@ export const containersOf = (podSpec: Fields): readonly Container[] =>
   );
 
 const statusOf = (object: KubeObject): DeploymentStatus => {
-  const status = fieldsOf(object['status']);
+  const { status } = asKind('Deployment', object);
   return {
-    observed: (countOf(status['observedGeneration']) ?? 0) >= (object.metadata.generation ?? 0),
-    replicas: countOf(status['replicas']) ?? 0,
-    updated: countOf(status['updatedReplicas']) ?? 0,
-    ready: countOf(status['readyReplicas']) ?? 0,
-    available: countOf(status['availableReplicas']) ?? 0,
-    conditions: items(status['conditions']),
+    observed: (countOf(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
+    replicas: countOf(status?.replicas) ?? 0,
+    updated: countOf(status?.updatedReplicas) ?? 0,
+    ready: countOf(status?.readyReplicas) ?? 0,
+    available: countOf(status?.availableReplicas) ?? 0,
+    conditions: entriesOf(status?.conditions),
   };
 };
 
+/** Also reads ReplicaSets and Argo Rollouts, which share these fields: so counts are still checked. */
 export const deploymentOf = (object: KubeObject): Deployment => {
-  const spec = fieldsOf(object['spec']);
-  const template = fieldsOf(spec['template']);
+  const { spec } = asKind('Deployment', object);
+  const template = fieldsOf(spec?.template);
   return {
     object,
     name: object.metadata.name,
     uid: object.metadata.uid ?? '',
-    replicas: countOf(spec['replicas']) ?? 1,
-    paused: spec['paused'] === true,
-    selector: selectorOf(spec['selector']),
+    replicas: countOf(spec?.replicas) ?? 1,
+    paused: spec?.paused === true,
+    selector: selectorOf(spec?.selector),
     template,
     labels: texts(fieldsOf(template['metadata'])['labels']),
     containers: containersOf(fieldsOf(template['spec'])),
-    strategy: fieldsOf(spec['strategy']),
+    strategy: spec?.strategy ?? {},
     status: statusOf(object),
   };
 };
@@ -111,9 +113,9 @@ export const conditionMessage = (
   value: 'True' | 'False',
   reason: string | null = null,
 ): string | null => {
-  const condition = status.conditions.find((one) => one['type'] === type && one['status'] === value);
-  if (condition === undefined || (reason !== null && condition['reason'] !== reason)) return null;
-  return textOf(condition['message']) ?? textOf(condition['reason']) ?? '';
+  const condition = status.conditions.find((one) => one.type === type && one.status === value);
+  if (condition === undefined || (reason !== null && condition.reason !== reason)) return null;
+  return textOf(condition.message) ?? textOf(condition.reason) ?? '';
 };
 
 /** Every pod is of the current template, ready and available; none of an older one is left, terminating ones excepted. */

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
-import { isSameImage, wholeName } from '../../../kube/objects/image-name.ts';
+import { wholeName } from '../../../kube/objects/image-name.ts';
+import { runsImages } from '../../../kube/objects/pair.ts';
 import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
+import type { ContainerImage, Target } from '../../../rollout/model/plan.ts';
 import { canonical, type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
 import { containersOf, type Deployment, items, texts, without } from './shape.ts';
 
@@ -29,14 +30,8 @@ const withWholeNames = (containers: unknown): readonly Fields[] =>
 const versionIn = (template: Fields): Fields => {
   const bare = withoutRestartMarkers(template);
   const spec = fieldsOf(bare['spec']);
-  return {
-    metadata: bare['metadata'],
-    spec: {
-      ...spec,
-      containers: withWholeNames(spec['containers']),
-      initContainers: withWholeNames(spec['initContainers']),
-    },
-  };
+  const [containers, initContainers] = [spec['containers'], spec['initContainers']].map(withWholeNames);
+  return { metadata: bare['metadata'], spec: { ...spec, containers, initContainers } };
 };
 
 /** Whether users would notice no difference: a restart is no version, nor is another spelling of an image. */
@@ -70,7 +65,14 @@ export const withNewTemplate = (stable: Deployment, { template }: Pick<Target, '
 /** Whether a Deployment's template is the new version: the template released, or these images, however they are spelt, in whatever it has. */
 export const isNewVersion = (deployment: Deployment, target: Pick<Target, 'template' | 'images'>): boolean =>
   target.template === null
-    ? target.images.every(({ container, image }) =>
-        deployment.containers.some((one) => one.name === container && isSameImage(one.image, image)),
-      )
+    ? runsImages(deployment.containers, target.images)
     : restartlessHash(deployment.template) === restartlessHash(fieldsOf(target.template));
+
+export const podSpecWithImages = (spec: Fields, images: readonly ContainerImage[]): Fields => {
+  const replaced = (container: Fields): Fields => {
+    const image = images.find((one) => one.container === container['name'])?.image;
+    return image === undefined ? container : { ...container, image };
+  };
+  const lists = ['containers', 'initContainers'].filter((list) => Array.isArray(spec[list]));
+  return { ...spec, ...Object.fromEntries(lists.map((list) => [list, items(spec[list]).map(replaced)])) };
+};

@@ -1,10 +1,18 @@
-import { type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../../../kube/objects/json-patch.ts';
+import { asKind } from '../../../kube/objects/built-in.ts';
+import { type Guard, markOn } from '../../../kube/objects/fencing-tokens.ts';
+import {
+  addAt,
+  jsonPatch,
+  type Operation,
+  pointerParts,
+  removeAt,
+  testOf,
+  valueAt,
+} from '../../../kube/objects/json-patch.ts';
 import {
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
   type ObjectCache,
-  type ObjectRef,
   objectIn,
   type ReadRef,
   type Request,
@@ -13,11 +21,11 @@ import {
 import { MIN_REPLICAS } from '../../../rollout/machine/sizing.ts';
 import type { Autoscaler, Target } from '../../../rollout/model/plan.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
-import { canonical, countOf, fieldsOf } from '../../../util/shape.ts';
-import { type Json, ok, problem, type Result } from '../../../util/units.ts';
+import { canonical } from '../../../util/shape.ts';
+import { type Json, ok, problem } from '../../../util/units.ts';
+import { DONE, guarded, pending, type Requests } from '../canary/ours.ts';
 import { toJson } from '../read/shape.ts';
 
-type Requests = Result<readonly Request[], string>;
 type Field = Autoscaler['fields'][number];
 type Now = Field & { readonly now: Json };
 
@@ -25,16 +33,6 @@ export const MAX_REPLICAS = '/spec/maxReplicas';
 
 export const autoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
   autoscaler === null ? [] : [autoscaler.ref];
-
-/** What stands at a JSON Pointer; null: nothing. */
-const valueAt = (object: KubeObject, path: string): Json =>
-  toJson(
-    path
-      .split('/')
-      .slice(1)
-      .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'))
-      .reduce<unknown>((value, part) => fieldsOf(value)[part], object),
-  );
 
 const same = (one: Json, other: Json): boolean => canonical(one) === canonical(other);
 
@@ -46,18 +44,11 @@ const isHeld = ({ path, now, held }: Now): boolean =>
 const isOurs = ({ now, held, earlier = [] }: Now): boolean => [held, ...earlier].some((value) => same(now, value));
 
 const fieldsNow = (object: KubeObject, { fields }: Autoscaler): readonly Now[] =>
-  fields.map((field) => ({ ...field, now: valueAt(object, field.path) }));
+  fields.map((field) => ({ ...field, now: toJson(valueAt(object, field.path)) }));
 
 /** The last part of the pointer, as people call the field. */
-const nameOf = (path: string): string => (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
+const nameOf = (path: string): string => pointerParts(path).at(-1) ?? path;
 const text = (value: Json): string => (value === null ? 'nothing' : JSON.stringify(value));
-
-const guarded = (object: KubeObject, ref: ObjectRef, guard: Guard, operations: readonly Operation[]): Request =>
-  jsonPatch(ref, [
-    testOf('/metadata/uid', object.metadata.uid ?? ''),
-    testOf(markPath(ref.kind, guard.holder), guard.holder.value),
-    ...operations,
-  ]);
 
 /** That nothing is there cannot be tested by its path; the version of the object stands for it. */
 const testNow = (object: KubeObject, { path, now }: Now): Operation =>
@@ -136,11 +127,11 @@ export const autoscalerProgress = (
   stage: 'hold-autoscaler' | 'release-autoscaler',
 ): Progress => {
   const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
-  if (autoscaler === null || object === null) return { kind: 'done' };
+  if (autoscaler === null || object === null) return DONE;
   const fields = fieldsNow(object, autoscaler);
   const isDone = stage === 'hold-autoscaler' ? fields.every(isHeld) : !fields.some(isOurs);
   const wanted = stage === 'hold-autoscaler' ? 'held' : 'released';
-  return isDone ? { kind: 'done' } : { kind: 'pending', waitingFor: `${refText(autoscaler.ref)} to be ${wanted}` };
+  return isDone ? DONE : pending(`${refText(autoscaler.ref)} to be ${wanted}`);
 };
 
 /**
@@ -156,10 +147,10 @@ export const raiseCanaryMinimum = (
   const ref = companions.find(({ ref: { kind } }) => kind === HORIZONTAL_POD_AUTOSCALER.kind)?.ref;
   const object = ref === undefined ? null : objectIn(seen, ref);
   if (ref === undefined || object === null || object.metadata.deletionTimestamp !== undefined) return [];
-  const spec = fieldsOf(object['spec']);
-  const minimum = countOf(spec['minReplicas']) ?? null;
+  const { spec } = asKind('HorizontalPodAutoscaler', object);
+  const minimum = spec?.minReplicas ?? null;
   if ((minimum ?? 1) >= replicas || markOn(object, guard.holder) !== guard.holder.value) return [];
-  const maximum = countOf(spec['maxReplicas']) ?? replicas;
+  const maximum = spec?.maxReplicas ?? replicas;
   return [
     guarded(object, ref, guard, [
       testNow(object, { path: MIN_REPLICAS, was: null, held: null, now: minimum }),

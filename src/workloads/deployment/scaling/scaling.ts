@@ -1,9 +1,18 @@
 import { type Finding, finding } from '../../../findings/finding.ts';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, objectRef, SCALED_OBJECT } from '../../../kube/objects/objects.ts';
+import { asKind } from '../../../kube/objects/built-in.ts';
+import { annotationPath } from '../../../kube/objects/json-patch.ts';
+import {
+  controllerOf,
+  groupOf,
+  HORIZONTAL_POD_AUTOSCALER,
+  type KubeObject,
+  objectRef,
+  SCALED_OBJECT,
+} from '../../../kube/objects/objects.ts';
 import { copiedAnnotations, copiedLabels } from '../../../kube/objects/tracking.ts';
 import { MIN_REPLICAS } from '../../../rollout/machine/sizing.ts';
 import type { Autoscaler, CopiedResource, Target } from '../../../rollout/model/plan.ts';
-import { countOf, fieldsOf, textOf } from '../../../util/shape.ts';
+import { fieldsOf, textOf } from '../../../util/shape.ts';
 import { type Discovery, isOfRollout } from '../read/discovery.ts';
 import { type Deployment, plain, toJson, without } from '../read/shape.ts';
 import { MAX_REPLICAS } from './autoscaler.ts';
@@ -28,8 +37,7 @@ const GROUPS = ['apps', 'extensions', ''];
 
 const targets = (autoscaler: KubeObject, deployment: string): boolean => {
   const target = fieldsOf(fieldsOf(autoscaler['spec'])['scaleTargetRef']);
-  const version = textOf(target['apiVersion']) ?? '';
-  const group = version.includes('/') ? (version.split('/')[0] ?? '') : '';
+  const group = groupOf({ apiVersion: textOf(target['apiVersion']) ?? '' });
   // KEDA's default kind is Deployment.
   const kind = textOf(target['kind']) ?? 'Deployment';
   return kind === 'Deployment' && target['name'] === deployment && GROUPS.includes(group);
@@ -76,42 +84,23 @@ const boundFindings = (
 ): readonly Finding[] => {
   const where = whereOf(survey, scaler);
   const { name } = scaler.object.metadata;
-  const owner = scaler.object.metadata.ownerReferences?.find(({ controller }) => controller === true);
+  const owner = controllerOf(scaler.object);
   const changes = `has ${start} pods, and ${where}`;
   const stable = `Deployment ${survey.request.namespace}/${survey.request.deployment}`;
-  return [
-    ...(maximum < start
-      ? [
-          finding(
-            'hpa-scaling-down',
-            where,
-            `${stable} ${changes} allows at most ${maximum}: it is about to scale stable down.`,
-            'Wait until it has, or raise maxReplicas.',
-          ),
-        ]
-      : []),
-    ...(survey.request.unit === 'pods' && (minimum ?? 1) > start
-      ? [
-          finding(
-            'hpa-scaling-up',
-            where,
-            `${stable} ${changes} wants at least ${minimum}: it is about to scale stable up, and every pod is a part of the weight.`,
-            'Wait until it has.',
-          ),
-        ]
-      : []),
-    ...(owner === undefined
-      ? []
-      : [
-          finding(
-            'hpa-owned',
-            where,
-            `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would undo that the rollout holds its minimum.`,
-            'Let its owner keep minReplicas at the number of pods that stable has now, for the time of the release.',
-            { allow: `HorizontalPodAutoscaler/${name}` },
-          ),
-        ]),
-  ];
+  const findings: Finding[] = [];
+  if (maximum < start) {
+    const message = `${stable} ${changes} allows at most ${maximum}: it is about to scale stable down.`;
+    findings.push(finding('hpa-scaling-down', where, message, 'Wait until it has, or raise maxReplicas.'));
+  }
+  if (survey.request.unit === 'pods' && (minimum ?? 1) > start) {
+    const message = `${stable} ${changes} wants at least ${minimum}: it is about to scale stable up, and every pod is a part of the weight.`;
+    findings.push(finding('hpa-scaling-up', where, message, 'Wait until it has.'));
+  }
+  if (owner === undefined) return findings;
+  const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would undo that the rollout holds its minimum.`;
+  const advice =
+    'Let its owner keep minReplicas at the number of pods that stable has now, for the time of the release.';
+  return [...findings, finding('hpa-owned', where, message, advice, { allow: `HorizontalPodAutoscaler/${name}` })];
 };
 
 /** The copy starts at one pod: its minimum is raised with the canary, before the canary. */
@@ -142,10 +131,10 @@ const copyOf = (survey: Discovery, hpa: KubeObject, maximum: number): CopiedReso
 
 const scalingWithHpa = (survey: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
   const { request } = survey;
-  const spec = fieldsOf(scaler.object['spec']);
-  const minimum = countOf(spec['minReplicas']);
+  const { spec } = asKind('HorizontalPodAutoscaler', scaler.object);
+  const minimum = spec?.minReplicas ?? null;
   const start = startOf(stable);
-  const maximum = countOf(spec['maxReplicas']) ?? start;
+  const maximum = spec?.maxReplicas ?? start;
   const fields = heldBounds({ minimum, maximum }, start, request.unit);
   const ref = objectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
   // A canary whose pods are the weight, or that is the user's own, is sized by the rollout alone.
@@ -173,7 +162,7 @@ const scalingWithKeda = (survey: Discovery, stable: Deployment, scaler: Scaler):
     };
   }
   if (isTrue(annotations[PAUSED])) return NOTHING;
-  const path = `/metadata/annotations/${PAUSED.replaceAll('/', '~1')}`;
+  const path = annotationPath(PAUSED);
   return {
     ...NOTHING,
     autoscaler: {

@@ -1,11 +1,11 @@
 import { type Finding, finding } from '../../../findings/finding.ts';
+import { asKind } from '../../../kube/objects/built-in.ts';
 import { changedPaths } from '../../../kube/objects/changed-paths.ts';
 import { lastReleaseOf } from '../../../kube/objects/last-release.ts';
 import { manifestHash } from '../../../kube/objects/manifest.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
-import { fieldsOf } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { revisionOf } from '../canary/arms.ts';
 import { labelText, lacking } from '../find-service.ts';
@@ -36,7 +36,7 @@ const whereOf = ({ request }: Discovery): string => `Deployment ${request.namesp
 
 const nothing = (survey: Discovery, stable: Deployment): Finding => {
   const where = whereOf(survey);
-  const keepsNone = fieldsOf(stable.object['spec'])['revisionHistoryLimit'] === 0;
+  const keepsNone = asKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
   const again = 'Release the earlier image with `command: run`';
   return finding(
     'rollback-no-revision',

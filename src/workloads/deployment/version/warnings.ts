@@ -2,10 +2,10 @@ import { type Finding, finding } from '../../../findings/finding.ts';
 import { isMoving, isSameImage, repositoryOf } from '../../../kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import { someOf } from '../../../util/nearest.ts';
-import { fieldsOf } from '../../../util/shape.ts';
+import { hasPorts } from '../find-service.ts';
 import type { Discovery } from '../read/discovery.ts';
 import { selects } from '../read/selectors.ts';
-import { type Container, type Deployment, items } from '../read/shape.ts';
+import type { Container, Deployment } from '../read/shape.ts';
 
 /** Of the containers of one repository, the one that most likely runs the build that is released. */
 const releasedAmong = (same: readonly Container[], isChanged: (one: Container) => boolean): Container | undefined => {
@@ -60,9 +60,8 @@ const withImages = ({ containers }: Deployment, images: readonly ContainerImage[
  * Without a port, or a Service, nobody calls it, although it may have a port for metrics: what else serves users, such as
  * another tenant's, is released by itself.
  */
-const isWorker = ({ services }: Discovery, { template, labels }: Deployment): boolean =>
-  items(fieldsOf(template['spec'])['containers']).every(({ ports }) => items(ports).length === 0) ||
-  services.every((service) => !selects(service, labels));
+const isWorker = ({ services }: Discovery, deployment: Deployment): boolean =>
+  !hasPorts(deployment) || services.every((service) => !selects(service, deployment.labels));
 
 /** The warning is shown after a rollback too, so its command reads the image from stable and never names the new one. */
 const imageOfStable = (namespace: string, { name, containers }: Deployment, container: string): string => {

@@ -51,7 +51,8 @@ describe('what a pod asks for', () => {
     ...rest,
   });
   const sidecar = (request: number) => cpu(request, { restartPolicy: 'Always' });
-  const asked = (podSpec: Record<string, unknown>) => podResources(podSpec).requests.get('cpu');
+  const resourcesOf = (podSpec: object) => podResources(podSpec);
+  const asked = (podSpec: Record<string, unknown>) => resourcesOf(podSpec).requests.get('cpu');
 
   test('is the sum of its containers, or its largest init container', () => {
     expect(asked({ containers: [cpu(1), cpu(2)], initContainers: [cpu(2), cpu(1)] })).toBe(3);
@@ -66,13 +67,13 @@ describe('what a pod asks for', () => {
 
   test('has the overhead of its runtime on top', () => {
     expect(asked({ containers: [cpu(1)], overhead: { cpu: '250m' } })).toBe(1.25);
-    expect(podResources({ containers: [cpu(1)], overhead: { cpu: '250m' } }).limits.size).toBe(0);
+    expect(resourcesOf({ containers: [cpu(1)], overhead: { cpu: '250m' } }).limits.size).toBe(0);
   });
 
   test('is the limit where there is no request, and what the pod as a whole asks for where it does', () => {
     const limited = { resources: { limits: { cpu: '2', memory: '1Gi' }, requests: { cpu: '1' } } };
 
-    expect(podResources({ containers: [limited] }).requests).toEqual(
+    expect(resourcesOf({ containers: [limited] }).requests).toEqual(
       new Map([
         ['cpu', 1],
         ['memory', 2 ** 30],
@@ -82,7 +83,7 @@ describe('what a pod asks for', () => {
   });
 
   test('is nothing where nothing is said, whatever the shape', () => {
-    expect(podResources({ containers: 'no', initContainers: [null], overhead: 7 })).toEqual({
+    expect(resourcesOf({ containers: 'no', initContainers: [null], overhead: 7 })).toEqual({
       requests: new Map(),
       limits: new Map(),
     });
