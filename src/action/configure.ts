@@ -10,10 +10,12 @@ import { unquoted } from '../config/text/quotes.ts';
 import { plain } from '../config/text/tree.ts';
 import { typedInput } from '../config/typed-inputs.ts';
 import { unlessFollowed } from '../config/unless-followed.ts';
+import { isAllowed } from '../findings/allow.ts';
+import { finding } from '../findings/finding.ts';
+import { atInput, type ConfigFinding, findingAt, renderFinding } from '../findings/position.ts';
 import { groupOf } from '../kube/objects/objects.ts';
 import { PRESET_NAMES } from '../providers/presets/index.ts';
 import { VENDORS } from '../providers/vendors/index.ts';
-import type { Issue } from '../rollout/model/outcome.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { routeKinds } from '../routers/index.ts';
 import { REFUSED_ROUTES, WORDS_INSTEAD } from '../routers/refused.ts';
@@ -43,16 +45,19 @@ export const withInputs = (run: Process): Process => {
   const dryRun = run.environment['INPUT_DRY-RUN']?.trim().toLowerCase() === 'false' ? [] : ['dry-run'];
   const written = run.inputs.unknown.length === 0 ? [] : [...dryRun, ...keysInWorkflow(run)];
   const ignored = run.inputs.unknown.filter((name) => !written.includes(name));
-  if (ignored.length > 0 && !run.isPost)
-    run.log.warning(hiderOf({ inputs: values, unknownInputs: ignored, file: null })(ignoredWarning(ignored)));
-  return { ...run, inputs: { values, unknown: run.inputs.unknown.filter((name) => written.includes(name)) } };
+  const next = { ...run, inputs: { values, unknown: run.inputs.unknown.filter((name) => written.includes(name)) } };
+  if (ignored.length > 0 && !run.isPost && !isAllowed('input-ignored', configureAs(next, 'own').allow)) {
+    const message = hiderOf({ inputs: values, unknownInputs: ignored, file: null })(ignoredWarning(ignored));
+    run.log.warning(renderFinding(finding('input-ignored', '', message)));
+  }
+  return next;
 };
 
 /** The config file: the one named, or the usual one when it is there. */
 const readFile = ({
   inputs,
   context,
-}: Process): Pick<ConfigText, 'file' | 'spareFile'> & { readonly issue: Issue | null } => {
+}: Process): Pick<ConfigText, 'file' | 'spareFile'> & { readonly issue: ConfigFinding | null } => {
   const named = inputs.values['config'];
   const workspace = context.workspace ?? process.cwd();
   const found = DEFAULT_CONFIG_PATHS.filter((one) => readWorkspaceFile(workspace, one).kind !== 'missing');
@@ -66,7 +71,7 @@ const readFile = ({
     read.kind === 'missing'
       ? missingFile(path, 'is there a checkout step before this one?', (one) => readWorkspaceFile(workspace, one))
       : read.why;
-  return { file: null, issue: { file: 'config', line: null, column: null, path: '', message } };
+  return { file: null, issue: findingAt('invalid-config-file', atInput('config'), message) };
 };
 
 /** Whole applications are in it, as `kustomize build` prints them. */

@@ -4,6 +4,7 @@ import type { Settings } from '../config/settings.ts';
 import { pathProblem } from '../config/text/path.ts';
 import { inputTree, piecesOf } from '../config/text/tree.ts';
 import { quote } from '../config/text/words.ts';
+import { atInput, type ConfigFinding, findingAt } from '../findings/position.ts';
 import { createSummaryFile } from '../github/summary.ts';
 import { headlineOf, logOf, summaryOf } from '../migrate/print/report.ts';
 import { readCluster } from '../migrate/read/cluster.ts';
@@ -12,7 +13,7 @@ import { type Found, type Translation, translate } from '../migrate/translate.ts
 import { renderSummary } from '../report/comment.ts';
 import { plainText } from '../report/plain-text.ts';
 import { outputsOf } from '../report/result.ts';
-import type { Issue, Outcome } from '../rollout/model/outcome.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
 import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
 import { routeKinds } from '../routers/index.ts';
 import { systemClock } from '../util/clock.ts';
@@ -30,7 +31,7 @@ const CLUSTER = 'cluster';
 /** What `helm template` prints of a whole platform. */
 const LARGEST_KIB = 16_384;
 
-const mistake = (message: string): Issue => ({ file: 'from', line: null, column: null, path: '', message });
+const mistake = (message: string): ConfigFinding => findingAt('migrate-source-not-found', atInput('from'), message);
 
 const filesAt = (workspace: string, given: string): Result<readonly string[], string> => {
   const written = given === workspace ? '.' : withinWorkspace(given, workspace) || '.';

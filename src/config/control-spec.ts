@@ -5,6 +5,7 @@ import { soundSources } from './providers/providers.ts';
 import { followedControl } from './release/followed.ts';
 import { namespaceOf } from './release-spec.ts';
 import { nameOf, type Reading, requireInput, textOf } from './text/fields.ts';
+import { under } from './text/tree.ts';
 
 const EVERYWHERE = '*';
 
@@ -15,7 +16,7 @@ export const isEverywhere = (reading: Reading, command: ControlSpec['command']):
 /** What a command on open rollouts needs. null: something of it is missing or wrong, and reported. */
 export const controlSpec = (reading: Reading, parts: Parts, command: ControlSpec['command']): ControlSpec | null => {
   const target = isEverywhere(reading, command) ? everywhere(reading) : targetOf(reading, command);
-  const sources = { ...soundSources(reading), ...(parts.store && { store: parts.store }) };
+  const sources = { ...soundSources(under('invalid-provider', reading)), ...(parts.store && { store: parts.store }) };
   const until = untilOf(reading, parts, command);
   const { podLogs, failOnRollback } = parts;
   const jobs = parts.jobs?.filter(({ manifest }) => manifest !== null);

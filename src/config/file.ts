@@ -1,4 +1,4 @@
-import type { Issue } from '../rollout/model/outcome.ts';
+import { type ConfigFinding, findingAt } from '../findings/position.ts';
 import { ENVIRONMENTS, type Environment, environmentsIn, overlaid } from './fleet/environments.ts';
 import { openKeys } from './fleet/open-keys.ts';
 import { inputInstead } from './hints/input-aliases.ts';
@@ -19,7 +19,7 @@ export interface ConfigFile {
 export interface FileRead {
   /** null when the file cannot be read as YAML, or lacks the environment. */
   readonly tree: MapTree | null;
-  readonly issues: readonly Issue[];
+  readonly issues: readonly ConfigFinding[];
   readonly environments?: readonly Environment[];
 }
 
@@ -39,10 +39,10 @@ export const readFile = (file: ConfigFile, inputs: Inputs = {}): FileRead => {
     if (blank) return { tree: empty, issues };
     const message =
       'the config file must be a map with the names of the inputs as keys, such as `deployment: checkout`';
-    return { tree: null, issues: [...issues, { ...tree.place, message }] };
+    return { tree: null, issues: [...issues, findingAt('invalid-config-file', tree.place, message)] };
   }
   const other = otherFile(tree);
-  if (other !== null) return { tree: null, issues: [...issues, { ...tree.place, message: other }] };
+  if (other !== null) return { tree: null, issues: [...issues, findingAt('invalid-config-file', tree.place, other)] };
   const read = readKeys(tree, file.text, inputs);
   return { ...read, issues: [...issues, ...read.issues] };
 };
@@ -56,8 +56,11 @@ const readKeys = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
   const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS);
   const written = [...base, ...(chosen ?? [])];
   const wrong = written.flatMap((entry) => {
-    const message = placeProblem(entry) ?? keyProblem(entry) ?? fixedProblem(entry, open.keys);
-    return message === null ? [] : [{ ...entry.place, message }];
+    const invalid = placeProblem(entry) ?? keyProblem(entry);
+    const message = invalid ?? fixedProblem(entry, open.keys);
+    return message === null
+      ? []
+      : [findingAt(invalid === null ? 'config-key-fixed' : 'invalid-config-key', entry.place, message)];
   });
   const entries = overlaid(base, chosen ?? [], text).filter(({ key }) => open.keys.includes(key));
   return {
@@ -92,12 +95,12 @@ const otherFile = ({ entries }: MapTree): string | null => {
 };
 
 /** Reported also where an input wins over the file: what stands there is committed. */
-const credentialIssues = (entries: readonly Entry[]): readonly Issue[] =>
+const credentialIssues = (entries: readonly Entry[]): readonly ConfigFinding[] =>
   entries.flatMap(({ key, value }) => {
     if (key !== 'prometheus' || value.kind !== 'scalar' || !holdsCredentials(value.text)) return [];
     const message =
       'a URL in the config file must not hold a user, password or token; give it, or `prometheus-headers`, as an input, from a secret';
-    return [{ ...value.place, message }];
+    return [findingAt('credentials-in-config-file', value.place, message)];
   });
 
 const keyProblem = (entry: Entry): string | null => {

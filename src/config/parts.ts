@@ -13,6 +13,7 @@ import { type Catalogue, readRoute } from './release/routes.ts';
 import { readSteps } from './release/steps.ts';
 import { readWatchdog } from './release/watchdog.ts';
 import { choiceOf, durationOf, flagOf, nameOf, type Reading, soundOf } from './text/fields.ts';
+import { under } from './text/tree.ts';
 import { readMetricsAndVendor } from './vendors/metrics.ts';
 
 const SECOND = 1_000;
@@ -30,16 +31,19 @@ export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace'
 export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
   const image = soundOf(reading, 'image');
   const route = routeOf(reading, catalogue);
-  const firstSeen = readFirstSeen(reading);
-  const mirror = readMirror(reading);
+  const firstSeen = readFirstSeen(under('invalid-traffic-match', reading));
+  const mirror = readMirror(under('invalid-mirror', reading));
   const splitBy = route?.kind === 'replicas' ? 'replicas' : 'router';
   return {
-    images: image === null ? null : readImages(image, reading),
+    images: image === null ? null : readImages(image, under('invalid-image', reading)),
     service: nameOf(reading, 'service', 'label'),
     route,
     splitBy,
-    steps: readSteps(reading, splitBy),
-    ...withPodsApart({ ...readMetricsAndVendor(reading, catalogue), judgement: readAnalysis(reading) }),
+    steps: readSteps(under('invalid-steps', reading), splitBy),
+    ...withPodsApart({
+      ...readMetricsAndVendor(under('invalid-metric', reading), catalogue),
+      judgement: readAnalysis(under('invalid-analysis', reading)),
+    }),
     timeoutMs: durationOf(reading, 'timeout', 300 * MINUTE, SECOND),
     readyTimeoutMs: durationOf(reading, 'ready-timeout', 5 * MINUTE, SECOND),
     drainMs: durationOf(reading, 'drain', 30 * SECOND, 0),
@@ -49,12 +53,12 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
     ...readOthers(reading),
     ...readEngine(reading),
     conduct: readRolloutPolicy(reading),
-    watchdog: readWatchdog(reading),
+    watchdog: readWatchdog(under('invalid-watchdog', reading)),
     // Read when it is known which Deployment is meant.
     manifest: null,
     canaryDeployment: nameOf(reading, 'canary-deployment', 'subdomain'),
     surroundings: readClusterOptions(reading),
-    ...readChecks(reading),
+    ...readChecks(under('invalid-check', reading)),
     ...firstSeen,
     ...(mirror === null ? {} : { mirror }),
   };
@@ -64,5 +68,5 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
 const routeOf = (reading: Reading, catalogue: Catalogue): RouteChoice | null => {
   const tree = soundOf(reading, 'route');
   const isFound = tree?.kind === 'scalar' && tree.text.trim().toLowerCase() === 'auto';
-  return tree === null || isFound ? null : readRoute(tree, catalogue, reading.report);
+  return tree === null || isFound ? null : readRoute(tree, catalogue, under('invalid-route', reading).report);
 };

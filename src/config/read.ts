@@ -1,4 +1,6 @@
-import type { Issue } from '../rollout/model/outcome.ts';
+import { withoutAcknowledged } from '../findings/allow.ts';
+import { type Finding, finding } from '../findings/finding.ts';
+import { asWarning, atInput, type ConfigFinding, findingAt, renderFinding } from '../findings/position.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { controlSpec, isEverywhere } from './control-spec.ts';
 import { type ConfigFile, readFile } from './file.ts';
@@ -18,8 +20,7 @@ import { readSettings, type Settings } from './settings.ts';
 import { parseYaml } from './text/document.ts';
 import { choiceOf, type Given, type Reading } from './text/fields.ts';
 import type { WorkspaceText } from './text/path.ts';
-import { renderIssue } from './text/render.ts';
-import { inputTree, type MapTree, type Place, type Tree } from './text/tree.ts';
+import { inputTree, type MapTree, type Tree } from './text/tree.ts';
 import { quote, suggestion } from './text/words.ts';
 import { asList, asMeant, typedInput } from './typed-inputs.ts';
 
@@ -34,7 +35,7 @@ export interface ConfigText {
   /** A file of the other usual name, which is not read. */
   readonly spareFile?: string;
   /** Why a file that should be there could not be had: `file` is null then. */
-  readonly fileIssue?: Issue | null;
+  readonly fileIssue?: ConfigFinding | null;
   /** Reads a file that an input names; absent: there are none. */
   readonly workspaceFile?: (path: string) => WorkspaceText;
   /** Whether a path leads to the temporary folder of the job, where other steps leave what they make; absent: none does. */
@@ -46,11 +47,13 @@ export interface ConfigText {
 }
 
 /** The settings are there in every case, with defaults for what is wrong: a rejection is reported too. */
-export type ConfigRead = (
+type Read = (
   | { readonly spec: Spec }
   | { readonly control: ControlSpec }
-  | { readonly issues: readonly Issue[] }
-) & { readonly settings: Settings; readonly warnings: readonly string[] };
+  | { readonly issues: readonly ConfigFinding[] }
+) & { readonly settings: Settings; readonly warningFindings: readonly Finding[]; readonly allow: readonly string[] };
+
+export type ConfigRead = Read & { readonly warnings: readonly string[] };
 
 /** YAML inside an input has positions of its own. */
 const YAML_INPUTS = ['metrics', 'steps', 'checks'];
@@ -59,12 +62,15 @@ const YAML_INPUTS = ['metrics', 'steps', 'checks'];
  * Inputs and config file to what is asked for, or every mistake in them at once, in the order of file, line and column.
  * What an urgent command does not need is only warned of. Never throws.
  */
-export const readSpec = (text: ConfigText, catalogue: Catalogue): ConfigRead =>
-  withoutCredentials(withOthers(readAll(text, catalogue), text, catalogue), text);
+export const readSpec = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
+  const read = withoutCredentials(withOthers(readAll(text, catalogue), text, catalogue), text);
+  const warningFindings = withoutAcknowledged(read.warningFindings, read.allow);
+  return { ...read, warningFindings, warnings: warningFindings.map(renderFinding) };
+};
 
-const issuesIn = (read: ConfigRead): readonly Issue[] => ('issues' in read ? read.issues : []);
+const issuesIn = (read: Read): readonly ConfigFinding[] => ('issues' in read ? read.issues : []);
 
-const withOthers = (read: ConfigRead, text: ConfigText, catalogue: Catalogue): ConfigRead => {
+const withOthers = (read: Read, text: ConfigText, catalogue: Catalogue): Read => {
   const command = 'spec' in read ? read.spec.command : 'control' in read ? read.control.command : 'run';
   const others = otherEnvironments(text, { command, known: issuesIn(read) }, (inputs) =>
     issuesIn(
@@ -74,58 +80,66 @@ const withOthers = (read: ConfigRead, text: ConfigText, catalogue: Catalogue): C
       ),
     ),
   );
-  const warnings = [...read.warnings, ...others.warnings];
-  if (others.issues.length === 0) return { ...read, warnings };
-  return { issues: inOrder([...issuesIn(read), ...others.issues]), settings: read.settings, warnings };
+  const warningFindings = [...read.warningFindings, ...others.warnings];
+  if (others.issues.length === 0) return { ...read, warningFindings };
+  return {
+    issues: inOrder([...issuesIn(read), ...others.issues]),
+    settings: read.settings,
+    allow: read.allow,
+    warningFindings,
+  };
 };
 
-const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
-  const issues: Issue[] = [];
-  const warnings: string[] = [];
-  const texts = readTexts(text, issues, (message) => warnings.push(message));
+const readAll = (text: ConfigText, catalogue: Catalogue): Read => {
+  const issues: ConfigFinding[] = [];
+  const warnings: Finding[] = [];
+  const texts = readTexts(text, issues, (rule, message) => warnings.push(asWarning(finding(rule, '', message))));
   if (text.spareFile !== undefined)
-    texts.warn(`\`${text.spareFile}\` is not read, because there is \`${text.file?.path}\` too; remove one of them`);
+    texts.warn(
+      'config-file-shadowed',
+      `\`${text.spareFile}\` is not read, because there is \`${text.file?.path}\` too; remove one of them`,
+    );
   const word = choiceOf(texts, 'command', ALL_COMMANDS, texts.given('command') === null ? 'run' : null);
   // `migrate` needs what `status` does: where to look.
   const command = word === 'migrate' ? 'status' : word;
   const reading: Reading =
     command === 'rollback'
-      ? { ...texts, doubt: (place, message) => texts.warn(renderIssue({ ...place, message })) }
+      ? { ...texts, reportBlind: (...found) => warnings.push(asWarning(findingAt(...found))) }
       : texts;
   const isRelease = command !== null && !isControl(command);
   // What is worth a warning for a release says nothing to a command on one that is under way.
   const parts = readParts(
-    isRelease ? reading : { ...reading, warn: () => undefined, doubt: () => undefined },
+    isRelease ? reading : { ...reading, warn: () => undefined, reportBlind: () => undefined },
     catalogue,
   );
-  const settings = readSettings(reading);
+  const common = { settings: readSettings(reading), allow: parts.surroundings.allow, warningFindings: warnings };
   if (isRelease) {
     const spec = releaseSpec(reading, parts, command);
-    return spec === null || issues.length > 0
-      ? { issues: inOrder(issues), settings, warnings }
-      : { spec, settings, warnings };
+    return spec === null || issues.length > 0 ? { issues: inOrder(issues), ...common } : { spec, ...common };
   }
   // Of a command that nobody knows, `status` asks for the least: what is wrong in its form is reported at once.
   const control = controlSpec(reading, parts, command ?? 'status');
   const { fatal, harmless } = sorted(inOrder(issues), text, reading, command);
   if (control === null || command === null || fatal.length > 0)
-    return { issues: fatal.length > 0 ? fatal : harmless, settings, warnings };
-  const ignored = harmless.map((issue) => `${renderIssue(issue)} (\`${word}\` does without it)`);
-  return { control, settings, warnings: [...warnings, ...ignored] };
+    return { issues: fatal.length > 0 ? fatal : harmless, ...common };
+  const ignored = harmless.map((issue) =>
+    asWarning({ ...issue, message: `${issue.message} (\`${word}\` does without it)` }),
+  );
+  return { control, ...common, warningFindings: [...warnings, ...ignored] };
 };
 
-const sorted = (issues: readonly Issue[], text: ConfigText, reading: Reading, command: CommandWord | null) => {
+const sorted = (issues: readonly ConfigFinding[], text: ConfigText, reading: Reading, command: CommandWord | null) => {
   if (command === null || !isControl(command) || !isUrgent(command)) return { fatal: issues, harmless: [] };
   const inputs = Object.keys(text.inputs).filter((name) => !isBlank(text.inputs[name]));
   const reach = isEverywhere(reading, command) ? 'everywhere' : command === 'status' ? 'all' : 'one';
-  const isFatal = (issue: Issue): boolean =>
-    (command === 'status' && concernsPage(issue, inputs)) ||
-    concernsTarget(issue, { inputs, file: text.file?.path ?? null }, reach);
+  const isFatal = ({ at }: ConfigFinding): boolean =>
+    (command === 'status' && concernsPage(at, inputs)) ||
+    concernsTarget(at, { inputs, file: text.file?.path ?? null }, reach);
   return { fatal: issues.filter(isFatal), harmless: issues.filter((issue) => !isFatal(issue)) };
 };
 
 /** Both texts as trees, with what is wrong in their form reported. */
-const readTexts = (text: ConfigText, issues: Issue[], warn: Reading['warn']): Reading => {
+const readTexts = (text: ConfigText, issues: ConfigFinding[], warn: Reading['warn']): Reading => {
   const file = text.file === null ? null : readFile(text.file, text.inputs);
   const fileIssue = text.fileIssue ?? null;
   if (fileIssue !== null) issues.push(fileIssue);
@@ -136,11 +150,8 @@ const readTexts = (text: ConfigText, issues: Issue[], warn: Reading['warn']): Re
   for (const [name, { tree, source }] of values) {
     const wrong = source === 'file' || YAML_INPUTS.includes(name) ? shapeIssues(name, tree) : [];
     issues.push(...wrong.filter((issue) => !issues.some((other) => isSamePlace(issue, other))));
-    for (const issue of wrong) broken.add(issue.path);
+    for (const issue of wrong) broken.add(issue.at.path);
   }
-  const report: Reading['report'] = (place, message) => {
-    issues.push({ ...place, message });
-  };
   return {
     given: (name) => values.get(name) ?? null,
     unread: (name) =>
@@ -148,8 +159,8 @@ const readTexts = (text: ConfigText, issues: Issue[], warn: Reading['warn']): Re
       fileIssue !== null ||
       (file !== null && file.tree === null) ||
       inputs.get(name) === null,
-    report,
-    doubt: report,
+    report: (place, message, rule = 'invalid-input') => issues.push(findingAt(rule, place, message)),
+    reportBlind: (...found) => issues.push(findingAt(...found)),
     warn,
     workspaceFile: text.workspaceFile ?? (() => ({ kind: 'missing' })),
     isOfJob: text.isOfJob ?? (() => false),
@@ -158,23 +169,25 @@ const readTexts = (text: ConfigText, issues: Issue[], warn: Reading['warn']): Re
   };
 };
 
-const isSamePlace = (one: Issue, other: Issue): boolean =>
-  one.path === other.path && one.line === other.line && one.column === other.column && one.file === other.file;
+const isSamePlace = (one: ConfigFinding, other: ConfigFinding): boolean =>
+  one.where === other.where && one.at.path === other.at.path;
 
-const inputNameIssues = (text: ConfigText): readonly Issue[] => {
-  const place = (file: string): Place => ({ file, line: null, column: null, path: '' });
+const inputNameIssues = (text: ConfigText): readonly ConfigFinding[] => {
   const given = Object.keys(text.inputs).filter((name) => !isBlank(text.inputs[name]));
   const names = INPUTS.map((one) => one.name);
   const unknown = [...text.unknownInputs, ...given.filter((name) => inputNamed(name) === null)];
-  return unknown.map((name) => ({
-    ...place(name),
-    message: `unknown input ${quote(name)}${inputInstead(name) ?? suggestion(name, names)}`,
-  }));
+  return unknown.map((name) =>
+    findingAt(
+      'unknown-input',
+      atInput(name),
+      `unknown input ${quote(name)}${inputInstead(name) ?? suggestion(name, names)}`,
+    ),
+  );
 };
 
 const isBlank = (text: string | undefined): boolean => text === undefined || text.trim() === '';
 
-const inputTrees = (inputs: ConfigText['inputs'], issues: Issue[]): ReadonlyMap<string, Tree | null> => {
+const inputTrees = (inputs: ConfigText['inputs'], issues: ConfigFinding[]): ReadonlyMap<string, Tree | null> => {
   const trees = new Map<string, Tree | null>();
   for (const [name, text] of Object.entries(inputs)) {
     const definition = inputNamed(name);
@@ -182,7 +195,7 @@ const inputTrees = (inputs: ConfigText['inputs'], issues: Issue[]): ReadonlyMap<
     // An image may have other text round it, and has words of its own for this.
     if (name !== 'image' && LIST_AS_TEXT.test(text.trim())) {
       const message = `${quote(text)} is what GitHub makes of a list or an object; write \`toJSON(…)\` round it in the expression`;
-      issues.push({ ...inputTree(name, text).place, message });
+      issues.push(findingAt('invalid-type', atInput(name), message));
       trees.set(name, null);
       continue;
     }
@@ -210,9 +223,9 @@ const merge = (inputs: ReadonlyMap<string, Tree | null>, file: MapTree | null): 
   return values;
 };
 
-const inOrder = (issues: readonly Issue[]): readonly Issue[] =>
+const inOrder = (issues: readonly ConfigFinding[]): readonly ConfigFinding[] =>
   [...issues].sort(
-    (one, other) =>
+    ({ at: one }, { at: other }) =>
       (one.file < other.file ? -1 : one.file > other.file ? 1 : 0) ||
       (one.line ?? 0) - (other.line ?? 0) ||
       (one.column ?? 0) - (other.column ?? 0),

@@ -46,7 +46,8 @@ const checkNeeds = (reading: Reading, { name, needs }: ReceiverInput, place: Pla
   if (needs.length === 0 || needs.some((other) => reading.given(other) !== null)) return;
   const wanted = needs.map((other) => `\`${other}\``).join(' or ');
   const hint = wanted.includes('channel') ? '; in YAML a `#` begins a comment, so write the name without it' : '';
-  if (needs.every(isSecret)) reading.warn(`\`${name}\` does nothing without ${wanted}; does the secret exist?`);
+  if (needs.every(isSecret))
+    reading.warn('notifier-secret-missing', `\`${name}\` does nothing without ${wanted}; does the secret exist?`);
   else reading.report(place, `it needs ${wanted} beside it${hint}`);
 };
 

@@ -1,3 +1,4 @@
+import { atInput } from '../findings/position.ts';
 import type { ImageChange, Spec } from '../rollout/model/spec.ts';
 import { belowWeb } from './endpoints/sources.ts';
 import { warnOfRare } from './metrics/metrics.ts';
@@ -6,7 +7,7 @@ import { tellsArmsApart } from './metrics/syntax.ts';
 import { warnOfTolerance } from './metrics/tolerance.ts';
 import type { Parts } from './parts.ts';
 import { readSources, reportWithoutSource } from './providers/providers.ts';
-import { NO_METRICS, readFollowed } from './release/followed.ts';
+import { NO_METRICS_WARNING, readFollowed } from './release/followed.ts';
 import { deploymentsHint, onlyDeployment, readManifest } from './release/manifest.ts';
 import { ownRoute } from './release/own-route.ts';
 import { reportPair } from './release/pair.ts';
@@ -14,7 +15,8 @@ import { warnOfLateApproval } from './release/policy.ts';
 import { reportInPlace } from './release/promote-at.ts';
 import { reportTooLong } from './release/steps.ts';
 import { reportUnreachable } from './release/until.ts';
-import { missing, nameOf, type Reading, requireInput } from './text/fields.ts';
+import { nameOf, type Reading, requireInput } from './text/fields.ts';
+import { under } from './text/tree.ts';
 import { quote } from './text/words.ts';
 
 /** https://docs.github.com/en/enterprise-server@3.15/actions/writing-workflows/choosing-what-your-workflow-does/passing-information-between-jobs */
@@ -26,27 +28,38 @@ export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['comma
   const { splitBy, images: given, steps, metrics: written, store, ...rest } = parts;
   const isFile = command !== 'rollback' && reading.given('manifest') !== null;
   if (command !== 'rollback' && !isFile) requireInput(reading, 'image', LOST);
-  const images = command === 'rollback' ? noVersion(reading) : isFile && reading.given('image') === null ? [] : given;
+  const images =
+    command === 'rollback'
+      ? noVersion(under('conflicting-inputs', reading))
+      : isFile && reading.given('image') === null
+        ? []
+        : given;
   const ofManifest = command === 'rollback' ? null : onlyDeployment(reading, images ?? []);
   const hint =
     ofManifest === null && isFile && reading.given('deployment') === null ? deploymentsHint(reading, images ?? []) : '';
   if (ofManifest === null && hint !== null) requireInput(reading, 'deployment', hint);
   const deployment = ofManifest ?? nameOf(reading, 'deployment', 'subdomain');
   const namespace = namespaceOf(reading);
-  const imagePlace = reading.given('image')?.tree.place ?? missing('image');
+  const imagePlace = reading.given('image')?.tree.place ?? atInput('image');
   const wanted = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePlace };
-  const manifest = isFile ? readManifest(reading, wanted) : null;
-  const sources = { ...readSources(reading), ...(store && { store }) };
-  const metrics = written && withNameChecks(belowWeb(reading, written, sources.web), deployment, reading.warn);
+  const manifest = isFile ? readManifest(under('invalid-manifest', reading), wanted) : null;
+  const sources = { ...readSources(under('invalid-provider', reading)), ...(store && { store }) };
+  const metrics =
+    written &&
+    withNameChecks(belowWeb(under('invalid-provider', reading), written, sources.web), deployment, reading.warn);
   warnOfNoMetrics(reading);
-  if (parts.judgement.pods === undefined || metrics?.length !== 0) reportWithoutSource(reading, metrics);
-  reportUnjudged(reading, parts);
+  if (parts.judgement.pods === undefined || metrics?.length !== 0)
+    reportWithoutSource(under('metrics-provider-missing', reading), metrics);
+  reportUnjudged(under('conflicting-inputs', reading), parts);
   // Pods that are read themselves are told apart anyway.
-  if (sources.scrape === null && parts.judgement.mode !== 'dry-run') doubtSameCounts(reading, metrics ?? []);
-  if (reading.follows !== true) reportBetween(reading, parts);
-  reportPair(reading, deployment, parts.canaryDeployment);
-  reportInPlace(reading, parts);
-  const own = { ...ownRoute(reading, parts, command, deployment), ...readFollowed(reading, manifest) };
+  if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSameCounts(reading, metrics ?? []);
+  if (reading.follows !== true) reportBetween(under('conflicting-inputs', reading), parts);
+  reportPair(under('conflicting-inputs', reading), deployment, parts.canaryDeployment);
+  reportInPlace(under('conflicting-inputs', reading), parts);
+  const own = {
+    ...ownRoute(under('conflicting-inputs', reading), parts, command, deployment),
+    ...readFollowed(reading, manifest),
+  };
   if (images === null || deployment === null || steps === null || metrics === null) return null;
   if (isFile && manifest === null) return null;
   return { command, images, deployment, namespace, steps, metrics, sources, ...rest, manifest, ...own };
@@ -66,6 +79,7 @@ const noVersion = (reading: Reading): readonly ImageChange[] => {
       );
     if (given?.source === 'file')
       reading.warn(
+        'rollback-ignores-version',
         `\`rollback\` does not use the \`${name}\` of the config file: it brings back what stable ran before`,
       );
   }
@@ -84,7 +98,8 @@ export const namespaceOf = (reading: Reading): string | null => {
 };
 
 const warnOfNoMetrics = (reading: Reading): void => {
-  if (reading.given('metrics') === null && !reading.unread('metrics')) reading.warn(NO_METRICS);
+  if (reading.given('metrics') === null && !reading.unread('metrics'))
+    reading.warn('metrics-not-configured', NO_METRICS_WARNING.message);
 };
 
 /** What is asked of the judgement must have something to work on. */
@@ -100,14 +115,17 @@ const reportUnjudged = (reading: Reading, { metrics, judgement }: Parts): void =
     );
   }
   if (judgement.mode === 'dry-run' && metrics.length > 0)
-    reading.warn('`mode: dry-run`: metrics are judged and reported, but none of them rolls the canary back');
+    reading.warn(
+      'analysis-dry-run',
+      '`mode: dry-run`: metrics are judged and reported, but none of them rolls the canary back',
+    );
 };
 
 /**
  * Counts are compared with stable's: where both are the same numbers and nothing else judges, any version would pass. A ceiling
  * too counts only where stable is below it.
  */
-const doubtSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics']>): void => {
+const reportSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics']>): void => {
   const deciding = metrics.filter(({ dryRun }) => !dryRun);
   const isBlind = (metric: (typeof metrics)[number]): boolean =>
     (metric.kind === 'counted' || metric.kind === 'latency') &&
@@ -115,8 +133,9 @@ const doubtSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics']
     !(metric.kind === 'counted' ? [metric.requests, metric.failures] : [metric.histogram]).some(tellsArmsApart);
   const [first] = deciding;
   if (first === undefined || !deciding.every(isBlind)) return;
-  reading.doubt(
-    reading.given('metrics')?.tree.place ?? missing('metrics'),
+  reading.reportBlind(
+    'metric-compares-with-itself',
+    reading.given('metrics')?.tree.place ?? atInput('metrics'),
     `nothing would notice a bad version: metric ${quote(first.name)} compares the same counts with themselves; select by \`{{pods}}\`, or take \`preset: auto\``,
   );
 };
@@ -127,6 +146,6 @@ const reportBetween = (reading: Reading, { steps, metrics, splitBy, timeoutMs, c
   warnOfRare(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reading.warn);
   warnOfTolerance(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reading.warn);
   warnOfLateApproval(steps, conduct.approval.timeoutMs, timeoutMs, reading.warn);
-  const place = reading.given('until')?.tree.place ?? missing('until');
+  const place = reading.given('until')?.tree.place ?? atInput('until');
   if (conduct.until !== null) reportUnreachable(conduct.until, steps, splitBy, { place, report: reading.report });
 };

@@ -4,6 +4,7 @@ import { type FleetSettings, readFleet } from './fleet/settings.ts';
 import { warnOfSources } from './providers/warnings.ts';
 import { readReceivers } from './receivers.ts';
 import { choiceOf, type Reading, textOf } from './text/fields.ts';
+import { under } from './text/tree.ts';
 
 /** Inputs that only the surroundings need: they say nothing about the rollout itself. */
 export interface Settings extends FleetSettings {
@@ -31,7 +32,7 @@ export const readSettings = (reading: Reading): Settings => {
     kubeconfig: textOf(reading, 'kubeconfig'),
     context: textOf(reading, 'context'),
     githubToken: textOf(reading, 'github-token'),
-    ...readReceivers(reading),
+    ...readReceivers(under('invalid-notifier', reading)),
     comment: choiceOf(reading, 'comment', SWITCH, 'auto'),
     commitStatus: choiceOf(reading, 'commit-status', SWITCH, 'auto'),
     ...(clusterName === null ? {} : { clusterName }),

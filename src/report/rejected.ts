@@ -1,7 +1,9 @@
 import { markdownTable } from 'markdown-table';
 import { adviceOf } from '../findings/advice-by-reason.ts';
 import type { Finding } from '../findings/finding.ts';
-import type { Issue, Outcome } from '../rollout/model/outcome.ts';
+import { withRuleId } from '../findings/finding.ts';
+import { positionText } from '../findings/position.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
 import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
 import { code, prose, say, toMarkdown } from './inline.ts';
@@ -21,15 +23,14 @@ export const rejectedSections = (outcome: Outcome & { readonly kind: 'rejected' 
 const LOCK_HELD =
   'To wait for the other run, set `lock-wait`. To see or steer it: a job with `command: status`, `pause`, `promote` or `abort`, outside of the concurrency group of the releases.';
 
-/** `.github/canary.yml:14:9`, or the input's name. */
-export const issuePlace = ({ file, line, column }: Issue): string =>
-  [file, ...(line === null ? [] : [line, ...(column === null ? [] : [column])])].join(':');
-
-const issueBlocks = (issues: readonly Issue[]): readonly (string | null)[] => {
+const issueBlocks = (issues: (Outcome & { readonly kind: 'rejected' })['issues']): readonly (string | null)[] => {
   if (issues.length === 0) return [];
   const rows = issues.slice(0, ISSUES).map((issue) => {
     const path = issue.path === '' || issue.path === issue.file ? say`` : say` in ${code(issue.path)}`;
-    return [toMarkdown(say`${code(issuePlace(issue))}${path}`), toMarkdown(prose(issue.message))];
+    return [
+      toMarkdown(say`${code(positionText(issue))}${path}`),
+      toMarkdown(prose(withRuleId(issue.message, issue.rule))),
+    ];
   });
   const more = issues.length > ISSUES ? `and ${issues.length - ISSUES} more` : null;
   return [markdownTable([['where', 'what'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), more];
@@ -50,7 +51,7 @@ const findingBlocks = (finding: Finding): readonly (string | null)[] => {
   const isNamed = finding.where === '' || finding.message.startsWith(finding.where);
   const where = isNamed ? say`` : say`${code(finding.where)}: `;
   const { text, toPaste } = adviceOf(finding);
-  const message = text === '' ? finding.message : finding.message.replace(/\.$/, '');
+  const message = withRuleId(text === '' ? finding.message : finding.message.replace(/\.$/, ''), finding.rule);
   const head = toMarkdown(say`${sign} ${where}${prose(message)}`);
   const next = text === '' ? head : `${head} ${toMarkdown(say`→ ${prose(text)}`)}`;
   return toPaste === '' ? [next] : [next, adviceBlock(toPaste)];

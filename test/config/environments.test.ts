@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { configJsonSchema } from '../../src/config/inputs/config-file-shape.ts';
 import { type ConfigRead, readSpec } from '../../src/config/read.ts';
-import { renderIssue } from '../../src/config/text/render.ts';
+import type { Finding } from '../../src/findings/finding.ts';
+import { renderFinding } from '../../src/findings/position.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 import { CATALOGUE } from './fixtures.ts';
 
@@ -16,14 +17,21 @@ const fileWith = (production: string, top = TOP): string =>
 const read = (text: string, inputs: Inputs): ConfigRead =>
   readSpec({ inputs: { image: 'a/b:2', ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } }, CATALOGUE);
 
-const mistakes = (text: string, inputs: Inputs): readonly string[] => {
+const mistakes = (text: string, inputs: Inputs): readonly Finding[] => {
   const found = read(text, inputs);
-  return 'issues' in found ? found.issues.map(renderIssue) : [];
+  return 'issues' in found ? found.issues : [];
 };
+
+/** An error of a rule at a position, whose message names these values. */
+const error = (rule: string, where: string, ...named: readonly string[]): object => ({
+  rule,
+  where,
+  message: expect.stringMatching(named.map((name) => `\`${name}\``).join('.*')),
+});
 
 const specOf = (text: string, inputs: Inputs): Spec => {
   const found = read(text, inputs);
-  if (!('spec' in found)) throw new Error(mistakes(text, inputs).join('\n'));
+  if (!('spec' in found)) throw new Error(mistakes(text, inputs).map(renderFinding).join('\n'));
   return found.spec;
 };
 
@@ -61,7 +69,9 @@ describe('an environment of the config file', () => {
     const file = fileWith('metrics: null', ANALYSED);
 
     for (const text of [file, file.replaceAll('\n', '\r\n')]) expect(specOf(text, PRODUCTION).metrics).toEqual([]);
-    expect(mistakes(fileWith('metrics:', ANALYSED), PRODUCTION)).toEqual([expect.stringContaining('is empty')]);
+    expect(mistakes(fileWith('metrics:', ANALYSED), PRODUCTION)).toMatchObject([
+      error('invalid-type', 'canary.yml:9:13'),
+    ]);
   });
 
   test('may share keys with another, and have dots in its name', () => {
@@ -74,20 +84,20 @@ describe('an environment of the config file', () => {
   });
 
   test('that is not there is a mistake, and none at all a warning', () => {
-    expect(mistakes(fileWith('{}'), { environment: 'prodution' })).toEqual([
-      'environment: `canary.yml` has no environment `prodution`; did you mean `production`?',
+    expect(mistakes(fileWith('{}'), { environment: 'prodution' })).toMatchObject([
+      error('invalid-environment', 'environment', 'prodution', 'production'),
     ]);
-    expect(read(fileWith('{}'), {}).warnings.at(-1)).toContain('no `environment` is given');
+    expect(read(fileWith('{}'), {}).warningFindings.at(-1)?.rule).toBe('environment-not-chosen');
   });
 
   test.each([
-    ['environments: [staging]', 'expected a map of environments'],
-    ['environments:\n  staging:\n  hold: 1h', 'the environment `hold` must be a map'],
-    ['environments: { staging: {}, Staging: {} }', 'is there twice'],
-    ['environment: { staging: {} }', 'did you mean `environments`?'],
-    ['environments: { staging: { environments: {} } }', 'of its own'],
-  ])('in a wrong form is one mistake: %j', (text, words) => {
-    expect(mistakes(`${TOP}${text}\n`, STAGING)).toEqual([expect.stringContaining(words)]);
+    ['environments: [staging]', error('invalid-environment', 'canary.yml:4:15')],
+    ['environments:\n  staging:\n  hold: 1h', error('invalid-environment', 'canary.yml:6:3', 'hold')],
+    ['environments: { staging: {}, Staging: {} }', error('invalid-environment', 'canary.yml:4:30', 'Staging')],
+    ['environment: { staging: {} }', error('invalid-config-key', 'canary.yml:4:1', 'environments')],
+    ['environments: { staging: { environments: {} } }', error('invalid-config-key', 'canary.yml:4:28', 'environments')],
+  ])('in a wrong form is one mistake: %j', (text, expected) => {
+    expect(mistakes(`${TOP}${text}\n`, STAGING)).toMatchObject([expected]);
   });
 
   test('has the same keys in the schema for editors', () => {
@@ -100,17 +110,16 @@ describe('an environment of the config file', () => {
 
 describe("production's mistake", () => {
   test.each([
-    ['wieghts: 5', '7:5', 'did you mean `weights`?'],
-    ['weights: 20, 5', '7:14', 'must rise'],
-    ['until: 30', '7:12', '30'],
-    ['namespace: other', '7:5', 'is not allowed in the config file'],
-    ['prometheus: https://ann:hunter2hunter2@metrics.example', '7:17', 'must not hold a user'],
-  ])('shows in staging, with its place: %s', (text, place, words) => {
+    ['wieghts: 5', '7:5', 'invalid-config-key', ['wieghts', 'weights']],
+    ['weights: 20, 5', '7:14', 'invalid-steps', []],
+    ['until: 30', '7:12', 'conflicting-inputs', []],
+    ['namespace: other', '7:5', 'invalid-config-key', ['namespace']],
+    ['prometheus: https://ann:hunter2hunter2@metrics.example', '7:17', 'credentials-in-config-file', []],
+  ])('shows in staging, with its place: %s', (text, place, rule, named) => {
     const found = mistakes(fileWith(text), STAGING);
 
-    expect(found).toEqual([expect.stringContaining(`canary.yml:${place}: in the environment \`production\`: `)]);
-    expect(found[0]).toContain(words);
-    expect(found[0]).not.toContain('hunter2');
+    expect(found).toMatchObject([error(rule, `canary.yml:${place}`, 'production', ...named)]);
+    expect(JSON.stringify(found)).not.toContain('hunter2');
   });
 
   test("is not covered by an input of staging's job", () => {
@@ -130,7 +139,7 @@ describe("production's mistake", () => {
     const found = read(fileWith('hold: long'), { ...STAGING, command, image: '' });
 
     expect('issues' in found).toBe(false);
-    expect(found.warnings.at(-1)).toContain('in the environment `production`');
+    expect(found.warningFindings.at(-1)).toMatchObject(error('invalid-duration', 'canary.yml:7:11', 'production'));
   });
 });
 
@@ -148,15 +157,15 @@ describe('config-keys', () => {
 
   test('refuses every other key, in any environment', () => {
     expect(mistakes(fileWith('interval: 5m'), fixed)).toEqual([]);
-    expect(mistakes(fileWith('mode: dry-run', `${TOP}allow: drift\n`), fixed)).toEqual([
-      'canary.yml:4:1: `allow` is fixed by the workflow, whose `config-keys` leaves `deployment`, `weights`, `interval` to this file; remove it here',
-      expect.stringContaining('8:5: in the environment `production`: `mode` is fixed'),
+    expect(mistakes(fileWith('mode: dry-run', `${TOP}allow: drift\n`), fixed)).toMatchObject([
+      error('config-key-fixed', 'canary.yml:4:1', 'allow', 'deployment', 'weights', 'interval'),
+      error('config-key-fixed', 'canary.yml:8:5', 'production', 'mode'),
     ]);
   });
 
   test('names only keys that a file can have', () => {
-    expect(mistakes('deployment: a\n', { 'config-keys': 'deployment, wieghts' })).toEqual([
-      'config-keys: `wieghts` is no key of the config file; did you mean `weights`?',
+    expect(mistakes('deployment: a\n', { 'config-keys': 'deployment, wieghts' })).toMatchObject([
+      error('invalid-config-key', 'config-keys', 'wieghts', 'weights'),
     ]);
   });
 });
@@ -173,19 +182,22 @@ describe('the inputs for many clusters', () => {
     expect(read(TOP, { ...EU, clusters }).settings.clusters).toEqual(waves);
   });
 
-  test.each<[Inputs, string]>([
-    [{ ...EU, clusters: 'us, ap' }, 'is not among them'],
-    [{ ...EU, clusters: 'eu\nEU' }, 'named twice'],
-    [{ ...EU, clusters: 'eu, <b>' }, 'cannot be the name of a cluster'],
-    [{ ...EU, clusters: 'eu', 'commit-status': 'false' }, 'by their commit statuses'],
-    [{ namespace: 'shop', clusters: 'eu' }, '`cluster-name` is missing'],
-    [{ 'cluster-name': 'eu', clusters: 'eu' }, '`namespace` is missing'],
-    [{ 'deployment-record': 'true' }, '`environment` is missing'],
-    [{ ...EU, page: 'site' }, 'by `command: status`'],
-    [{ command: 'status', page: 'site' }, 'add `cluster-name`'],
-    [{ ...EU, command: 'status', page: '../site' }, 'inside the workspace'],
-    [{ ...EU, command: 'status', page: 'site', 'page-history': 'acme/..' }, 'is no repository'],
-  ])('refuse %j', (inputs, words) => {
-    expect(mistakes(TOP, inputs)).toEqual([expect.stringContaining(words)]);
+  test.each<[Inputs, object]>([
+    [{ ...EU, clusters: 'us, ap' }, error('invalid-input', 'clusters', 'eu')],
+    [{ ...EU, clusters: 'eu\nEU' }, error('invalid-input', 'clusters', 'EU')],
+    [{ ...EU, clusters: 'eu, <b>' }, error('invalid-input', 'clusters', '<b>')],
+    [{ ...EU, clusters: 'eu', 'commit-status': 'false' }, error('invalid-input', 'clusters', 'commit-status: false')],
+    [{ namespace: 'shop', clusters: 'eu' }, error('missing-input', 'cluster-name')],
+    [{ 'cluster-name': 'eu', clusters: 'eu' }, error('missing-input', 'namespace')],
+    [{ 'deployment-record': 'true' }, error('missing-input', 'environment')],
+    [{ ...EU, page: 'site' }, error('invalid-input', 'page', 'command: status')],
+    [{ command: 'status', page: 'site' }, error('invalid-input', 'page', 'cluster-name')],
+    [{ ...EU, command: 'status', page: '../site' }, error('invalid-input', 'page', '../site')],
+    [
+      { ...EU, command: 'status', page: 'site', 'page-history': 'acme/..' },
+      error('invalid-input', 'page-history', 'acme/..'),
+    ],
+  ])('refuse %j', (inputs, expected) => {
+    expect(mistakes(TOP, inputs)).toMatchObject([expected]);
   });
 });

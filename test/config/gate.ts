@@ -1,4 +1,5 @@
 import { readSpec } from '../../src/config/read.ts';
+import type { Finding } from '../../src/findings/finding.ts';
 import type { MeasuredSpec } from '../../src/rollout/model/spec.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
 
@@ -7,7 +8,7 @@ export interface Gate {
   readonly metric: MeasuredSpec | null;
   /** Paths of the errors. */
   readonly errors: readonly string[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Finding[];
 }
 
 /** One `query` with its limits, read as the input `metrics`. */
@@ -17,7 +18,7 @@ export const readGate = (query: string, keys: Readonly<Record<string, string | n
   const metric = 'spec' in read ? read.spec.metrics[0] : undefined;
   return {
     metric: metric?.kind === 'measured' ? metric : null,
-    errors: 'issues' in read ? read.issues.map(({ path }) => path) : [],
-    warnings: read.warnings,
+    errors: 'issues' in read ? read.issues.map(({ at }) => at.path) : [],
+    warnings: read.warningFindings,
   };
 };

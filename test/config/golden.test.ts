@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { type ConfigRead, readSpec } from '../../src/config/read.ts';
-import { renderIssue } from '../../src/config/text/render.ts';
+import { atInput, findingAt, renderFinding } from '../../src/findings/position.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
 
 // `inputs` are added to a good image, Deployment and Prometheus, unless the case is `bare`.
@@ -22,11 +22,11 @@ const CASE = z.strictObject({
 const FOLDER = join(import.meta.dirname, 'cases');
 
 const shown = (read: ConfigRead): string => {
-  const warnings = read.warnings.map((warning) => `warning: ${warning}`);
+  const warnings = read.warningFindings.map((warning) => `warning: ${renderFinding(warning)}`);
   if ('issues' in read)
-    return [...read.issues.map((issue) => `${renderIssue(issue)}  [${issue.path}]`), ...warnings, ''].join('\n');
-  const { settings, warnings: _, ...asked } = read;
-  return [...warnings, JSON.stringify({ ...asked, settings }, null, 2), ''].join('\n');
+    return [...read.issues.map((issue) => `${renderFinding(issue)}  [${issue.at.path}]`), ...warnings, ''].join('\n');
+  const asked = 'spec' in read ? { spec: read.spec } : { control: read.control };
+  return [...warnings, JSON.stringify({ ...asked, settings: read.settings }, null, 2), ''].join('\n');
 };
 
 describe('a configuration', () => {
@@ -41,8 +41,7 @@ describe('a configuration', () => {
         inputs: bare ? inputs : { ...GOOD_INPUTS, ...inputs },
         unknownInputs: unknown,
         file: file === null ? null : { path: '.github/canary.yml', text: file },
-        fileIssue:
-          fileIssue === null ? null : { file: 'config', line: null, column: null, path: '', message: fileIssue },
+        fileIssue: fileIssue === null ? null : findingAt('invalid-config-file', atInput('config'), fileIssue),
         workspaceFile: (path) => {
           const text = Object.hasOwn(workspace, path) ? workspace[path] : undefined;
           return text === undefined ? { kind: 'missing' } : { kind: 'read', text };

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { INPUTS } from '../../src/config/inputs/inputs.ts';
 import { type ConfigRead, type ConfigText, readSpec } from '../../src/config/read.ts';
-import { renderIssue } from '../../src/config/text/render.ts';
+import { renderFinding } from '../../src/findings/position.ts';
 import { cases } from '../many.ts';
 import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
 import { anyCredential, anyMangle, leakFinder, mangled } from './leaks.ts';
@@ -46,10 +46,12 @@ const anyWhole = fc
   .constantFrom(...Object.entries(WHOLE))
   .chain(([name, forms]) => fc.record({ name: fc.constant(name), form: fc.constantFrom(...forms) }));
 
-const textsOf = (read: ConfigRead): readonly string[] => [
-  ...read.warnings,
-  ...('issues' in read ? read.issues.flatMap((issue) => [renderIssue(issue), issue.path]) : []),
-];
+const textsOf = (read: ConfigRead): readonly string[] =>
+  [...read.warningFindings, ...('issues' in read ? read.issues : [])].flatMap((one) => [
+    renderFinding(one),
+    one.where,
+    one.at?.path ?? '',
+  ]);
 
 const expectNoLeak = (text: ConfigText, secret: string): void => {
   const leak = leakFinder([secret]);

@@ -6,7 +6,7 @@ import { type ConfigText, readSpec } from '../../src/config/read.ts';
 import { formatPercent } from '../../src/config/release/weights.ts';
 import { secretsOf } from '../../src/config/secrets/secrets.ts';
 import { formatDuration, parseDuration } from '../../src/config/text/durations.ts';
-import { renderIssue } from '../../src/config/text/render.ts';
+import { renderFinding } from '../../src/findings/position.ts';
 import { anyCharacters } from '../any-characters.ts';
 import { cases } from '../many.ts';
 import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
@@ -49,12 +49,12 @@ describe('any text', () => {
         expect(read.issues.length).toBeGreaterThan(0);
         const lines = (text.file?.text ?? '').split('\n');
         for (const issue of read.issues) {
-          expect(renderIssue(issue)).not.toMatch(/[\n\r]/);
+          expect(renderFinding(issue)).not.toMatch(/[\n\r]/);
           expect(issue.message).not.toBe('');
-          if (issue.file !== 'canary.yml') continue;
-          expect(issue.line).toBeGreaterThanOrEqual(1);
-          expect(issue.line).toBeLessThanOrEqual(lines.length);
-          expect(issue.column).toBeLessThanOrEqual((lines[(issue.line ?? 0) - 1]?.length ?? 0) + 1);
+          if (issue.at.file !== 'canary.yml') continue;
+          expect(issue.at.line).toBeGreaterThanOrEqual(1);
+          expect(issue.at.line).toBeLessThanOrEqual(lines.length);
+          expect(issue.at.column).toBeLessThanOrEqual((lines[(issue.at.line ?? 0) - 1]?.length ?? 0) + 1);
         }
       }),
       SEEDED,
@@ -86,18 +86,18 @@ describe('any text', () => {
 
     const read = readSpec({ inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } }, CATALOGUE);
 
-    expect('issues' in read && read.issues.some((issue) => issue.message.includes('too deeply'))).toBe(true);
+    expect('issues' in read && read.issues.some(({ rule }) => rule === 'invalid-yaml')).toBe(true);
   });
 });
 
 describe('any text beside a target that is given as inputs', () => {
   // A `status` that is asked for a page is refused where it cannot write one.
   const target = { deployment: 'checkout', namespace: 'shop', kubeconfig: 'kube.yml', context: 'production', page: '' };
-  const beside = fc.tuple(anyText, fc.constantFrom('status', 'pause', 'abort', 'sweep'));
+  const withCommand = fc.tuple(anyText, fc.constantFrom('status', 'pause', 'abort', 'sweep'));
 
   test('never keeps an urgent command from it', () => {
     fc.assert(
-      fc.property(beside, ([text, command]) => {
+      fc.property(withCommand, ([text, command]) => {
         const read = readSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
 
         expect('control' in read && read.control).toMatchObject({ command, deployment: 'checkout', namespace: 'shop' });
@@ -108,11 +108,11 @@ describe('any text beside a target that is given as inputs', () => {
 
   test('refuses the others as soon as it has a mistake, and tells an urgent one of each', () => {
     fc.assert(
-      fc.property(beside, ([text, command]) => {
+      fc.property(withCommand, ([text, command]) => {
         const urgent = readSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
         const strict = readSpec({ ...text, inputs: { ...text.inputs, ...target, command: 'promote' } }, CATALOGUE);
 
-        const ignored = urgent.warnings.filter((warning) => warning.includes('does without it)'));
+        const ignored = urgent.warningFindings.filter(({ at }) => at !== undefined);
         expect('issues' in strict ? strict.issues.length : 0).toBe(ignored.length);
       }),
       SOME,

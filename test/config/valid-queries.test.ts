@@ -12,17 +12,17 @@ describe('a valid query', () => {
   });
 
   test.each([
-    ['a value that looks like a variable', 'max(queue{pod=~"{{pods}}", topic="$share"})', { max: 10 }],
-    ['a value that looks like a pattern', 'max(queue{pod=~"{{pods}}", status="5.."})', { max: 10 }],
-    ['an offset of an hour', 'sum(r{pod=~"{{pods}}"} offset 1h)', { max: 10 }],
-    ['a database that is called primary', 'max(lag{service="{{service}}-primary"})', { max: 10 }],
-    ['milliseconds in a metric named seconds', 'max(wait_seconds{pod=~"{{pods}}"})', { max: 250, unit: 'ms' }],
-    ['an upper limit on a 2xx status', 'sum(r{pod=~"{{pods}}", code="200"}) / sum(r{pod=~"{{pods}}"})', { max: 0.1 }],
-  ])('gets a warning, and no error, for %s', (_, query, limits) => {
+    ['query-unexpanded-variable', 'max(queue{pod=~"{{pods}}", topic="$share"})', { max: 10 }],
+    ['query-regex-as-literal', 'max(queue{pod=~"{{pods}}", status="5.."})', { max: 10 }],
+    ['query-offset-before-pods', 'sum(r{pod=~"{{pods}}"} offset 1h)', { max: 10 }],
+    ['query-version-suffix', 'max(lag{service="{{service}}-primary"})', { max: 10 }],
+    ['threshold-unreachable', 'max(wait_seconds{pod=~"{{pods}}"})', { max: 250, unit: 'ms' }],
+    ['threshold-unreachable', 'sum(r{pod=~"{{pods}}", code="200"}) / sum(r{pod=~"{{pods}}"})', { max: 0.1 }],
+  ])('gets the warning %s, and no error: %s', (rule, query, limits) => {
     const { metric, warnings } = readGate(query, limits);
 
     expect(metric).toMatchObject({ query, ...limits });
-    expect(warnings).toHaveLength(1);
+    expect(warnings).toMatchObject([{ rule, severity: 'warning' }]);
   });
 });
 
@@ -31,7 +31,9 @@ describe('an invalid query that can be corrected', () => {
     const { metric, warnings } = readGate('sum(rate(r{pod=~"{{pods}}", title="it’s"}[$__range]))', { max: 1 });
 
     expect(metric?.query).toBe('sum(rate(r{pod=~"{{pods}}", title="it’s"}[{{window}}]))');
-    expect(warnings).toEqual([expect.stringContaining(metric?.query ?? '')]);
+    expect(warnings).toMatchObject([
+      { rule: 'query-normalised', message: expect.stringContaining(metric?.query ?? '') },
+    ]);
   });
 });
 

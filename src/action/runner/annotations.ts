@@ -1,8 +1,9 @@
 import { adviceLine, adviceOf, nextStep, nextStepAfter } from '../../findings/advice-by-reason.ts';
+import { findingLine, withRuleId } from '../../findings/finding.ts';
+import { positionText } from '../../findings/position.ts';
 import { plain } from '../../report/escape.ts';
 import { headline } from '../../report/headline.ts';
 import { toPlain } from '../../report/inline.ts';
-import { issuePlace } from '../../report/rejected.ts';
 import { reasonOf, statusOf } from '../../report/result.ts';
 import type { Outcome } from '../../rollout/model/outcome.ts';
 import type { ReasonCode } from '../../rollout/model/reason.ts';
@@ -43,14 +44,19 @@ const annotateRejected = (outcome: Outcome & { readonly kind: 'rejected' }, prin
     const isInFile = configFile !== null && issue.file === configFile;
     const place = isInFile ? { file: issue.file, line: issue.line, col: issue.column } : {};
     const isNamed = issue.line === null && issue.message.startsWith(`\`${issue.file}\``);
-    const message = isNamed ? issue.message : `${issuePlace(issue)}: ${issue.message}`;
-    return command('error', plain(message, TEXT_LIMIT), { ...place, title: plain(issuePlace(issue)) });
+    const message = isNamed ? issue.message : `${positionText(issue)}: ${issue.message}`;
+    return command('error', withRuleId(plain(message, TEXT_LIMIT), issue.rule), {
+      ...place,
+      title: plain(positionText(issue)),
+    });
   });
   const findings = (severity: 'error' | 'warning'): readonly string[] =>
     outcome.findings
       .filter((finding) => finding.severity === severity)
       .map((finding) =>
-        command(severity, withNext(finding.message, adviceLine(adviceOf(finding))), { title: plain(finding.where) }),
+        command(severity, plain(findingLine(finding, adviceLine(adviceOf(finding))), TEXT_LIMIT), {
+          title: plain(finding.where),
+        }),
       );
   for (const line of bounded([...issues, ...findings('error')], 'error')) print(line);
   for (const line of bounded(findings('warning'), 'warning')) print(line);

@@ -103,23 +103,26 @@ export const atEndpoint = (
   metric: AskedMetric,
   endpoint: Endpoint,
   { tree, placeOf }: MetricFields,
-  { doubt, warn }: Reports,
+  { reportBlind, warn }: Reports,
 ): AskedMetric => {
   const where = endpoint.kind === 'web' ? endpoint.url : endpoint.labels;
   const compared = metric.kind === 'counted' ? [metric.requests, metric.failures] : [];
   if (metric.kind === 'measured' && metric.maxIncrease !== null) compared.push(metric.query);
   if (compared.some((text) => !uses(`${where} ${text}`, OF_ARM)))
-    doubt(
+    reportBlind(
+      'metric-compares-with-itself',
       tree.place,
       `metric ${quote(metric.name)} compares canary and stable, and reads the same for both: tell them apart by \`{{deployment}}\`, \`{{service}}\` or \`{{arm}}\``,
     );
   if (metric.kind === 'counted' && uses(where, ['window']))
-    doubt(
+    reportBlind(
+      'endpoint-window-as-total',
       placeOf('url'),
       '`requests` and `failures` are totals that only rise; a number of the last `{{window}}` is judged by `query`',
     );
   if (metric.kind === 'counted' && uses(/^(?:service:\/\/[^/]+\/|https?:\/\/)[^/]+/.exec(where)?.[0] ?? '', OF_ARM))
     warn(
+      'endpoint-per-pod-totals',
       `metric ${quote(metric.name)} asks one pod of a version at a time: each must tell the total of all. Counters of single pods are read by \`scrape\``,
     );
   return { ...metric, endpoint };

@@ -1,6 +1,7 @@
+import { atInput } from '../../findings/position.ts';
 import { isBelow, type WebSpec } from '../../rollout/model/endpoint.ts';
 import type { AskedMetric } from '../../rollout/model/spec.ts';
-import { missing, type Reading } from '../text/fields.ts';
+import type { Reading } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
 /** Each `url` below `web` as a path: so a job that resumes the rollout knows that it needs `web` too. */
@@ -20,9 +21,10 @@ export const belowWeb = (
   );
   if (below !== undefined && reading.given('web') === null)
     reading.report(
-      missing('web'),
+      atInput('web'),
       `\`web\` is missing: the \`url\` of metric ${quote(below.name)} is a path; add \`web: https://HOST\`, or write the whole address`,
     );
-  if (below === undefined && web !== undefined) reading.warn('`web` is not used: no metric has a `url` below it');
+  if (below === undefined && web !== undefined)
+    reading.warn('web-unused', '`web` is not used: no metric has a `url` below it');
   return all;
 };

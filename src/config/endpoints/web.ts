@@ -41,6 +41,7 @@ export const readWeb = (reading: Reading): Pick<SourcesSpec, 'web'> => {
   ].filter((message) => typeof message === 'string');
   for (const message of wrong) report(address.place, message);
   if (wrong.length > 0 || headers === null || (caTree !== null && ca === null)) return {};
-  if (goesInClear(url, headers)) reading.warn('credentials go to `web` over plain `http://`, readable on the way');
+  if (goesInClear(url, headers))
+    reading.warn('credentials-over-http', 'credentials go to `web` over plain `http://`, readable on the way');
   return { web: { url, headers, ca } };
 };

@@ -1,5 +1,4 @@
-import type { Issue } from '../../rollout/model/outcome.ts';
-import { missing } from '../text/fields.ts';
+import { atInput, type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { type Entry, entryOf, type MapTree, relocated, type Tree } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';
 
@@ -18,7 +17,7 @@ export interface Environments {
   readonly all: readonly Environment[];
   /** Of the one that is asked for; none where none is. null: it is not there, which is among the issues. */
   readonly chosen: readonly Entry[] | null;
-  readonly issues: readonly Issue[];
+  readonly issues: readonly ConfigFinding[];
 }
 
 /** GitHub's own environments, whose name is usually passed on, do not differ by their capitals either. */
@@ -31,16 +30,24 @@ const environmentOf = ({ key, value }: Entry): Environment => {
   return { name: key, entries: own.kind === 'map' ? own.entries : [] };
 };
 
-const formIssues = (tree: Tree): readonly Issue[] => {
+const formIssues = (tree: Tree): readonly ConfigFinding[] => {
   if (tree.kind !== 'map' || tree.entries.length === 0)
-    return [{ ...tree.place, message: 'expected a map of environments by name, such as `staging: { weights: 50 }`' }];
+    return [
+      findingAt(
+        'invalid-environment',
+        tree.place,
+        'expected a map of environments by name, such as `staging: { weights: 50 }`',
+      ),
+    ];
   if (tree.entries.length > MOST)
-    return [{ ...tree.place, message: `${tree.entries.length} environments are too many; at most ${MOST}` }];
+    return [
+      findingAt('invalid-environment', tree.place, `${tree.entries.length} environments are too many; at most ${MOST}`),
+    ];
   return tree.entries.flatMap(({ key, place, value }, index) => {
     if (tree.entries.slice(0, index).some((other) => isSameName(other.key, key)))
-      return [{ ...place, message: `${quote(key)} is there twice, with other capitals; keep one` }];
+      return [findingAt('invalid-environment', place, `${quote(key)} is there twice, with other capitals; keep one`)];
     const message = `the environment ${quote(key)} must be a map of the keys that differ there, or \`{}\`; indent them below its name`;
-    return value.kind === 'map' || isEmpty(value) ? [] : [{ ...place, message }];
+    return value.kind === 'map' || isEmpty(value) ? [] : [findingAt('invalid-environment', place, message)];
   });
 };
 
@@ -54,7 +61,7 @@ export const environmentsIn = (file: MapTree, name: string): Environments => {
   if (chosen !== null || all.length === 0) return { all, chosen, issues };
   const known = all.map((one) => one.name);
   const message = `\`${file.place.file}\` has no environment ${quote(name)}${suggestion(name, known)}`;
-  return { all, chosen, issues: [...issues, { ...missing('environment'), message }] };
+  return { all, chosen, issues: [...issues, findingAt('invalid-environment', atInput('environment'), message)] };
 };
 
 /** Whether a key gives way to one of these: its namesake, or the other way to write the steps. */

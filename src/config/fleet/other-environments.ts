@@ -1,6 +1,6 @@
-import type { Issue } from '../../rollout/model/outcome.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
+import { asWarning, type ConfigFinding } from '../../findings/position.ts';
 import { type ConfigFile, environmentAsked, readFile } from '../file.ts';
-import { renderIssue } from '../text/render.ts';
 import { listed, quote } from '../text/words.ts';
 import { ENVIRONMENTS, type Environment, isReplaced, isSameName } from './environments.ts';
 
@@ -12,18 +12,22 @@ interface Written {
 }
 
 /** The mistakes of the file with these inputs, where whatever is not given may be given elsewhere. */
-type IssuesWith = (inputs: Inputs) => readonly Issue[];
+type IssuesWith = (inputs: Inputs) => readonly ConfigFinding[];
 
-const isAmong = (issue: Issue, issues: readonly Issue[]): boolean =>
-  issues.some(({ file, line, column }) => file === issue.file && line === issue.line && column === issue.column);
+const isAmong = (issue: ConfigFinding, issues: readonly ConfigFinding[]): boolean =>
+  issues.some(({ where }) => where === issue.where);
 
 /**
  * The job of another environment has inputs that this one cannot see, and may make its manifest first. So a mistake counts
  * where the file has it by itself, and still has it with this job's inputs.
  */
-const issuesOf = ({ name, entries }: Environment, { inputs, file }: Written, read: IssuesWith): readonly Issue[] => {
+const issuesOf = (
+  { name, entries }: Environment,
+  { inputs, file }: Written,
+  read: IssuesWith,
+): readonly ConfigFinding[] => {
   const there = { command: 'plan', environment: name, 'config-keys': inputs['config-keys'] ?? '' };
-  const alone = read(there).filter((issue) => issue.file === file?.path && issue.path !== 'manifest');
+  const alone = read(there).filter(({ at }) => at.file === file?.path && at.path !== 'manifest');
   if (alone.length === 0) return [];
   const keys = entries.map(({ key }) => key);
   const kept = Object.entries(inputs).filter(([key]) => !isReplaced(key, keys));
@@ -37,13 +41,13 @@ const issuesOf = ({ name, entries }: Environment, { inputs, file }: Written, rea
  */
 export const otherEnvironments = (
   written: Written,
-  { command, known }: { readonly command: string | null; readonly known: readonly Issue[] },
+  { command, known }: { readonly command: string | null; readonly known: readonly ConfigFinding[] },
   read: IssuesWith,
-): { readonly issues: readonly Issue[]; readonly warnings: readonly string[] } => {
+): { readonly issues: readonly ConfigFinding[]; readonly warnings: readonly Finding[] } => {
   const { inputs, file } = written;
   const all = file?.text.includes(ENVIRONMENTS) === true ? (readFile(file).environments ?? []) : [];
   const chosen = environmentAsked(inputs);
-  const issues: Issue[] = [];
+  const issues: ConfigFinding[] = [];
   for (const one of all.filter(({ name }) => !isSameName(name, chosen))) {
     const news = issuesOf(one, written, read).filter((issue) => !isAmong(issue, [...known, ...issues]));
     issues.push(
@@ -53,9 +57,15 @@ export const otherEnvironments = (
   const names = listed(all.map(({ name }) => name));
   const isUnchosen = chosen === '' && all.length > 0 && ['run', 'plan', 'rollback'].includes(command ?? '');
   const warnings = isUnchosen
-    ? [`no \`environment\` is given: nothing that the config file says for ${names} applies`]
+    ? [
+        finding(
+          'environment-not-chosen',
+          'environment',
+          `no \`environment\` is given: nothing that the config file says for ${names} applies`,
+        ),
+      ]
     : [];
   return command === 'run' || command === 'plan'
     ? { issues, warnings }
-    : { issues: [], warnings: [...warnings, ...issues.map(renderIssue)] };
+    : { issues: [], warnings: [...warnings, ...issues.map(asWarning)] };
 };

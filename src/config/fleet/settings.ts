@@ -1,7 +1,8 @@
+import { atInput } from '../../findings/position.ts';
 import { CLUSTER_NAME_RULE, isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
 import type { Run } from '../../rollout/model/plan.ts';
 import { parseYaml } from '../text/document.ts';
-import { choiceOf, missing, type Reading, scalarOf, textOf } from '../text/fields.ts';
+import { choiceOf, type Reading, scalarOf, textOf } from '../text/fields.ts';
 import { pathProblem, variableIn } from '../text/path.ts';
 import { linesOf, type ScalarTree, type Tree } from '../text/tree.ts';
 import { quote, suggestion, unfilled } from '../text/words.ts';
@@ -43,7 +44,7 @@ export const readFleet = (reading: Reading, cluster: string | null): FleetSettin
 
 const has = (reading: Reading, name: string, why: string): boolean => {
   if (reading.given(name) === null)
-    reading.report(missing(name), `\`${name}\` is missing: ${why}; give it as an input`);
+    reading.report(atInput(name), `\`${name}\` is missing: ${why}; give it as an input`, 'missing-input');
   return reading.given(name) !== null;
 };
 
@@ -55,9 +56,10 @@ const readEnvironment = (reading: Reading): string | null => {
   if (name === null) return null;
   const fits = name.length <= LONGEST_ENVIRONMENT && !/\p{C}/u.test(name);
   const expected = `one name of at most ${LONGEST_ENVIRONMENT} characters is expected`;
-  if (!fits) reading.report(missing('environment'), `${quote(name)} is no environment: ${expected}`);
+  if (!fits) reading.report(atInput('environment'), `${quote(name)} is no environment: ${expected}`);
   const variable = fits ? unfilled(name) : null;
-  if (variable !== null) reading.warn(`the \`environment\` ${quote(name)} is used as written: ${variable}`);
+  if (variable !== null)
+    reading.warn('environment-name-unexpanded', `the \`environment\` ${quote(name)} is used as written: ${variable}`);
   return fits ? name : null;
 };
 
@@ -110,7 +112,8 @@ const readPage = (reading: Reading): PageSettings | null => {
   const hint = /\.html?$|^(?:true|false)$/i.test(folder)
     ? `${quote(folder)} does not look like one`
     : variableIn(folder);
-  if (hint !== null) reading.warn(`\`page\` is used as the name of a folder, such as \`site\`; ${hint}`);
+  if (hint !== null)
+    reading.warn('page-folder-suspect', `\`page\` is used as the name of a folder, such as \`site\`; ${hint}`);
   const problems = [
     textOf(reading, 'command') === 'status'
       ? null
@@ -118,7 +121,7 @@ const readPage = (reading: Reading): PageSettings | null => {
     pathProblem(folder, 'the folder of the page'),
     reading.given('cluster-name') === null ? 'the page needs a name for this cluster; add `cluster-name`' : null,
   ].filter((problem) => problem !== null);
-  for (const problem of problems) reading.report(missing('page'), problem);
+  for (const problem of problems) reading.report(atInput('page'), problem);
   return problems.length === 0 ? { folder, history } : null;
 };
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Issue } from '../../rollout/model/outcome.ts';
+import { type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { increaseProblem } from '../text/ratios.ts';
 import { type MapTree, plain, type Tree, treeAt } from '../text/tree.ts';
 import { below } from '../text/words.ts';
@@ -230,7 +230,7 @@ export const configJsonSchema = (): Record<string, unknown> => {
  * What does not have the shape that an input of this name needs: a wrong type, a value off a closed list, a missing key.
  * Unknown keys are not reported here.
  */
-export const shapeIssues = (name: string, tree: Tree): readonly Issue[] => {
+export const shapeIssues = (name: string, tree: Tree): readonly ConfigFinding[] => {
   const shape = READ_KEYS[name];
   const checked = shape?.safeParse(plain(tree));
   if (checked === undefined || checked.success) return [];
@@ -245,7 +245,7 @@ export const shapeIssues = (name: string, tree: Tree): readonly Issue[] => {
       const last = issue.path.at(-1);
       const parent = treeAt(tree, issue.path.slice(0, -1));
       const absent = typeof last === 'string' && at === parent && at.kind === 'map' && !hasKey(at, last);
-      return { ...at.place, path, message: absent ? `\`${last}\` is missing` : issue.message };
+      return findingAt('invalid-type', { ...at.place, path }, absent ? `\`${last}\` is missing` : issue.message);
     });
 };
 

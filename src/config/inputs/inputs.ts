@@ -171,7 +171,8 @@ export const INPUTS: readonly InputDefinition[] = [
   }),
   input({
     name: 'allow',
-    meaning: 'what is only warned of, as the refusal names them: `NetworkPolicy/deny-all`, `drift`; one per line',
+    meaning:
+      'rule ids of warnings to hide (docs/rules.md), and pre-flight errors to downgrade to warnings, as the error names them: `NetworkPolicy/deny-all`, `drift`; comma or newline',
   }),
   input({
     name: 'copy',

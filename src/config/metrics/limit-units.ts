@@ -1,6 +1,7 @@
 import { rounded } from '../../promql/arithmetic.ts';
 import type { MeasuredSpec, StableCheck } from '../../rollout/model/spec.ts';
 import { type Quantity, type QueryUnit, quantityOf, textIn, UNITS, type Unit, unitOf } from '../hints/numbers.ts';
+import type { Warning } from '../text/tree.ts';
 import { below, quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 
@@ -36,18 +37,24 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
 };
 
 /** No limit is converted on a guess, or against `unit`, without a warning. */
-export const unitWarnings = (fields: MetricFields): readonly string[] =>
-  limitsOf(fields, ['min', 'max', 'bound']).flatMap((limit) => {
+export const unitWarnings = (fields: MetricFields): readonly Warning[] =>
+  limitsOf(fields, ['min', 'max', 'bound']).flatMap((limit): readonly Warning[] => {
     const { found } = limit;
     if (found?.conflict != null) {
       const { inferred, declared } = found.conflict;
       return [
-        `${appliedIn(limit, found.unit)}. \`unit\` says ${declared.name}, but the query ${found.source === 'proved' ? 'returns' : 'appears to return'} ${inferred.words}. Correct \`unit\`, or write the limit as a plain number`,
+        [
+          'threshold-unit-conflict',
+          `${appliedIn(limit, found.unit)}. \`unit\` says ${declared.name}, but the query ${found.source === 'proved' ? 'returns' : 'appears to return'} ${inferred.words}. Correct \`unit\`, or write the limit as a plain number`,
+        ],
       ];
     }
     return found?.source === 'guessed'
       ? [
-          `${appliedIn(limit, found.unit)}, assuming that the query returns ${found.unit.words}. Set ${choicesOf(limit)}`,
+          [
+            'threshold-unit-guessed',
+            `${appliedIn(limit, found.unit)}, assuming that the query returns ${found.unit.words}. Set ${choicesOf(limit)}`,
+          ],
         ]
       : [];
   });

@@ -9,7 +9,7 @@ import { presetNamed } from '../hints/preset-names.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
 import { REPLICA_LABELS_DEFAULT, readReplicaLabels } from '../providers/replica-labels.ts';
 import { formatDuration } from '../text/durations.ts';
-import { entryOf, type MapTree, type Place, type Report, type Reports, type Tree } from '../text/tree.ts';
+import { entryOf, type MapTree, type Place, type Report, type Reports, type Tree, type Warn } from '../text/tree.ts';
 import { below, quote, suggestion } from '../text/words.ts';
 import { asStored, isForVendor, readVendorQuery } from '../vendors/queries.ts';
 import type { ProviderRead } from '../vendors/vendor.ts';
@@ -32,7 +32,10 @@ export const warnOfRare = (metrics: readonly AskedMetric[], intervalMs: Ms, warn
   for (const metric of metrics) {
     if (metric.kind !== 'measured' || metric.store !== undefined || metric.everyMs <= intervalMs) continue;
     const [every, interval] = [formatDuration(metric.everyMs), formatDuration(intervalMs)];
-    warn(`metric ${quote(metric.name)} is measured every \`${every}\`, but a weight is held for \`${interval}\` only`);
+    warn(
+      'metric-interval-too-long',
+      `metric ${quote(metric.name)} is measured every \`${every}\`, but a weight is held for \`${interval}\` only`,
+    );
   }
 };
 
@@ -108,9 +111,9 @@ const readMetric = (tree: MapTree, known: Known, reports: Reports): AskedMetric 
   if (isOfPods(metric)) reportPodsKeys(fields);
   if (!sound || name === null || metric === null) return null;
   const isPromql = endpoint === null && known.store === null;
-  const conversions = metric.kind === 'preset' ? [] : unitWarnings(fields);
-  for (const text of [...(isPromql ? corrections(fields) : []), ...conversions])
-    reports.warn(`metric ${quote(name)}: ${text}`);
+  const warn: Warn = (rule, text) => reports.warn(rule, `metric ${quote(name)}: ${text}`);
+  for (const text of isPromql ? corrections(fields) : []) warn('query-normalised', text);
+  for (const warning of metric.kind === 'preset' ? [] : unitWarnings(fields)) warn(...warning);
   if (endpoint !== null) return atEndpoint(metric, endpoint, fields, reports);
   if (known.store !== null) return asStored(metric, known.store, reports.warn);
   return withQueryChecks(metric, fields, reports);

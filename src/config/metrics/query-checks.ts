@@ -1,7 +1,8 @@
 // A mistake that the expression proves is an error. A guess is a warning, and an error only once stable's data confirms it.
+import type { RuleId } from '../../findings/catalog/index.ts';
 import { parseQuery, selectorsOf } from '../../promql/expression.ts';
 import type { AskedMetric, StableCheck } from '../../rollout/model/spec.ts';
-import type { Reports } from '../text/tree.ts';
+import type { Reports, Warn } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 import { beforeThePods, meaningProblems, ofBothAsOne, ofStableAlone } from './query-meaning.ts';
@@ -23,6 +24,7 @@ const queriesOf = (metric: AskedMetric): Readonly<Record<string, string>> => {
 };
 
 interface Problem {
+  readonly rule: RuleId;
   readonly key: string;
   readonly message: string;
   readonly isSure: boolean;
@@ -37,27 +39,35 @@ const problemsOf = (metric: AskedMetric): readonly Problem[] => [
       ...(probe !== undefined && { confirmedBy: { isEmpty: probe } }),
     })),
   ),
-  ...(metric.kind === 'measured' ? unreachableThresholds(metric) : []),
+  ...(metric.kind === 'measured' ? unreachableThresholds(metric) : []).map(
+    (problem): Problem => ({ ...problem, rule: 'threshold-unreachable' }),
+  ),
 ];
 
 /** Reports valid PromQL that could not detect a bad version, and returns the metric with what preflight has to check. */
 export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, reports: Reports): AskedMetric => {
-  const warn = (message: string): void => reports.warn(`metric ${quote(metric.name)}${message}`);
+  const warn: Warn = (rule, message) => reports.warn(rule, `metric ${quote(metric.name)}${message}`);
   const problems = problemsOf(metric);
   const isError = ({ isSure }: Problem): boolean => isSure && !metric.dryRun;
-  for (const { key, message } of problems.filter(isError)) reports.doubt(placeOf(key), message);
-  for (const message of new Set(problems.flatMap((one) => (isError(one) ? [] : [one.message])))) warn(`: ${message}`);
+  for (const { rule, key, message } of problems.filter(isError)) reports.reportBlind(rule, placeOf(key), message);
+  const guesses = new Map(problems.filter((one) => !isError(one)).map(({ rule, message }) => [message, rule]));
+  for (const [message, rule] of guesses) warn(rule, `: ${message}`);
   // Pods that are read themselves are told apart anyway, and beside other metrics it does no harm.
   if (!Object.values(queriesOf(metric)).every(tellsArmsApart))
-    warn(' reads the same for canary and stable: select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`');
+    warn(
+      'query-same-for-both-versions',
+      ' reads the same for canary and stable: select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`',
+    );
   const series = metric.kind === 'latency' ? metricNameOf(metric.histogram) : null;
   if (series !== null && !series.endsWith('_bucket'))
     warn(
+      'histogram-not-buckets',
       `: \`histogram\` reads ${quote(series)}, which does not end in \`_bucket\` as the series of a classic histogram do`,
     );
   const [counted] = metric.kind === 'counted' ? selectorsOf(parseQuery(metric.requests)) : [];
   if (counted?.metric?.endsWith('_bucket') === true && !counted.matchers.some(({ label }) => label === 'le'))
     warn(
+      'requests-counts-buckets',
       `: \`requests\` reads ${quote(counted.metric)}, which counts a request once in each bucket. Use the histogram's \`_count\``,
     );
   const checks = problems.flatMap(({ message, isSure, confirmedBy: when }): readonly StableCheck[] =>
@@ -93,7 +103,8 @@ export const withNameChecks = (
     const late =
       offset &&
       `has no data until the canary's pods are older than ${quote(offset)}; compare with stable instead, by \`max-increase\`, or by \`requests\` and \`failures\``;
-    for (const text of [blind, late]) if (text !== null) warn(`metric ${quote(metric.name)} ${text}`);
+    if (blind !== null) warn('query-selects-by-app-name', `metric ${quote(metric.name)} ${blind}`);
+    if (late !== null) warn('query-offset-before-pods', `metric ${quote(metric.name)} ${late}`);
     if (blind === null || seesCanary) return metric;
     const message = `No metric selects by version, and this one ${blind}.`;
     const check: StableCheck = { when: HAS_VALUE, severity: 'error', message, advice: null };

@@ -1,3 +1,4 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import {
   type Expression,
   isCall,
@@ -14,6 +15,7 @@ import { quote } from '../text/words.ts';
 import { tellsArmsApart } from './syntax.ts';
 
 export interface MeaningProblem {
+  readonly rule: RuleId;
   readonly message: string;
   /** The expression alone proves it. Otherwise the query may be right as it is, and this is only a warning. */
   readonly isSure: boolean;
@@ -53,7 +55,12 @@ const variableIn = (matcher: Matcher, selector: Selector): MeaningProblem | null
     ? 'in a regular expression, write `[$]` for a dollar sign'
     : 'write `{{pods}}` for the pods of each version, and `{{namespace}}`, `{{deployment}}` or `{{service}}` for their names';
   const message = `nothing fills in ${quote(`$${name}`)} here; ${instead}`;
-  return { message, isSure: impossible !== undefined, ...probeOf(matcher, selector) };
+  return {
+    rule: 'query-unexpanded-variable',
+    message,
+    isSure: impossible !== undefined,
+    ...probeOf(matcher, selector),
+  };
 };
 
 /** As Flagger's queries name a version: https://github.com/fluxcd/flagger/issues/739. Among alternatives another may match. */
@@ -65,7 +72,7 @@ const ofOneVersion = (matcher: Matcher, selector: Selector): MeaningProblem | nu
   });
   if (name === undefined || operator.startsWith('!') || value.includes('|')) return null;
   const message = `${quote(name)} is not the name of a version: the query is asked once for each, and the placeholder is its whole name; write it for one version, and compare with stable by \`max-increase\`, or by \`requests\` and \`failures\``;
-  return { message, isSure: false, ...probeOf(matcher, selector) };
+  return { rule: 'query-version-suffix', message, isSure: false, ...probeOf(matcher, selector) };
 };
 
 /** Preflight refuses it where stable's series show that the label holds status codes. */
@@ -73,6 +80,7 @@ const patternAsText = (matcher: Matcher): MeaningProblem | null => {
   const instead = patternInstead(matcher);
   if (instead === null) return null;
   return {
+    rule: 'query-regex-as-literal',
     message: `${quote(matcher.text)} compares with the literal text; for a regular expression write ${quote(instead)}`,
     isSure: false,
   };
@@ -91,7 +99,7 @@ const quantileWithoutBounds = (expression: Expression): MeaningProblem | null =>
     return null;
   const message =
     'the aggregation drops the label `le`, without which `histogram_quantile` gives nothing; write `sum by (le) (…)`';
-  return { message, isSure: true };
+  return { rule: 'quantile-without-le', message, isSure: true };
 };
 
 /** Labels that say whose series they are, by the name of the workload or its Service: the canary's are called otherwise. */

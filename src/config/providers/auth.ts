@@ -1,6 +1,7 @@
+import { atInput } from '../../findings/position.ts';
 import type { AuthSpec, Cloud } from '../../rollout/model/auth-spec.ts';
 import { isPrivateWay, type LoginWords, readLoginWords } from '../hints/auth-names.ts';
-import { missing, type Reading, scalarOf } from '../text/fields.ts';
+import { type Reading, scalarOf } from '../text/fields.ts';
 import { type CloudHost, cloudHost } from './cloud-hosts.ts';
 import type { Header } from './prometheus-headers.ts';
 
@@ -27,7 +28,7 @@ export const readLogin = (reading: Reading, name: string, target: AuthTarget): A
       : readLoginWords(tree, target.cloud ?? host?.cloud ?? null, reading.report);
   if (words === null) return null;
   const problems = [...addressProblems(reading, words, target, host), ...settingProblems(words)];
-  const place = tree?.place ?? reading.given(target.input)?.tree.place ?? missing(name);
+  const place = tree?.place ?? reading.given(target.input)?.tree.place ?? atInput(name);
   for (const message of problems) reading.report(place, message);
   return problems.length > 0 ? null : specOf(name, words, { ...target, ...host });
 };
@@ -37,7 +38,10 @@ const unwritten = (reading: Reading, name: string, target: AuthTarget, host: Clo
   if (target.cloud !== undefined) return { cloud: target.cloud, values: new Map() };
   // A domain of OpenSearch may be open to its network.
   if (host !== null && host.service !== 'es')
-    reading.warn(`the store in \`${target.input}\` asks for a login: add \`${name}: ${host.cloud}\``);
+    reading.warn(
+      'provider-auth-missing',
+      `the store in \`${target.input}\` asks for a login: add \`${name}: ${host.cloud}\``,
+    );
   return null;
 };
 
@@ -52,6 +56,7 @@ const addressProblems = (
   // An address that we do not know may be a proxy with a login of its own.
   if (host === null && target.cloud !== undefined && target.cloud !== cloud)
     reading.warn(
+      'provider-auth-other-cloud',
       `the provider in ${input} usually needs a login to \`${target.cloud}\`, and this one is to \`${cloud}\``,
     );
   const isChosenByFile = host === null && reading.given(target.input)?.source !== 'input';

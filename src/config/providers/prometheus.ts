@@ -80,11 +80,12 @@ export const prometheusOf = (reading: Reading): PrometheusSpec | null => {
     report(headersTree.place, 'the URL of `prometheus` and the headers both hold credentials; give one');
   const sent = authorization === null ? headers : [...headers, authorization];
   if (address.kind === 'url' && goesInClear(address.url, sent)) {
-    reading.warn('credentials go to `prometheus` over plain `http://`, readable on the way');
+    reading.warn('credentials-over-http', 'credentials go to `prometheus` over plain `http://`, readable on the way');
   }
   // No mistake, as it is for other stores: workflows of the first release do so.
   if (address.kind === 'url' && given?.source === 'file' && headers.length > 0)
     reading.warn(
+      'credentials-to-file-address',
       '`prometheus-headers` go to the address in the config file, which a pull request can change; give `prometheus` in the workflow',
     );
   return withLogin(reading, { address, headers: sent, ca });

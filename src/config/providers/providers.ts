@@ -1,9 +1,10 @@
+import { atInput } from '../../findings/position.ts';
 import type { SourcesSpec } from '../../rollout/model/providers-spec.ts';
 import type { Result } from '../../util/units.ts';
 import { isOfEndpoint } from '../endpoints/metric.ts';
 import { readWeb } from '../endpoints/web.ts';
 import type { Parts } from '../parts.ts';
-import { missing, type Reading, scalarOf, soundOf } from '../text/fields.ts';
+import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
 import { entryOf, type MapTree } from '../text/tree.ts';
 import { listed } from '../text/words.ts';
 import { prometheusOf } from './prometheus.ts';
@@ -79,7 +80,7 @@ export const reportWithoutSource = (reading: Reading, metrics: Parts['metrics'])
   const counts = metrics === null || metrics.length === 0 || metrics.some(({ kind }) => kind !== 'measured');
   const other = counts ? '; or `scrape`, which reads the pods themselves' : '';
   reading.report(
-    missing('prometheus'),
+    atInput('prometheus'),
     `\`prometheus\` is missing: \`metrics\` are given, so an address such as \`service://monitoring/prometheus:9090\` is needed${other}`,
   );
 };
@@ -121,6 +122,7 @@ const warnOfUnread = (reading: Reading, metrics: Parts['metrics']): void => {
   const useless = POD_SOURCES.filter((name) => isAsked(reading, name));
   if (useless.length === 0) return;
   reading.warn(
+    'scrape-unused',
     `${listed(useless)} ${useless.length === 1 ? 'is' : 'are'} not used: counters and histograms are read from pods, and no metric has \`requests\`, \`histogram\` or \`preset\`${reading.given('store') === null ? '' : ' that is not for the `store`'}`,
   );
 };

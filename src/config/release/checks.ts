@@ -65,7 +65,7 @@ const readCheck = (tree: MapTree, reading: Reading): SmokeCheck => {
     const value = entryOf(tree, key)?.value;
     return value?.kind === 'scalar' && !reading.broken(value.place.path) ? value : null;
   };
-  if (tree.warning !== undefined) reading.warn(tree.warning);
+  if (tree.warning !== undefined) reading.warn('check-head-as-get', tree.warning);
   const path = scalar('path');
   const body = scalar('body');
   if (body !== null && (body.text === '' || body.text.length > LONGEST_BODY))

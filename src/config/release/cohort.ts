@@ -1,7 +1,8 @@
+import { atInput } from '../../findings/position.ts';
 import { COHORT_NAME, COHORT_VALUE } from '../../rollout/model/cohort-text.ts';
 import type { Spec, Step } from '../../rollout/model/spec.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
-import { durationOf, missing, type Reading, soundOf } from '../text/fields.ts';
+import { durationOf, type Reading, soundOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
 /** `header x-canary=always`, also as people write headers and YAML: `header: x-canary: always`. */
@@ -37,6 +38,7 @@ const readCohort = (reading: Reading, input: 'preview' | 'match'): Cohort | null
     return refuse(`the value ${quote(value)} may have letters, digits, \`-\` and \`_\`; ${EXAMPLE}`);
   if (kind === 'header' && COMMON.includes(name.toLowerCase()))
     reading.warn(
+      'header-sent-by-clients',
       `clients send the header ${quote(name)} by themselves, so \`${input}\` may select more requests than intended; prefer one such as \`x-canary\``,
     );
   return { kind, name, value };
@@ -47,7 +49,7 @@ export const readFirstSeen = (reading: Reading): Pick<Spec, 'preview' | 'match'>
   const [preview, match] = [readCohort(reading, 'preview'), readCohort(reading, 'match')];
   if (preview !== null && match !== null)
     reading.report(
-      reading.given('match')?.tree.place ?? missing('match'),
+      reading.given('match')?.tree.place ?? atInput('match'),
       '`match` and `preview` are both given, and a release leads one group past the weights; leave `preview` out, and let testers send what `match` asks for',
     );
   return match !== null ? { match } : preview !== null ? { preview } : {};

@@ -1,3 +1,5 @@
+import { finding } from '../../findings/finding.ts';
+import { findingAt, renderFinding } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../rollout/model/external-spec.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 import { choiceOf, isRolloutNamed, type Reading } from '../text/fields.ts';
@@ -25,7 +27,9 @@ export const readFollowed = (reading: Reading, manifest: Spec['manifest']): Pick
   const foreign = FOREIGN.flatMap(([advice, names]) =>
     names.flatMap((name) => {
       const place = reading.given(name)?.tree.place;
-      return place === undefined ? [] : [{ ...place, message: `leave \`${name}\` out; ${advice}` }];
+      return place === undefined
+        ? []
+        : [findingAt('input-owned-by-controller', place, `leave \`${name}\` out; ${advice}`)];
     }),
   );
   const isKindNamed = isRolloutNamed(reading) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
@@ -33,7 +37,12 @@ export const readFollowed = (reading: Reading, manifest: Spec['manifest']): Pick
 };
 
 /** Untrue under an engine, which has checks of its own. */
-export const NO_METRICS = 'no `metrics` are given: the canary is judged by the readiness of its pods alone';
+export const NO_METRICS_WARNING = finding(
+  'metrics-not-configured',
+  'metrics',
+  'no `metrics` are given: the canary is judged by the readiness of its pods alone',
+);
+export const NO_METRICS = renderFinding(NO_METRICS_WARNING);
 
 export const followedControl = (
   reading: Reading,

@@ -79,13 +79,13 @@ export const readImages = (
   }
   const read = parts.map((part) => ({ part, image: readLine(part, report) }));
   const images = read.flatMap(({ image }) => image ?? []);
-  for (const warning of images.flatMap(({ image }) => imageWarning(image) ?? [])) warn(warning);
+  for (const warning of images.flatMap(({ image }) => imageWarning(image) ?? [])) warn('image-name-suspect', warning);
   if (images.length !== parts.length) {
     // Lines without any container may be tags of one image.
     if (parts.some(({ text }) => text.includes('='))) reportTwice(read, report);
     return null;
   }
-  for (const { image } of images) if (/:[^/]*[-_.]$/.test(image)) warn(cutTag(image));
+  for (const { image } of images) if (/:[^/]*[-_.]$/.test(image)) warn('image-tag-truncated', cutTag(image));
   const bare = images.filter(({ container }) => container === null).map(({ image }) => image);
   if (bare.length === images.length && bare.length > 1) return oneOfEach(bare, warn) ?? twoDigests(tree, report);
   return reportTwice(read, report) ? null : images;
@@ -108,6 +108,7 @@ const oneOfEach = (images: readonly string[], warn: Reports['warn']): readonly I
     const image = tagToRelease(tags);
     if (tags.length > 1)
       warn(
+        'image-several-tags',
         `\`image\` has ${tags.length} tags of one image: ${quote(image)} is released, and stable will run it by that name; to choose another, give it alone`,
       );
     return image;
@@ -122,6 +123,7 @@ const warnOfSameName = (images: readonly string[], warn: Reports['warn']): void 
   for (const same of Map.groupBy(images, (image) => repositoryOf(image).split('/').at(-1)).values())
     if (new Set(same.map(versionOf)).size > 1)
       warn(
+        'image-same-name',
         `${same.map(quote).join(' and ')} have the same name and different versions; only those whose repository a container already runs are released. To choose, write \`container=image\``,
       );
 };

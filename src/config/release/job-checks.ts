@@ -44,9 +44,14 @@ const disguised = (path: string, text: string, { warn }: Reading): string =>
     if (KNOWN.includes(name)) return `⟦⟦${all.slice(2, -2)}⟧⟧`;
     const near = nearest(name, KNOWN);
     const { line } = inputTree(path, text).at(offset);
-    if (near !== null) warn(`${path}:${line ?? 1}: nothing fills in ${quote(all)}; did you mean \`{{${near}}}\`?`);
+    if (near !== null)
+      warn(
+        'job-placeholder-unknown',
+        `${path}:${line ?? 1}: nothing fills in ${quote(all)}; did you mean \`{{${near}}}\`?`,
+      );
     else if (name.startsWith('args.'))
       warn(
+        'job-placeholder-unknown',
         `${path}:${line ?? 1}: nothing fills in ${quote(all)} of Argo Rollouts; write its value, or one of ${KNOWN.map((one) => `\`{{${one}}}\``).join(', ')}`,
       );
     return all;
@@ -55,7 +60,7 @@ const disguised = (path: string, text: string, { warn }: Reading): string =>
 const jobIn = (path: string, text: string, reading: Reading): Json => {
   const { report } = reading;
   const { objects, issues } = readDocuments(path, disguised(path, text, reading), reading.warn);
-  for (const { message, ...place } of issues) report(place, message);
+  for (const { at, message, rule } of issues) report(at, message, rule);
   if (objects === null || issues.length > 0) return null;
   const job = objects.find(({ kind, content }) => kind === 'Job' && content['apiVersion'] === 'batch/v1');
   if (job === undefined) {

@@ -10,10 +10,10 @@ import {
   type Tags,
   visit,
 } from 'yaml';
-import type { Issue } from '../../rollout/model/outcome.ts';
+import { type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { syntaxMessage, withSpaces } from '../text/document.ts';
-import type { Place } from '../text/tree.ts';
+import type { Place, Warn } from '../text/tree.ts';
 import { below, quote } from '../text/words.ts';
 
 /** What `kustomize build` prints of a large application is far below it. */
@@ -37,7 +37,7 @@ export interface Found {
 export interface ManifestText {
   /** null: it cannot be read at all. */
   readonly objects: readonly Found[] | null;
-  readonly issues: readonly Issue[];
+  readonly issues: readonly ConfigFinding[];
 }
 
 /**
@@ -50,9 +50,12 @@ const asKubectl = (tags: Tags): Tags =>
   );
 
 /** All objects of a manifest: of several documents, and of Lists in them. Empty documents do not count. Never throws. */
-export const readDocuments = (file: string, text: string, warn?: (message: string) => void): ManifestText => {
+export const readDocuments = (file: string, text: string, warn?: Warn): ManifestText => {
   const start: Place = { file, line: 1, column: 1, path: '' };
-  const refuse = (message: string, place = start): ManifestText => ({ objects: null, issues: [{ ...place, message }] });
+  const refuse = (message: string, place = start): ManifestText => ({
+    objects: null,
+    issues: [findingAt('invalid-yaml', place, message)],
+  });
   if (text.length > LONGEST_TEXT) return refuse('the text is longer than 1 MiB');
   if (/^STATUS: /m.test(text) && /^MANIFEST:/m.test(text))
     return refuse('this is what Helm reports of a release; give what `helm template` or `helm get manifest` prints');
@@ -81,10 +84,11 @@ export const readDocuments = (file: string, text: string, warn?: (message: strin
   }
 };
 
-const repaired = (file: string, text: string, warn?: (message: string) => void): string => {
+const repaired = (file: string, text: string, warn?: Warn): string => {
   const spaced = withSpaces(text);
   if (spaced !== text)
     warn?.(
+      'manifest-non-breaking-spaces',
       `${quote(file)} has non-breaking spaces (U+00A0); all are read as spaces, in values too. Replace them in the file`,
     );
   return spaced;
@@ -151,16 +155,16 @@ const templateHint = (text: string): string =>
 type PlaceAt = (offset: number, path?: string) => Place;
 
 const gather = (documents: readonly Document[], placeAt: PlaceAt): ManifestText => {
-  const issues: Issue[] = [];
+  const issues: ConfigFinding[] = [];
   const objects = documents.flatMap((document) => {
     const content: unknown = document.toJS({ maxAliasCount: MOST_ALIASES });
     if (content === null || content === undefined || isOfThePull(content)) return [];
     const at = (path: readonly (string | number)[]): Place => placeAt(offsetOf(document, path), pathText(path));
     if (isDeep(content)) {
-      issues.push({ ...at([]), message: 'nested too deeply' });
+      issues.push(findingAt('invalid-yaml', at([]), 'nested too deeply'));
       return [];
     }
-    return unfold(content, [], at, (place, message) => issues.push({ ...place, message }), 0);
+    return unfold(content, [], at, (place, message) => issues.push(findingAt('invalid-yaml', place, message)), 0);
   });
   return { objects, issues };
 };

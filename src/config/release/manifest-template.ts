@@ -1,5 +1,5 @@
+import { type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
-import type { Issue } from '../../rollout/model/outcome.ts';
 import type { ImageChange } from '../../rollout/model/spec.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
@@ -35,9 +35,9 @@ interface Given {
 export const templateIssues = (
   { content, at }: Found,
   { images, imagePlace }: Given,
-): { readonly deployment: { readonly [member: string]: Json }; readonly issues: readonly Issue[] } => {
-  const issues: Issue[] = [];
-  const report: Report = (path, message) => void issues.push({ ...at(path), message });
+): { readonly deployment: { readonly [member: string]: Json }; readonly issues: readonly ConfigFinding[] } => {
+  const issues: ConfigFinding[] = [];
+  const report: Report = (path, message) => void issues.push(findingAt('invalid-manifest', at(path), message));
   if (content['kind'] === 'Deployment' && content['apiVersion'] !== 'apps/v1')
     report(['apiVersion'], `${quote(String(content['apiVersion']))} is not served any more; write \`apps/v1\``);
   const spec = fieldsOf(content['spec']);
@@ -52,7 +52,7 @@ export const templateIssues = (
   const chosen = chooseImages(
     placed(images, podSpec),
     names,
-    (message) => void issues.push({ ...imagePlace, message }),
+    (message) => void issues.push(findingAt('invalid-image', imagePlace, message)),
   );
   const lists = LISTS.filter((list) => podSpec[list] != null).map((list) => [
     list,

@@ -1,22 +1,28 @@
 // What the API server takes of a pod template, and no pod runs as it was meant.
+
+import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { imageWarning } from '../hints/image.ts';
+import type { Warning } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 
-const MOST_TOLD = 10;
+const MOST_SHOWN = 10;
 
 /** Warnings, each with its next step. `given`: the images of the input `image`, which has its own. Values of the environment are not shown. */
-export const templateDoubts = (template: Fields, given: readonly string[]): readonly string[] => {
+export const templateWarnings = (template: Fields, given: readonly string[]): readonly Warning[] => {
   const podSpec = fieldsOf(template['spec']);
   const containers = [...listOf(podSpec['containers']), ...listOf(podSpec['initContainers'])].map(fieldsOf);
+  const as = (rule: RuleId, messages: readonly string[]): readonly Warning[] => messages.map((one) => [rule, one]);
+  const images = containers.flatMap(({ image }) => (typeof image !== 'string' || given.includes(image) ? [] : image));
   return [
-    ...containers.flatMap(({ image }) =>
-      typeof image !== 'string' || given.includes(image) ? [] : (imageWarning(image) ?? []),
+    ...as(
+      'image-name-suspect',
+      images.flatMap((image) => imageWarning(image) ?? []),
     ),
-    ...unfilledVariables(containers),
-    ...containers.flatMap(unfilledArguments),
-    ...containers.flatMap(openReferences),
-  ].slice(0, MOST_TOLD);
+    ...as('manifest-env-placeholder', unfilledVariables(containers)),
+    ...as('manifest-args-placeholder', containers.flatMap(unfilledArguments)),
+    ...as('manifest-env-reference', containers.flatMap(openReferences)),
+  ].slice(0, MOST_SHOWN);
 };
 
 /** Of GitHub, a shell, Azure Pipelines, `sed`, and a guide. `<b>` and `<root/>` are markup. */
@@ -31,7 +37,7 @@ const unfilledVariables = (containers: readonly Fields[]): readonly string[] => 
     .map(({ name }) => quote(String(name)));
   if (names.length === 0) return [];
   return [
-    `nothing fills in the placeholder in ${names.slice(0, MOST_TOLD).join(', ')}, and the pods get it as it stands; replace it in a step before this one, or take the value from a Secret`,
+    `nothing fills in the placeholder in ${names.slice(0, MOST_SHOWN).join(', ')}, and the pods get it as it stands; replace it in a step before this one, or take the value from a Secret`,
   ];
 };
 

@@ -1,19 +1,19 @@
+import { type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
 import { writtenTemplate } from '../../kube/objects/manifest.ts';
 import { groupOf } from '../../kube/objects/objects.ts';
 import { onlyDeployments, otherWorkload } from '../../kube/objects/other-workloads.ts';
-import type { Issue } from '../../rollout/model/outcome.ts';
 import type { ImageChange, Manifest, ManifestObject } from '../../rollout/model/spec.ts';
 import { fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { folderProblem } from '../hints/manifest-folder.ts';
 import { type Reading, soundOf } from '../text/fields.ts';
 import { isDnsSubdomain } from '../text/names.ts';
 import { missingFile, pathProblem, textForPath } from '../text/path.ts';
-import type { Place } from '../text/tree.ts';
+import type { Place, Report } from '../text/tree.ts';
 import { nearest, quote, unfilled } from '../text/words.ts';
 import { type Found, readDocuments } from './manifest-documents.ts';
 import { jsonOf, templateIssues } from './manifest-template.ts';
-import { templateDoubts } from './manifest-warnings.ts';
+import { templateWarnings } from './manifest-warnings.ts';
 
 /** Which Deployment is meant, and what is put into it. */
 export interface Wanted {
@@ -31,12 +31,15 @@ export interface Wanted {
 export const readManifest = (reading: Reading, wanted: Wanted | null): Manifest | null => {
   const file = readObjects(reading);
   if (file === null || wanted === null) return null;
-  const manifest = manifestOf(file.path, file.objects, { ...wanted, follows: reading.follows === true }, (issue) =>
-    reading.report(issue, issue.message),
+  const manifest = manifestOf(
+    file.path,
+    file.objects,
+    { ...wanted, follows: reading.follows === true },
+    reading.report,
   );
   const given = wanted.images.map(({ image }) => image);
-  for (const doubt of manifest === null ? [] : templateDoubts(writtenTemplate(manifest), given))
-    reading.warn(`${quote(file.path)}: ${doubt}`);
+  for (const [rule, message] of manifest === null ? [] : templateWarnings(writtenTemplate(manifest), given))
+    reading.warn(rule, `${quote(file.path)}: ${message}`);
   return manifest;
 };
 
@@ -117,24 +120,19 @@ const readObjects = (reading: Reading): { readonly path: string; readonly object
     return null;
   }
   const { objects, issues } = readDocuments(path, read.text, reading.warn);
-  for (const { message, ...place } of issues) reading.report(place, message);
+  for (const { at, message, rule } of issues) reading.report(at, message, rule);
   return objects === null || issues.length > 0 ? null : { path, objects };
 };
 
-const manifestOf = (
-  file: string,
-  objects: readonly Found[],
-  wanted: Wanted,
-  report: (issue: Issue) => void,
-): Manifest | null => {
+const manifestOf = (file: string, objects: readonly Found[], wanted: Wanted, report: Report): Manifest | null => {
   const start: Place = { file, line: 1, column: 1, path: '' };
   const picked = pick(objects, wanted, start);
   if (!('content' in picked)) {
-    report(picked);
+    report(picked.at, picked.message, picked.rule);
     return null;
   }
   const { deployment, issues } = templateIssues(picked, wanted);
-  for (const issue of issues) report(issue);
+  for (const { at, message, rule } of issues) report(at, message, rule);
   const placeOf = (...path: readonly string[]) => {
     const { line, column } = picked.at(path);
     return { line: line ?? 1, column: column ?? 1 };
@@ -162,20 +160,27 @@ const isTestOfHelm = ({ content }: Found): boolean =>
 const isRollout = ({ kind, content }: Found): boolean =>
   kind === 'Rollout' && fieldsOf(content['spec'])['workloadRef'] == null;
 
+const noDeployment = (at: Place, message: string): ConfigFinding =>
+  findingAt('manifest-deployment-not-found', at, message);
+
 /** The Deployment that is meant, or why there is none. */
-const pick = (objects: readonly Found[], { deployment, namespace, follows }: Wanted, start: Place): Found | Issue => {
+const pick = (
+  objects: readonly Found[],
+  { deployment, namespace, follows }: Wanted,
+  start: Place,
+): Found | ConfigFinding => {
   const deployments = objects.filter((one) => one.kind === 'Deployment' || (follows === true && isRollout(one)));
   const named = deployments.filter(({ name }) => name === deployment);
   const here = named.filter((one) => namespace === null || one.namespace === null || one.namespace === namespace);
   const [first, second] = here;
-  if (first !== undefined && second !== undefined) return { ...second.at([]), message: twice(first, second) };
+  if (first !== undefined && second !== undefined) return noDeployment(second.at([]), twice(first, second));
   if (first !== undefined) return first;
   const [elsewhere] = named;
   if (elsewhere !== undefined)
-    return {
-      ...elsewhere.at(['metadata', 'namespace']),
-      message: `the Deployment ${quote(deployment)} is for the namespace ${quote(elsewhere.namespace ?? '')}, and the release is in ${quote(namespace ?? '')}; change one of them`,
-    };
+    return noDeployment(
+      elsewhere.at(['metadata', 'namespace']),
+      `the Deployment ${quote(deployment)} is for the namespace ${quote(elsewhere.namespace ?? '')}, and the release is in ${quote(namespace ?? '')}; change one of them`,
+    );
   return missing(objects, deployments, deployment, start);
 };
 
@@ -188,24 +193,29 @@ const twice = (first: Found, second: Found): string => {
   return `a second Deployment ${quote(second.name)}, after the one on line ${line}; ${why}`;
 };
 
-const missing = (objects: readonly Found[], deployments: readonly Found[], deployment: string, start: Place): Issue => {
-  const namesake = objects.find(
+const missing = (
+  objects: readonly Found[],
+  deployments: readonly Found[],
+  deployment: string,
+  start: Place,
+): ConfigFinding => {
+  const sameName = objects.find(
     ({ kind, name, content }) =>
       name === deployment && isFields(fieldsOf(content['spec'])['template']) && kind !== 'Deployment',
   );
-  if (namesake !== undefined) return { ...namesake.at(['kind']), message: notReleased(namesake) };
+  if (sameName !== undefined) return noDeployment(sameName.at(['kind']), notReleased(sameName));
   const names = deployments.map(({ name }) => name);
   const near = nearest(deployment, names);
   const other = deployments.find(({ name }) => name === near);
   if (other !== undefined)
-    return {
-      ...other.at(['metadata', 'name']),
-      message: `no Deployment ${quote(deployment)}; did you mean this one, ${quote(other.name)}?`,
-    };
+    return noDeployment(
+      other.at(['metadata', 'name']),
+      `no Deployment ${quote(deployment)}; did you mean this one, ${quote(other.name)}?`,
+    );
   const known = heldIn(objects, deployments);
   const isTemplate = names.some((name) => unfilled(name) !== null);
   const unreplaced = isTemplate ? ': a placeholder that nothing has replaced; run `envsubst` on the file first' : '';
-  return { ...start, message: `no Deployment ${quote(deployment)} in it; ${known}${unreplaced}` };
+  return noDeployment(start, `no Deployment ${quote(deployment)} in it; ${known}${unreplaced}`);
 };
 
 const notReleased = ({ name, kind, content }: Found): string => {

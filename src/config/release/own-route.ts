@@ -1,6 +1,7 @@
+import { atInput } from '../../findings/position.ts';
 import type { RouteChoice, Spec } from '../../rollout/model/spec.ts';
 import type { Parts } from '../parts.ts';
-import { missing, type Reading, releasedKind } from '../text/fields.ts';
+import { type Reading, releasedKind } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
 /** The word of its route, and of itself. */
@@ -14,7 +15,7 @@ const OF_DEPLOYMENTS = {
   copy: 'its versions are made by its own controller',
 } as const;
 
-const placeOf = (reading: Reading, name: string) => reading.given(name)?.tree.place ?? missing(name);
+const placeOf = (reading: Reading, name: string) => reading.given(name)?.tree.place ?? atInput(name);
 
 const reportOthers = (reading: Reading, { conduct, surroundings }: Parts, what: string): void => {
   for (const [name, why] of Object.entries(OF_DEPLOYMENTS))

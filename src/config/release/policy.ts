@@ -40,6 +40,7 @@ export const warnOfLateApproval = (
 ): void => {
   if (!steps.some(({ approval }) => approval) || approvalMs < timeoutMs) return;
   warn(
+    'approval-exceeds-timeout',
     `an approval may take \`${formatDuration(approvalMs)}\` (\`approval-timeout\`), but the \`timeout\` of \`${formatDuration(timeoutMs)}\` ends the rollout before`,
   );
 };

@@ -1,6 +1,7 @@
+import { atInput } from '../../findings/position.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import type { Parts } from '../parts.ts';
-import { missing, type Reading } from '../text/fields.ts';
+import type { Reading } from '../text/fields.ts';
 import { listed } from '../text/words.ts';
 import { formatPercent } from './weights.ts';
 
@@ -12,7 +13,7 @@ export const reportInPlace = (
   // Where pods are the weight, stable is always updated in place.
   if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
   const weights = steps.map(({ weight }) => weight);
-  const placeOf = (name: string) => reading.given(name)?.tree.place ?? missing(name);
+  const placeOf = (name: string) => reading.given(name)?.tree.place ?? atInput(name);
   if (conduct.until?.kind === 'promotion')
     reading.report(
       placeOf('until'),

@@ -80,6 +80,7 @@ const warnOfShares = (steps: readonly Step[], reading: Reading): void => {
   const highest = Math.max(...steps.map(({ weight }) => weight));
   if (highest === 0 || highest > 100 || steps.every(({ weight }) => weight === 100)) return;
   reading.warn(
+    'weights-look-like-ratios',
     `weights are in percent: the canary gets at most ${formatPercent(highest)} % of the traffic; if a share was meant, write \`${highest}\``,
   );
 };
@@ -88,6 +89,7 @@ const warnOfShort = (steps: readonly Step[], reading: Reading): void => {
   const shortest = Math.min(...steps.map((step) => step.intervalMs));
   if (shortest >= SHORT_INTERVAL_MS) return;
   reading.warn(
+    'interval-short',
     `an interval of \`${formatDuration(shortest)}\` is short: few requests and few samples are judged; \`10s\` or more is better`,
   );
 };

@@ -1,7 +1,8 @@
+import { atInput } from '../../findings/position.ts';
 import type { WatchdogSpec } from '../../rollout/model/spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { imageProblem } from '../hints/image.ts';
-import { durationOf, missing, nameOf, type Reading, scalarOf } from '../text/fields.ts';
+import { durationOf, nameOf, type Reading, scalarOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
 const AFTER_DEFAULT_MS: Ms = 60_000;
@@ -33,7 +34,7 @@ export const readWatchdog = (reading: Reading): WatchdogSpec | null => {
   if (wrong !== null) reading.report(imageTree.place, wrong);
   if (reading.given('watchdog-service-account') === null)
     reading.report(
-      missing('watchdog-service-account'),
+      atInput('watchdog-service-account'),
       '`watchdog-service-account` is missing: the Job of `watchdog-image` needs a ServiceAccount of yours, with the Role that `command: plan` prints',
     );
   return serviceAccount === null ? null : { image, serviceAccount, afterMs };

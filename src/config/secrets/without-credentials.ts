@@ -1,4 +1,5 @@
-import type { Issue } from '../../rollout/model/outcome.ts';
+import type { Finding } from '../../findings/finding.ts';
+import type { ConfigFinding } from '../../findings/position.ts';
 import { pieceRedactor } from '../../util/redact.ts';
 import { credentialsIn, randomIn } from '../text/credentials.ts';
 import { inPieces, secretsOf } from './secrets.ts';
@@ -9,27 +10,31 @@ interface Written {
   readonly file: { readonly text: string } | null;
 }
 
-interface Told {
-  readonly issues?: readonly Issue[];
-  readonly warnings: readonly string[];
+interface Findings {
+  readonly issues?: readonly ConfigFinding[];
+  readonly warningFindings: readonly Finding[];
 }
 
 /**
  * Messages quote what was written, so that it can be found. A credential in the wrong place would be quoted with it, to
  * everybody who may read the pull request: it is taken out again, and so is all that looks like one.
  */
-export const withoutCredentials = <Read extends Told>(read: Read, written: Written): Read => {
-  if (read.warnings.length === 0 && read.issues === undefined) return read;
+export const withoutCredentials = <Read extends Findings>(read: Read, written: Written): Read => {
+  if (read.warningFindings.length === 0 && read.issues === undefined) return read;
   const hide = hiderOf(written);
   const issues = read.issues?.map((issue) => hidden(issue, hide));
-  return { ...read, warnings: read.warnings.map(hide), ...(issues === undefined ? {} : { issues }) };
+  return {
+    ...read,
+    warningFindings: read.warningFindings.map((one) => hidden(one, hide)),
+    ...(issues === undefined ? {} : { issues }),
+  };
 };
 
-const hidden = (issue: Issue, hide: (text: string) => string): Issue => ({
-  ...issue,
-  file: hide(issue.file),
-  path: hide(issue.path),
-  message: hide(issue.message),
+const hidden = (found: Finding, hide: (text: string) => string): Finding => ({
+  ...found,
+  where: hide(found.where),
+  message: hide(found.message),
+  ...(found.at && { at: { ...found.at, file: hide(found.at.file), path: hide(found.at.path) } }),
 });
 
 /** Takes out of a text what was written and is, or may be, a credential. */

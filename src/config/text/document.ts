@@ -11,7 +11,7 @@ import {
   Scalar,
   type YAMLError,
 } from 'yaml';
-import type { Issue } from '../../rollout/model/outcome.ts';
+import { type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { type Entry, type Place, relocated, type ScalarTree, type Tree } from './tree.ts';
 import { below, quote } from './words.ts';
 
@@ -29,7 +29,7 @@ const LONGEST_TEXT = 512 * 1024;
 export interface Parsed {
   /** null when the text is empty or could not be read at all. */
   readonly tree: Tree | null;
-  readonly issues: readonly Issue[];
+  readonly issues: readonly ConfigFinding[];
 }
 
 interface Reading {
@@ -37,7 +37,7 @@ interface Reading {
   readonly text: string;
   readonly lines: LineCounter;
   readonly document: Document;
-  readonly issues: Issue[];
+  readonly issues: ConfigFinding[];
   readonly count: { nodes: number };
 }
 
@@ -59,7 +59,7 @@ const hasErrors = ({ errors }: Document): boolean => errors.length > 0;
 export const parseYaml = (file: string, written: string, root: string): Parsed => {
   const text = withSpaces(written);
   const start: Place = { file, line: 1, column: 1, path: root };
-  const refuse = (message: string): Parsed => ({ tree: null, issues: [{ ...start, message }] });
+  const refuse = (message: string): Parsed => ({ tree: null, issues: [findingAt('invalid-yaml', start, message)] });
   if (text.length > LONGEST_TEXT) return refuse('the text is longer than 512 KiB');
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
@@ -68,7 +68,7 @@ export const parseYaml = (file: string, written: string, root: string): Parsed =
   const [first] = document.errors;
   if (first !== undefined) {
     const message = typoIn(text, first, lines.linePos(first.pos[0]).line);
-    return { tree: null, issues: [{ ...placeOf(reading, first.pos[0], root), message }] };
+    return { tree: null, issues: [findingAt('invalid-yaml', placeOf(reading, first.pos[0], root), message)] };
   }
   const tree = document.contents === null ? null : build(reading, document.contents, root, 0);
   return { tree, issues: reading.issues };
@@ -141,14 +141,14 @@ const build = (reading: Reading, node: Node, path: string, depth: number): Tree 
   reading.count.nodes += 1;
   if (depth > DEEPEST || reading.count.nodes > MOST_NODES) {
     if (reading.count.nodes <= MOST_NODES + 1)
-      reading.issues.push({ ...place, message: 'nested too deeply, or too long' });
+      reading.issues.push(findingAt('invalid-yaml', place, 'nested too deeply, or too long'));
     reading.count.nodes = MOST_NODES + 1;
     return emptyAt(place);
   }
   if (isAlias(node)) {
     const target = node.resolve(reading.document);
     if (target !== undefined) return build(reading, target, path, depth + 1);
-    reading.issues.push({ ...place, message: `unknown alias ${quote(`*${node.source}`)}` });
+    reading.issues.push(findingAt('invalid-yaml', place, `unknown alias ${quote(`*${node.source}`)}`));
     return emptyAt(place);
   }
   if (isMap(node)) return { kind: 'map', place, entries: entriesOf(reading, node.items, path, depth) };
@@ -179,9 +179,11 @@ const entriesOf = (
     }
     const place = placeOf(reading, startOf(key), name === null ? path : below(path, name));
     const first = name === null ? undefined : lineOfKey.get(name);
-    if (name === null) reading.issues.push({ ...place, message: 'a key must be a plain name' });
+    if (name === null) reading.issues.push(findingAt('invalid-yaml', place, 'a key must be a plain name'));
     else if (first !== undefined) {
-      reading.issues.push({ ...place, message: `duplicate key ${quote(name)}; the first is on line ${first}` });
+      reading.issues.push(
+        findingAt('invalid-yaml', place, `duplicate key ${quote(name)}; the first is on line ${first}`),
+      );
     } else {
       lineOfKey.set(name, place.line);
       const value = item.value as Node | null;

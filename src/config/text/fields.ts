@@ -1,10 +1,11 @@
+import { atInput } from '../../findings/position.ts';
 import { type OtherWorkload, onlyDeployments, otherWorkload } from '../../kube/objects/other-workloads.ts';
 import type { Ms } from '../../util/units.ts';
 import { randomIn } from './credentials.ts';
 import { LONGEST_DURATION, parseDuration } from './durations.ts';
 import { type NameForm, nameProblem, readName } from './names.ts';
 import type { WorkspaceText } from './path.ts';
-import type { Place, Reports, ScalarTree, Tree } from './tree.ts';
+import { type Reports, type ScalarTree, type Tree, under } from './tree.ts';
 import { quote, suggestion } from './words.ts';
 
 /** The value of an input, and whether it came from the workflow or from the config file. */
@@ -51,7 +52,7 @@ export const durationOf = (
   const tree = scalarOf(reading, name);
   if (tree === null) return fallback;
   const duration = parseDuration(tree.text.trim(), shortest, longest);
-  if (!duration.ok) reading.report(tree.place, duration.problem);
+  if (!duration.ok) reading.report(tree.place, duration.problem, 'invalid-duration');
   return duration.ok ? duration.value : fallback;
 };
 
@@ -88,15 +89,13 @@ export const choiceOf = <const Choice extends string, const Fallback extends str
   if (tree === null) return fallback;
   const text = tree.text.trim();
   const found = choices.find((choice) => choice === text);
-  if (found === undefined) reading.report(tree.place, `unknown value ${quote(text)}${meant(text, choices)}`);
+  if (found === undefined)
+    reading.report(tree.place, `unknown value ${quote(text)}${meant(text, choices)}`, 'unknown-value');
   return found ?? fallback;
 };
 
 export const flagOf = (reading: Reading, name: string): boolean =>
   choiceOf(reading, name, ['true', 'false'], 'true') === 'true';
-
-/** Where something that is not there is missed. */
-export const missing = (name: string): Place => ({ file: name, line: null, column: null, path: '' });
 
 /** `deployment.apps/checkout`, as kubectl prints and takes it. */
 const KINDS: Readonly<Record<string, RegExp>> = {
@@ -134,6 +133,7 @@ const serviceIn = (text: string, reading: Reading): string => {
   const [, name = text, its = namespace] = ADDRESS.exec(text) ?? [];
   if (namespace === null && its !== null)
     reading.warn(
+      'service-read-from-address',
       `\`service\` is read as ${quote(name)} in the namespace of the Deployment; if that is ${quote(its)}, set \`namespace\` to it`,
     );
   return its === namespace || namespace === null ? name : text;
@@ -151,15 +151,15 @@ export const nameOf = (reading: Reading, name: string, form: NameForm): string |
   const text = name === 'service' ? serviceIn(bare, reading) : bare;
   if (name === 'deployment' && FILE.test(text)) {
     const hint = `${quote(text)} looks like a file: give a file as \`manifest\`, and the name of its Deployment as \`deployment\``;
-    if (nameProblem(text, form) === null) reading.warn(hint);
+    if (nameProblem(text, form) === null) reading.warn('deployment-looks-like-file', hint);
     else {
-      reading.report(tree.place, hint);
+      reading.report(tree.place, hint, 'invalid-name');
       return null;
     }
   }
   const other = otherKind(name, text);
   if (other !== null) {
-    reading.report(tree.place, other);
+    reading.report(tree.place, other, 'unsupported-workload-kind');
     return null;
   }
   const names = text.split(/[\s,]+/).filter((one) => one !== '');
@@ -167,10 +167,11 @@ export const nameOf = (reading: Reading, name: string, form: NameForm): string |
     reading.report(
       tree.place,
       `${quote(text)}: a step releases one Deployment; give each a job of its own, as a matrix does`,
+      'invalid-name',
     );
     return null;
   }
-  return readName({ ...tree, text: withLowerCase(text, form) }, form, reading.report);
+  return readName({ ...tree, text: withLowerCase(text, form) }, form, under('invalid-name', reading).report);
 };
 
 /**
@@ -186,5 +187,11 @@ const withLowerCase = (text: string, form: NameForm): string => {
 /** Says that an input is missing, unless it may stand in a text that could not be read. */
 export const requireInput = (reading: Reading, name: string, hint = ''): void => {
   if (reading.given(name) === null && !reading.unread(name))
-    reading.report(missing(name), `\`${name}\` is missing; give it as an input or in the config file${hint}`);
+    reading.report(
+      atInput(name),
+      `\`${name}\` is missing; give it as an input or in the config file${hint}`,
+      'missing-input',
+    );
 };
+
+export { atInput as missing };

@@ -1,8 +1,10 @@
-import type { Issue } from '../../rollout/model/outcome.ts';
+import type { RuleId } from '../../findings/catalog/index.ts';
+import type { Position } from '../../findings/finding.ts';
+import { atInput } from '../../findings/position.ts';
 import { unquoted } from './quotes.ts';
 
 /** Where a piece of what the user wrote stands. Lines and columns start at 1. */
-export type Place = Omit<Issue, 'message'>;
+export type Place = Position;
 
 /** A document whose every part knows its place. A single input is a scalar; the config file is a map. */
 export type Tree = ScalarTree | ListTree | MapTree;
@@ -37,17 +39,27 @@ export interface Entry {
   readonly value: Tree;
 }
 
-/** Takes one mistake. Readers report all they find and go on. */
-export type Report = (place: Place, message: string) => void;
+/** Takes one error. Readers report all they find and go on. Without `rule`, it is the one that `under` has bound. */
+export type Report = (place: Place, message: string, rule?: RuleId) => void;
+
+export type Warn = (rule: RuleId, message: string) => void;
+
+export type Warning = readonly [rule: RuleId, message: string];
 
 export interface Reports {
   readonly report: Report;
-  readonly warn: (message: string) => void;
-  /** What is sound, and would let a bad version pass: a mistake for a release, and no reason to hold up a rollback. */
-  readonly doubt: Report;
+  readonly warn: Warn;
+  /** A valid gate that would let a bad version pass: an error for a release, and only a warning for a rollback. */
+  readonly reportBlind: (rule: RuleId, place: Place, message: string) => void;
   /** Whether the shape of what stands at a path is wrong, which is reported already. */
   readonly broken: (path: string) => boolean;
 }
+
+/** The same reports, with `rule` for the errors that name none. */
+export const under = <Some extends Reports>(rule: RuleId, reports: Some): Some => ({
+  ...reports,
+  report: (place: Place, message: string, own: RuleId = rule) => reports.report(place, message, own),
+});
 
 /** A text that stands on its own within a value: a line, or what a comma separates. */
 export interface Part {
@@ -57,7 +69,7 @@ export interface Part {
 
 /** An input's text: one line has no position worth telling, several lines have. */
 export const inputTree = (name: string, text: string): ScalarTree => {
-  const place: Place = { file: name, line: null, column: null, path: '' };
+  const place = atInput(name);
   const at = (offset: number): Place => {
     const before = text.slice(0, offset).split('\n');
     return { ...place, line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };

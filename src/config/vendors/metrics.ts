@@ -17,7 +17,10 @@ export const readMetricsAndVendor = (
   const metrics = tree === null ? [] : readMetrics(tree, presets, reading, store);
   if (store === null) return { metrics, store };
   if (metrics?.every((metric) => metric.store === undefined))
-    reading.warn('`store` is not used: no metric has `requests` and `failures`, or `query`, in its language');
-  for (const warning of queryWarnings(metrics ?? [], store.kind)) reading.warn(warning);
+    reading.warn(
+      'store-unused',
+      '`store` is not used: no metric has `requests` and `failures`, or `query`, in its language',
+    );
+  for (const warning of queryWarnings(metrics ?? [], store.kind)) reading.warn(...warning);
   return { metrics: metrics && withCost(metrics, store), store: store.spec && withNeeds(store.spec, metrics ?? []) };
 };

@@ -1,3 +1,4 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import { placeholdersIn } from '../../rollout/model/placeholders.ts';
 import { inRequests, type ProviderKind, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
@@ -11,7 +12,7 @@ import {
 import { type AskedMetric, PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { tellsArmsApart } from '../metrics/syntax.ts';
-import { entryOf, type MapTree } from '../text/tree.ts';
+import { entryOf, type MapTree, type Warn, type Warning } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';
 import type { ProviderRead } from './vendor.ts';
 
@@ -91,28 +92,27 @@ const queriesOf = (metric: AskedMetric): readonly ProviderQuery[] => {
 };
 
 /** Guesses about valid queries. Each metric gets each warning once. */
-export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKind): readonly string[] => {
+export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKind): readonly Warning[] => {
   const all = metrics.flatMap(queriesOf);
-  const warningsOf = (query: ProviderQuery): readonly (string | null)[] => [
-    LOOKS_LIKE_PROMQL.test(query.text) ? `this looks like PromQL; ${AS_PROMQL}` : null,
-    ...placeholdersOf(kind.language, query.text).map((use) => placeholderWarning(kind.language, query.text, use)),
-    kind.warningOf?.(query, all) ?? null,
+  const warningsOf = (query: ProviderQuery): readonly (readonly [string | null, RuleId])[] => [
+    [LOOKS_LIKE_PROMQL.test(query.text) ? `this looks like PromQL; ${AS_PROMQL}` : null, 'vendor-query-is-promql'],
+    ...placeholdersOf(kind.language, query.text).map(
+      (use) => [placeholderWarning(kind.language, query.text, use), 'vendor-query-placeholder'] as const,
+    ),
+    [kind.warningOf?.(query, all) ?? null, 'vendor-query-suspect'],
   ];
   return metrics.flatMap((metric) =>
-    [...new Set(queriesOf(metric).flatMap(warningsOf))].flatMap((text) =>
-      text === null ? [] : `metric ${quote(metric.name)}: ${text}`,
+    [...new Map(queriesOf(metric).flatMap(warningsOf))].flatMap(([text, rule]): readonly Warning[] =>
+      text === null ? [] : [[rule, `metric ${quote(metric.name)}: ${text}`]],
     ),
   );
 };
 
 /** A metric as one of the store. Its cost is known only with all others: `withCost`. */
-export const asStored = (
-  metric: AskedMetric,
-  { kind, spec }: ProviderRead,
-  warn: (message: string) => void,
-): AskedMetric => {
+export const asStored = (metric: AskedMetric, { kind, spec }: ProviderRead, warn: Warn): AskedMetric => {
   if (metric.kind === 'measured' && !tellsArmsApart(metric.query) && !hasTargetGroup(metric.query))
     warn(
+      'query-same-for-both-versions',
       `metric ${quote(metric.name)} reads the same for canary and stable: select by a placeholder such as \`{{deployment}}\``,
     );
   const { name, bucketMs, delayMs } = spec ?? kind;

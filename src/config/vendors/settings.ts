@@ -1,8 +1,9 @@
+import { atInput } from '../../findings/position.ts';
 import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
 import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { formatDuration, parseDuration } from '../text/durations.ts';
-import { missing, type Reading, scalarOf } from '../text/fields.ts';
+import { type Reading, scalarOf } from '../text/fields.ts';
 import { unquoted } from '../text/quotes.ts';
 import { listed, suggestion } from '../text/words.ts';
 
@@ -37,7 +38,7 @@ export const readVendorSettings = (
   kind: ProviderKind,
 ): Pick<ProviderSpec, 'settings' | 'bucketMs' | 'delayMs'> => {
   const tree = scalarOf(reading, INPUT);
-  const say: Say = (message) => reading.report(tree?.place ?? missing(INPUT), message);
+  const say: Say = (message) => reading.report(tree?.place ?? atInput(INPUT), message);
   const given = pairsIn(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], say);
   const settings = Object.entries(kind.settings).map(([name, { form, example, default: usual }]) => {
     const value = given.get(name);

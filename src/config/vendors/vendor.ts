@@ -1,3 +1,4 @@
+import { atInput } from '../../findings/position.ts';
 import type { ProviderKind, ProviderSettings } from '../../rollout/model/provider-kind.ts';
 import type { PrometheusSpec, ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import { VENDOR_INPUTS } from '../inputs/store-inputs.ts';
@@ -5,7 +6,7 @@ import { readLogin } from '../providers/auth.ts';
 import { KEPT, readCertificates } from '../providers/prometheus.ts';
 import { type AddressRead, goesInClear, readAddress } from '../providers/prometheus-address.ts';
 import { type Header, readHeaders } from '../providers/prometheus-headers.ts';
-import { missing, type Reading, scalarOf, soundOf } from '../text/fields.ts';
+import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
 import { listed, nearest } from '../text/words.ts';
 import { readVendorSettings } from './settings.ts';
 
@@ -19,7 +20,7 @@ const OF_PROMQL = /^(?:prometheus|thanos|mimir|cortex|victoriametrics|grafanaclo
 const letters = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, '');
 
 const reportAt = (reading: Reading, name: string, message: string): void =>
-  reading.report(reading.given(name)?.tree.place ?? missing(name), message);
+  reading.report(reading.given(name)?.tree.place ?? atInput(name), message);
 
 const kindOf = (reading: Reading, kinds: readonly ProviderKind[]): ProviderKind | null => {
   const word = letters(scalarOf(reading, 'store')?.text ?? '');
@@ -100,7 +101,7 @@ const wayOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings)
     return { address, headers, ca };
   }
   if (goesInClear(address.url, headers))
-    reading.warn('credentials go to `store-url` over plain `http://`, readable on the way');
+    reading.warn('credentials-over-http', 'credentials go to `store-url` over plain `http://`, readable on the way');
   const { region } = settings;
   const input = reading.given('store-url') === null ? 'store' : 'store-url';
   const login = readLogin(reading, 'store-login', {

@@ -1,3 +1,221 @@
-import type { Rule } from './rule.ts';
+import { error, type Rule, warning } from './rule.ts';
 
-export const CONFIG_CATALOG = {} satisfies Record<string, Rule>;
+const invalid = (summary: string): Rule => error('invalid-config', summary);
+const suspect = (summary: string): Rule => warning('invalid-config', summary);
+
+export const CONFIG_CATALOG = {
+  // Inputs and the config file
+  'unknown-input': invalid(
+    'A key under `with:` is not an input of this action. Use the suggested name, or remove the key.',
+  ),
+  'input-ignored': suspect(
+    'An `INPUT_*` variable matches no input, and is ignored. Fix the name if it is under `with:`.',
+  ),
+  'missing-input': invalid(
+    'A required input is neither in the workflow nor in the config file. Add it to one of them.',
+  ),
+  'invalid-input': invalid('An input has a value that it does not accept. The message gives the expected form.'),
+  'unknown-value': invalid('An input takes one of a fixed list of values, and has another. Use one from the list.'),
+  'invalid-type': invalid(
+    'A value has the wrong type, or a required key is missing. The message gives the expected form.',
+  ),
+  'invalid-duration': invalid('A duration is malformed or out of range. Write it with a unit, such as `30s` or `5m`.'),
+  'invalid-name': invalid('A name is not valid for its Kubernetes kind. Give the name of one object.'),
+  'conflicting-inputs': invalid(
+    'Inputs are valid one by one, but not together. Change or remove the one that the message names.',
+  ),
+  'invalid-yaml': invalid(
+    'The config file, a manifest or an input is not valid YAML. Fix it at the reported position.',
+  ),
+  'invalid-config-file': invalid(
+    'The config file cannot be read, or is not a map of inputs. Check `config` and the checkout step.',
+  ),
+  'invalid-config-key': invalid(
+    'A key is unknown, or is only accepted as an input. Fix the name, or move the key to the workflow.',
+  ),
+  'config-key-fixed': invalid('The config file sets a key that `config-keys` does not list. Remove it from the file.'),
+  'config-file-shadowed': suspect('Both default config files exist, and only the first is read. Remove one.'),
+  'invalid-environment': invalid(
+    '`environments` is malformed, or lacks the requested `environment`. Make it a map by name.',
+  ),
+  'environment-not-chosen': suspect('The config file has `environments`, but none applies. Set `environment`.'),
+  'environment-name-unexpanded': suspect(
+    '`environment` contains a variable that nothing expanded. Use a workflow expression.',
+  ),
+  'page-folder-suspect': suspect(
+    '`page` looks like a file, a boolean or an unexpanded variable. Give a folder, such as `site`.',
+  ),
+  'input-owned-by-controller': invalid(
+    'Argo Rollouts or Flagger releases the workload, and would ignore this input. Remove it.',
+  ),
+  'migrate-source-not-found': invalid(
+    '`command: migrate` found nothing to translate. Point `from` at YAML files, or at `cluster`.',
+  ),
+  // What is released
+  'unsupported-workload-kind': invalid(
+    '`deployment` names a kind that cannot be released. The message gives the alternative.',
+  ),
+  'deployment-looks-like-file': suspect('`deployment` ends like a file name. Give files as `manifest`.'),
+  'service-read-from-address': suspect('`service` is a DNS name, whose namespace is ignored. Set `namespace`.'),
+  'invalid-image': invalid(
+    '`image` is not a valid image reference, or is ambiguous. Write `image` or `container=image` on each line.',
+  ),
+  'image-name-suspect': suspect(
+    'An image reference is valid, but probably a mistake. Check the step that produces it.',
+  ),
+  'image-tag-truncated': suspect('An image tag ends in a separator. Check whether a variable in it is empty.'),
+  'image-several-tags': suspect(
+    '`image` lists several tags of one image, and one is released. Give only the tag to release.',
+  ),
+  'image-same-name': suspect(
+    'Images share a name but differ in repository and version. Write `container=image` to choose.',
+  ),
+  'rollback-ignores-version': suspect(
+    '`command: rollback` ignores `image` and `manifest` in the config file. Use `run` to release them.',
+  ),
+  'invalid-manifest': invalid(
+    '`manifest` cannot be read, or its Deployment is invalid. Fix it at the reported position.',
+  ),
+  'manifest-deployment-not-found': invalid(
+    '`manifest` lacks the Deployment, or has it twice. Check `deployment` and `namespace`.',
+  ),
+  'manifest-non-breaking-spaces': suspect(
+    'A manifest contains U+00A0, which is read as a space. Replace it in the file.',
+  ),
+  'manifest-env-placeholder': suspect(
+    'An environment variable holds an unexpanded placeholder. Render the manifest in an earlier step.',
+  ),
+  'manifest-args-placeholder': suspect(
+    "A container's arguments hold a shell variable, which Kubernetes does not expand. Write `$(NAME)`.",
+  ),
+  'manifest-env-reference': suspect(
+    '`$(NAME)` refers to a variable that is defined later or not at all. Define it first.',
+  ),
+  // Steps and traffic
+  'invalid-steps': invalid(
+    '`weights`, `steps` or `strategy` does not give a valid sequence. Use rising percentages up to 100.',
+  ),
+  'weights-look-like-ratios': suspect(
+    'No weight is above 1, as if they were ratios. Write percentages: `10`, not `0.1`.',
+  ),
+  'interval-short': suspect('A step is too short to collect many samples. Use `10s` or more.'),
+  'approval-exceeds-timeout': suspect('`timeout` ends the rollout before `approval-timeout` expires. Raise `timeout`.'),
+  'invalid-route': invalid(
+    '`route` is malformed or names an unsupported kind. Write `kind/name`, or leave it out for discovery.',
+  ),
+  'invalid-traffic-match': invalid(
+    'The header or cookie that selects requests for the canary is invalid. The message gives the form.',
+  ),
+  'header-sent-by-clients': suspect(
+    'Clients send the selecting header by themselves. Use a dedicated one, such as `x-canary`.',
+  ),
+  'invalid-mirror': invalid('`mirror` is invalid. The message gives the expected form.'),
+  'invalid-check': invalid(
+    'An item of `checks`, or the Job that it names, is invalid. Fix it at the reported position.',
+  ),
+  'check-head-as-get': suspect('A check with `HEAD` is sent as `GET`. Leave the method out.'),
+  'job-placeholder-unknown': suspect(
+    "A check's Job has a placeholder that is not filled in. Use a known one, or write the value.",
+  ),
+  'invalid-watchdog': invalid('The `watchdog-*` inputs are incomplete or invalid. The message names the one to fix.'),
+  'invalid-notifier': invalid(
+    'A notification input is invalid, or lacks another that it needs. The message names the one to fix.',
+  ),
+  'notifier-secret-missing': suspect(
+    'A notification input has no effect, because its secret is empty. Check that the secret exists.',
+  ),
+  // Metrics providers
+  'invalid-provider': invalid(
+    "A metrics provider's address, headers or authentication are invalid. The message gives the expected form.",
+  ),
+  'metrics-provider-missing': invalid(
+    'A metric has no provider that can answer it. Set `prometheus`, `scrape` or `store`.',
+  ),
+  'credentials-in-config-file': invalid(
+    'A URL in the config file holds credentials. Rotate them, and pass them as an input from a secret.',
+  ),
+  'credentials-over-http': suspect('Credentials are sent over plain HTTP. Use `https://`.'),
+  'credentials-to-file-address': suspect(
+    '`prometheus-headers` go to an address that a pull request can change. Set `prometheus` in the workflow.',
+  ),
+  'address-normalised': suspect(
+    "The scheme, port or path of a provider's address was inferred or looks wrong. Write its full base URL.",
+  ),
+  'scrape-address-normalised': suspect('Only the port and path of `scrape` are used. Leave out the scheme and host.'),
+  'headers-suspect': suspect(
+    'A header line looks like a placeholder, or is read as another header. Write `Name: value`.',
+  ),
+  'provider-auth-missing': suspect(
+    'The address is of a managed service that needs authentication. Add the input that the message names.',
+  ),
+  'provider-auth-other-cloud': suspect('The authentication is for another cloud than the address. Change one of them.'),
+  'scrape-unused': suspect('No metric reads counters or histograms from pods. Add one, or remove the input.'),
+  'store-unused': suspect('No metric uses `store`. Add one, or remove the input.'),
+  'web-unused': suspect('No metric has a `url` below `web`. Add one, or remove the input.'),
+  // Metrics
+  'metrics-not-configured': suspect(
+    'Without `metrics`, only pod readiness can trigger a rollback. Start with `metrics: auto`.',
+  ),
+  'invalid-metric': invalid(
+    'An item of `metrics`, its query or its `store` is invalid. Fix it at the reported position.',
+  ),
+  'invalid-analysis': invalid('An input of the canary analysis is out of range. The message gives the range.'),
+  'analysis-dry-run': suspect(
+    'With `mode: dry-run`, no metric triggers a rollback. Remove it once you trust the metrics.',
+  ),
+  'metric-interval-too-long': suspect(
+    'A metric is measured less often than a step lasts. Measure more often, or lengthen the step.',
+  ),
+  'failure-limit-unreachable': suspect(
+    'A step has too few measurements to exceed `failure-limit`. Lower it, or lengthen the step.',
+  ),
+  'threshold-unreachable': invalid(
+    'The query cannot cross its threshold, so every version would pass. Check the unit and direction.',
+  ),
+  'threshold-unit-guessed': suspect('A threshold was converted to a unit that was guessed from the query. Set `unit`.'),
+  'threshold-unit-conflict': suspect(
+    '`unit` contradicts the query. Correct it, or write the threshold as a plain number.',
+  ),
+  'metric-compares-with-itself': invalid(
+    'A comparison reads the same data for canary and stable. Select by `{{pods}}` or `{{deployment}}`.',
+  ),
+  'query-same-for-both-versions': suspect(
+    'A query has no placeholder for the version. Select by `{{pods}}` or `{{deployment}}`.',
+  ),
+  'query-selects-by-app-name': suspect(
+    'A query selects by a name that matches only stable, or both versions. Select by `{{pods}}`.',
+  ),
+  'query-version-suffix': suspect(
+    'A placeholder is followed by `-primary` or `-canary`. Remove the suffix: the query runs once per version.',
+  ),
+  'query-normalised': suspect('A pasted query was rewritten to be valid. Write it as the message shows.'),
+  'query-unexpanded-variable': invalid(
+    'A matcher holds a Grafana or shell variable. Use a placeholder, such as `{{namespace}}`.',
+  ),
+  'query-regex-as-literal': suspect('A matcher compares with a regular expression as plain text. Use `=~` or `!~`.'),
+  'query-offset-before-pods': suspect(
+    "`offset` reads a time before the canary's pods existed. Compare with stable by `max-increase`.",
+  ),
+  'quantile-without-le': invalid(
+    'An aggregation drops `le`, so `histogram_quantile` returns nothing. Write `sum by (le) (…)`.',
+  ),
+  'histogram-not-buckets': suspect(
+    '`histogram` names a series that does not end in `_bucket`. Name the bucket series.',
+  ),
+  'requests-counts-buckets': suspect("`requests` counts each request once per bucket. Use the histogram's `_count`."),
+  'vendor-query-is-promql': suspect(
+    "A query for `store` looks like PromQL. Use the vendor's language, or mark the metric as PromQL.",
+  ),
+  'vendor-query-placeholder': suspect(
+    "A placeholder is quoted or matched wrongly for the vendor's language. Follow the message's example.",
+  ),
+  'vendor-query-suspect': suspect(
+    'A query for `store` is valid, but probably does not measure what is intended. The message gives the fix.',
+  ),
+  'endpoint-window-as-total': invalid(
+    '`requests` and `failures` must be totals, but the URL has `{{window}}`. Use `query` for a windowed value.',
+  ),
+  'endpoint-per-pod-totals': suspect(
+    "A metric's URL reaches one pod at a time, so each pod must report the total. Use `scrape` for per-pod counters.",
+  ),
+} satisfies Record<string, Rule>;

@@ -1,7 +1,7 @@
 import { Document, isSeq, visit } from 'yaml';
 import { readSpec } from '../../config/read.ts';
 import type { Catalogue } from '../../config/release/routes.ts';
-import type { Issue } from '../../rollout/model/outcome.ts';
+import type { ConfigFinding } from '../../findings/position.ts';
 import type { Inputs, Keys } from '../row.ts';
 
 export const CONFIG_PATH = '.github/canary.yml';
@@ -26,7 +26,7 @@ const standIn = (expression: string): string => {
 };
 
 export interface Checked {
-  readonly issues: readonly Issue[];
+  readonly issues: readonly ConfigFinding[];
   readonly warnings: readonly string[];
 }
 

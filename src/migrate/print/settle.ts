@@ -1,7 +1,7 @@
 import { INPUTS } from '../../config/inputs/inputs.ts';
 import type { Catalogue } from '../../config/release/routes.ts';
 import { listed } from '../../config/text/words.ts';
-import type { Issue } from '../../rollout/model/outcome.ts';
+import type { ConfigFinding } from '../../findings/position.ts';
 import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { byHand, type Inputs, type Keys, type Row } from '../row.ts';
@@ -82,7 +82,8 @@ export const keysOf = (rows: readonly Row[]): NonNullable<Settled['keys']> => {
   return isTrusted ? { config: rest, inputs: merged([inputs, { prometheus }]) as Inputs } : { config: whole, inputs };
 };
 
-const keyOf = ({ file, path }: Issue): string => (file === CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file);
+const keyOf = ({ at: { file, path } }: ConfigFinding): string =>
+  file === CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
 
 /** Left out, these would release something else, or with less care than today. */
 const NEEDED = ['deployment', 'image', 'metrics', 'steps', 'strategy', 'keep-stable'];

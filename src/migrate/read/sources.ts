@@ -66,7 +66,10 @@ const readDocument = (file: string, text: string, before: number): Read => {
   const { tree, issues } = parseYaml(file, text, '');
   const [issue] = issues;
   if (issue !== undefined)
-    return skip(issue.line, /\{[{%]/.test(text.split('\n')[(issue.line ?? 1) - 1] ?? '') ? RENDER : issue.message);
+    return skip(
+      issue.at.line,
+      /\{[{%]/.test(text.split('\n')[(issue.at.line ?? 1) - 1] ?? '') ? RENDER : issue.message,
+    );
   if (tree === null) return { sources: [], skipped: [] };
   const within = (content: unknown, prefix: Path): Source =>
     sourceOf(content, file, (path) => before + lineIn(tree, [...prefix, ...path], tree.place.line ?? 1));

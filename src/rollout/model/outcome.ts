@@ -1,5 +1,5 @@
 import type { Forecast } from '../../analysis/forecast.ts';
-import type { Finding } from '../../findings/finding.ts';
+import type { Finding, Position } from '../../findings/finding.ts';
 import type { Issue } from '../../findings/issue.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Plan } from './plan.ts';
@@ -26,7 +26,7 @@ export type Outcome =
   | {
       readonly kind: 'rejected';
       readonly reason: Reason;
-      readonly issues: readonly Issue[];
+      readonly issues: readonly (Position & Pick<Finding, 'message' | 'rule'>)[];
       readonly findings: readonly Finding[];
       readonly subject: Subject | null;
     }

@@ -1,5 +1,6 @@
-import type { Finding } from '../../findings/finding.ts';
-import type { Issue, Outcome, Subject } from './outcome.ts';
+import type { Finding, Position } from '../../findings/finding.ts';
+import type { ConfigFinding } from '../../findings/position.ts';
+import type { Outcome, Subject } from './outcome.ts';
 import type { ReasonCode } from './reason.ts';
 
 /** Nothing was touched, and why in one sentence. */
@@ -20,13 +21,15 @@ export const unconnected = ({ message, advice }: { readonly message: string; rea
 };
 
 /** Mistakes in what the user wrote. */
-export const misconfigured = (issues: readonly Issue[]): Outcome => {
+export const misconfigured = (
+  issues: readonly (ConfigFinding | (Position & { readonly message: string }))[],
+): Outcome => {
   const text =
     issues.length === 1 ? '1 mistake in the configuration' : `${issues.length} mistakes in the configuration`;
   return {
     kind: 'rejected',
     reason: { code: 'invalid-config', text, metric: null },
-    issues,
+    issues: issues.map((one) => ('at' in one ? { ...one.at, message: one.message, rule: one.rule } : one)),
     findings: [],
     subject: null,
   };

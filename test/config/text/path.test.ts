@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_CONFIG_PATHS, pathProblem } from '../../../src/config/text/path.ts';
-import { renderIssue } from '../../../src/config/text/render.ts';
+import type { Position } from '../../../src/findings/finding.ts';
+import { atInput, findingAt, renderFinding } from '../../../src/findings/position.ts';
 
 describe('the path of the config file', () => {
   test.each([...DEFAULT_CONFIG_PATHS, 'canary.yml', './deploy/canary.yml', 'a/..b/c.yml', 'déploiement/canary.yml'])(
@@ -29,18 +30,19 @@ describe('the path of the config file', () => {
   });
 });
 
-describe('an issue as a line', () => {
-  const issue = { file: '.github/canary.yml', line: 14, column: 9, path: 'metrics[1]', message: 'weights must rise' };
+describe('a finding as a line', () => {
+  const at = { file: '.github/canary.yml', line: 14, column: 9, path: 'metrics[1]' };
+  const line = (place: Position, message = 'm'): string => renderFinding(findingAt('invalid-steps', place, message));
 
-  test('names file, line and column as far as they are known', () => {
-    expect(renderIssue(issue)).toBe('.github/canary.yml:14:9: weights must rise');
-    expect(renderIssue({ ...issue, column: null })).toBe('.github/canary.yml:14: weights must rise');
-    expect(renderIssue({ ...issue, file: 'weights', line: null, column: null })).toBe('weights: weights must rise');
+  test('names file, line and column as far as they are known, and its rule', () => {
+    expect(line(at)).toBe('.github/canary.yml:14:9: m [invalid-steps]');
+    expect(line({ ...at, column: null })).toBe('.github/canary.yml:14: m [invalid-steps]');
+    expect(line(atInput('weights'))).toBe('weights: m [invalid-steps]');
   });
 
   test('is one line whatever the message holds', () => {
-    const line = renderIssue({ ...issue, message: 'a\r\n::error::b\u001b[31m\u2028c\u202ed' });
-
-    expect(line).toBe('.github/canary.yml:14:9: a ::error::b [31m c d');
+    expect(line(at, 'a\r\n::error::b\u001b[31m\u2028c\u202ed')).toBe(
+      '.github/canary.yml:14:9: a ::error::b [31m c d [invalid-steps]',
+    );
   });
 });
