@@ -24,7 +24,6 @@ import { verdictRows } from './verdicts.ts';
 export const WITH_TABLES: readonly string[] = [
   'README.md',
   'docs/architecture.md',
-  'docs/checks.md',
   'docs/inputs.md',
   'docs/judgement.md',
   'docs/metrics/README.md',
@@ -107,17 +106,6 @@ const stores = (): string =>
 
 const verdicts = (): string => table(['Verdict', 'The sentence in the report'], verdictRows());
 
-const checks = (): string =>
-  table(
-    ['What is in the cluster', 'What the rollout does', 'Refused as', 'What lets it go on'],
-    CLUSTER_RULES.flatMap(({ rows }) => rows).map(({ found, handling, code: reason, override }) => [
-      found,
-      handling,
-      reason === null ? '' : code(reason),
-      override ?? '',
-    ]),
-  );
-
 const TABLES: Readonly<Record<string, () => string>> = {
   inputs,
   'not-in-config-file': notInConfigFile,
@@ -133,7 +121,6 @@ const TABLES: Readonly<Record<string, () => string>> = {
   sources,
   stores,
   verdicts,
-  checks,
 };
 
 /** The text with what stands between each pair of markers made anew. A marker that nothing is made for throws. */

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
-import { REASONS } from '../../src/rollout/model/reason.ts';
 import { CLUSTER_RULES } from '../../src/rules/index.ts';
 
 const suite = files('e2e/suites/clusters/*.ts').map(textOf).join('\n');
@@ -14,14 +13,6 @@ describe('the list of checks', () => {
 
   test('has a case on the real API server for each', () => {
     expect(names.filter((name) => !suite.includes(`'${name}'`))).toEqual([]);
-  });
-
-  test('tells of each what it is, what is done, and a reason code that exists', () => {
-    const rows = CLUSTER_RULES.flatMap(({ name, rows: own }) => own.map((row) => ({ name, ...row })));
-
-    expect(CLUSTER_RULES.filter(({ rows: own }) => own.length === 0).map(({ name }) => name)).toEqual([]);
-    expect(rows.filter(({ found, handling }) => found === '' || handling === '')).toEqual([]);
-    expect(rows.filter(({ code }) => code !== null && !(code in REASONS))).toEqual([]);
   });
 
   test('asks for no right that is not optional: what cannot be read is told, and refuses nothing', () => {
