@@ -4,6 +4,7 @@ import { CONFIG_CATALOG } from '../src/findings/catalog/config.ts';
 import { EXTERNAL_CATALOG } from '../src/findings/catalog/external.ts';
 import { METRICS_CATALOG } from '../src/findings/catalog/metrics.ts';
 import { POLICIES_CATALOG } from '../src/findings/catalog/policies.ts';
+import { ROLLOUT_CATALOG } from '../src/findings/catalog/rollout.ts';
 import { ROUTES_CATALOG } from '../src/findings/catalog/routes.ts';
 import type { Rule } from '../src/findings/catalog/rule.ts';
 import { WORKLOAD_CATALOG } from '../src/findings/catalog/workload.ts';
@@ -13,6 +14,7 @@ import { code } from './tables.ts';
 export const CATALOGS: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
   Configuration: CONFIG_CATALOG,
   'Cluster access, discovery and checks': CLUSTER_CATALOG,
+  'Steps and the plan': ROLLOUT_CATALOG,
   Workloads: WORKLOAD_CATALOG,
   Routers: ROUTES_CATALOG,
   Policies: POLICIES_CATALOG,

@@ -1,3 +1,4 @@
+import { positionText } from '../findings/position.ts';
 import type { Forecast, Known, MetricForecast } from '../analysis/forecast.ts';
 import type { Worse } from '../analysis/power.ts';
 import { type Finding, withRuleId } from '../findings/finding.ts';
@@ -197,7 +198,9 @@ const findingsOf = (outcome: Outcome): readonly (Omit<ResultFinding, 'rule'> & {
   if (outcome.kind === 'finished')
     return (outcome.rollout.findings ?? []).map((one) => ({ ...one, severity: 'warning' }));
   if (outcome.kind === 'accepted' || outcome.kind === 'unchanged') return [];
-  return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
+  if (outcome.kind !== 'rejected') return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
+  const issues = outcome.issues.map((one) => ({ ...one, severity: 'error' as const, where: positionText(one) }));
+  return [...issues, ...outcome.findings];
 };
 
 const warningsOf = (outcome: Outcome): readonly string[] => {

@@ -162,10 +162,6 @@ export const CLUSTER_CATALOG = {
     'route-unsupported',
     "Preview requests would reach the canary's pods and count in its metrics. Remove `preview`, or set `allow: counted-preview`.",
   ),
-  'image-unlikely': warning(
-    'invalid-config',
-    'An image name looks like a mistake, so its pods may not start. Check the name and the tag.',
-  ),
   'app-already-running': warning(
     'invalid-config',
     'A first release creates a Deployment whose image already runs under another name. To update that Deployment, use its name in the manifest.',

@@ -66,5 +66,5 @@ export const unlikelyImages = (spec: Pick<Spec, 'images' | 'manifest'>): readonl
     const hint = unlikelyImage(image);
     if (hint === null) return [];
     const message = `\`${image}\` ${hint}`;
-    return predictingRollback(finding('image-unlikely', 'image', message), 'image');
+    return predictingRollback(finding('image-name-suspect', 'image', message), 'image');
   });
