@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
+import type { Adapters } from '../commands/dispatch.ts';
 import { readWorkflowFile } from '../config/release/workflow-file.ts';
 import { hiderOf } from '../config/secrets/without-credentials.ts';
 import type { Settings } from '../config/settings.ts';
 import { isDnsSubdomain } from '../config/text/names.ts';
+import { CONTROLLERS } from '../external/controllers/index.ts';
 import { createClient, type GitHubClient } from '../github/client.ts';
 import { runOf } from '../github/context.ts';
 import { createOutbox, type Outbox, saveUnsent } from '../github/outbox.ts';
@@ -14,6 +16,8 @@ import { connect } from '../kube/client/cluster.ts';
 import { shortHash } from '../kube/objects/fencing-tokens.ts';
 import { openReceivers } from '../notifiers/notify.ts';
 import type { Cluster } from '../ports/cluster.ts';
+import type { Host } from '../ports/host.ts';
+import type { Reporter } from '../ports/reporter.ts';
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { createAuthenticators } from '../providers/auth/index.ts';
 import { createSources } from '../providers/index.ts';
@@ -21,10 +25,12 @@ import { PRESETS } from '../providers/presets/index.ts';
 import { withDirectScrape } from '../providers/scrape/direct/index.ts';
 import { withEndpoints } from '../providers/web/index.ts';
 import { createJournal, type Journal } from '../rollout/model/journal.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import { type ClusterId, createClusterId } from '../rollout/reconciler/cluster-id.ts';
+import { createClusterId } from '../rollout/reconciler/cluster-id.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
 import { type FanOut, fanOut } from '../rollout/reconciler/reporting.ts';
+import { listOpen } from '../rollout/state/open-rollouts.ts';
 import { createStateStore } from '../rollout/state/state-store.ts';
 import { jobWatchdog } from '../rollout/watchdog/index.ts';
 import { routers } from '../routers/index.ts';
@@ -35,6 +41,7 @@ import { createHttp } from '../util/http/http.ts';
 import { proxyFor } from '../util/http/proxy.ts';
 import { problem } from '../util/units.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
+import { askedIn, configureAs } from './configure.ts';
 import { createFleet, type Fleet } from './fleet.ts';
 import { readJobFile } from './runner/job-file.ts';
 import { saveRun } from './runner/state.ts';
@@ -55,7 +62,9 @@ export interface Reporting {
   readonly github: GitHubClient | null;
   /** Whoever makes the job wait for GitHub says so here. */
   readonly waits: Waits;
-  readonly clusterMark: ClusterId;
+  readonly settings: Settings;
+  /** Some reporters read from the cluster, once there is a connection. */
+  readonly connected: (cluster: Cluster) => void;
   readonly fleet: Fleet;
   /** The name of the cluster in reports; nothing where it has none. */
   readonly named: Named;
@@ -112,7 +121,23 @@ export const reportingOf = (run: Process, settings: Settings, asked: Asked | nul
   const witness = receiversOf(run, settings, fleet.kept);
   const all = [outbox.reporter, ...reporters.all, fleet.records, ...(witness === null ? [] : [witness])];
   const reports = fanOut(all, warn);
-  return { journal: createJournal(), reporters, reports, outbox, witness, github, waits, clusterMark, named, fleet };
+  const connected = (cluster: Cluster): void => {
+    clusterMark.connected(cluster);
+    fleet.connected(cluster);
+  };
+  return {
+    journal: createJournal(),
+    reporters,
+    reports,
+    outbox,
+    witness,
+    github,
+    waits,
+    settings,
+    connected,
+    named,
+    fleet,
+  };
 };
 
 const receiversOf = ({ environment, context, cancelled, log }: Process, { receivers }: Settings, named: Named) =>
@@ -148,42 +173,84 @@ export const connectTo = (run: Process, settings: Settings, holder: string): Ret
   return connected;
 };
 
-/** All that a job works with: everything in the world that it can reach. */
-export const dependenciesOf = (
+export interface Ids {
+  readonly holder: string;
+  readonly rolloutId: string;
+}
+
+/** By reporters of its own: those of the job drop a snapshot for a newer one, and nobody waits for them. */
+const reportOther = async (
   run: Process,
-  shell: Reporting,
+  settings: Settings,
   asked: Asked,
   cluster: Cluster,
-  ids: { readonly holder: string; readonly rolloutId: string },
-): Dependencies => {
-  shell.clusterMark.connected(cluster);
-  shell.fleet.connected(cluster);
+  rollout: Rollout,
+): Promise<boolean> => {
+  let isComplete = true;
+  const warning = (text: string): void => {
+    isComplete = false;
+    run.log.warning(text);
+  };
+  // The job's own reporters notify receivers, and a warning about their variables is no trouble of GitHub.
+  const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
+  const shell = reportingOf({ ...run, environment, log: { ...run.log, warning } }, settings, asked);
+  shell.connected(cluster);
+  const outcome = { kind: 'finished', rollout } as const;
+  const show = (one: Reporter): Promise<void> =>
+    rollout.finishedAt === null ? one.report(rollout, []) : one.conclude(outcome, [], []);
+  const reporters = [...shell.reporters.all, shell.fleet.records].filter(({ name }) => name !== 'summary');
+  await fanOut(
+    reporters.map((one) => ({ ...one, conclude: () => show(one) })),
+    warning,
+  ).conclude(outcome, [], []);
+  return isComplete;
+};
+
+/** The runner, as the commands see it. */
+export const hostOf = (run: Process, shell: Reporting, asked: Asked, cluster: Cluster, ids: Ids): Host => {
+  shell.connected(cluster);
   return {
-    holder: { id: ids.holder, runUrl: run.context.runUrl },
-    cluster,
-    routers,
-    refused: REFUSED_ROUTES,
-    checks: CLUSTER_RULES,
-    workload: WORKLOADS.find(({ name }) => name === asked.workload) ?? deploymentWorkload,
-    workloads: WORKLOADS,
-    // From the inputs, never from the saved state: more people may be able to write that.
-    watchdog: jobWatchdog(asked.watchdog ?? null),
-    jobs: asked.jobs ?? [],
-    source: sourceOf(run, asked, cluster),
-    readsLogs: asked.podLogs !== 'off',
-    presets: PRESETS,
-    ...workflowsOf(run, shell),
-    clock: systemClock,
-    cancelled: run.cancelled,
-    log: (entry) => {
-      shell.journal.add(entry);
-      run.log.entry(entry);
+    log: {
+      entry: (entry) => {
+        shell.journal.add(entry);
+        run.log.entry(entry);
+      },
+      warning: run.log.warning,
     },
-    locked: (target) => saveRun({ target, ...ids, finished: false }),
-    witness: shell.witness,
-    progress: (rollout) => shell.reports.report(rollout, shell.journal.entries()),
+    cancelled: run.cancelled,
+    files: { readForController: () => askedIn(configureAs(run, 'followed')), saveRun },
+    identity: {
+      run: { ...runOf(run.context), ...shell.fleet.kept },
+      holder: { id: ids.holder, runUrl: run.context.runUrl },
+      rolloutId: ids.rolloutId,
+    },
+    reporters: {
+      progress: (rollout) => shell.reports.report(rollout, shell.journal.entries()),
+      reportOther: (rollout) => reportOther(run, shell.settings, asked, cluster, rollout),
+      notifier: shell.witness,
+    },
   };
 };
+
+export const adaptersOf = (run: Process, shell: Reporting, asked: Asked, cluster: Cluster): Adapters => ({
+  cluster,
+  routers,
+  refused: REFUSED_ROUTES,
+  checks: CLUSTER_RULES,
+  workload: WORKLOADS.find(({ name }) => name === asked.workload) ?? deploymentWorkload,
+  workloads: WORKLOADS,
+  engines: CONTROLLERS,
+  // From the inputs, never from the saved state: more people may be able to write that.
+  watchdog: jobWatchdog(asked.watchdog ?? null),
+  jobs: asked.jobs ?? [],
+  source: sourceOf(run, asked, cluster),
+  readsLogs: asked.podLogs !== 'off',
+  presets: PRESETS,
+  ...workflowsOf(run, shell),
+  clock: systemClock,
+  storeOf: (target) => storeOf(cluster, target),
+  listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
+});
 
 const workflowsOf = ({ context, environment }: Process, { github }: Reporting): Pick<Dependencies, 'workflows'> => {
   const { apiUrl, repository } = context;
@@ -208,7 +275,7 @@ const sourceOf = ({ environment }: Process, { sources }: Asked, cluster: Cluster
   return { ...withEndpoints(rest, { ...ways, web: sources.web, cluster, clock: systemClock }), credentialEnds };
 };
 
-export const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): StateStore =>
+const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): StateStore =>
   createStateStore({
     cluster,
     namespace,

@@ -1,16 +1,14 @@
-import type { Release } from '../commands/release.ts';
-import type { Control } from '../commands/steer.ts';
+import { finishRun, runControl, runRelease } from '../commands/dispatch.ts';
 import { NO_METRICS } from '../config/release/followed.ts';
-import type { Settings } from '../config/settings.ts';
-import { type Actor, findActor, mayNotRelease } from '../github/actor.ts';
+import { findActor, mayNotRelease } from '../github/actor.ts';
 import { fitsRollout } from '../github/chatops.ts';
 import { openThread, type Thread } from '../github/command-reply.ts';
-import { resolveContext, runOf } from '../github/context.ts';
+import { resolveContext } from '../github/context.ts';
 import { loadUnsent, saveUnsent, type Unsent } from '../github/outbox.ts';
 import { withPullRequest } from '../github/pull-request.ts';
 import { resend } from '../github/resend.ts';
 import { patient } from '../github/retrying-client.ts';
-import type { Cluster } from '../ports/cluster.ts';
+import type { SavedRun } from '../ports/host.ts';
 import { sourceNotices, sourcePermissions } from '../providers/index.ts';
 import { endpointPermissions } from '../providers/web/index.ts';
 import { renderSummary } from '../report/comment.ts';
@@ -21,21 +19,14 @@ import type { Outcome } from '../rollout/model/outcome.ts';
 import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
-import { listOpen } from '../rollout/state/open-rollouts.ts';
 import { systemClock } from '../util/clock.ts';
-import { connectTo, dependenciesOf, type Reporting, reportingOf, storeOf, token } from './compose.ts';
+import { adaptersOf, connectTo, hostOf, type Ids, type Reporting, reportingOf, token } from './compose.ts';
 import { askedIn, configure, configureAgain, isMigration, withInputs } from './configure.ts';
-import { control, finisherOf, releaseOrFollow } from './dispatch.ts';
 import { annotate } from './runner/annotations.ts';
 import { attempt, printLine } from './runner/log.ts';
 import { writeOutputs } from './runner/outputs.ts';
 import { loadRun, saveRun } from './runner/state.ts';
 import type { Process } from './start.ts';
-
-interface Ids {
-  readonly holder: string;
-  readonly rolloutId: string;
-}
 
 const newIds = (): Ids => ({ holder: token(), rolloutId: token() });
 
@@ -49,16 +40,15 @@ const runMain = async (run: Process): Promise<number> => {
   const shell = reportingOf(run, read.settings, asked);
   // That one is true only once it is known that no engine judges the canary.
   for (const warning of read.warnings) if (warning !== NO_METRICS) run.log.warning(warning);
-  if ('control' in read)
-    return conclude(run, shell, await command(run, shell, read.control, read.settings), read.control);
+  if ('control' in read) return conclude(run, shell, await command(run, shell, read.control), read.control);
   const ended =
     'spec' in read
-      ? await releaseOrReject(run, shell, read.spec, read.settings)
+      ? await releaseOrReject(run, shell, read.spec)
       : await answered(run, shell, run.inputs.values['command'] ?? 'run', misconfigured(read.issues));
   return conclude(run, shell, ended, asked);
 };
 
-const releaseOrReject = async (run: Process, shell: Reporting, spec: Spec, settings: Settings): Promise<Released> => {
+const releaseOrReject = async (run: Process, shell: Reporting, spec: Spec): Promise<Released> => {
   const { github, waits } = shell;
   if (spec.command === 'rollback') {
     const asker = await findActor(run.context, github, spec.command);
@@ -68,10 +58,16 @@ const releaseOrReject = async (run: Process, shell: Reporting, spec: Spec, setti
   const stranger = spec.command === 'run' ? await mayNotRelease(context, github) : null;
   if (stranger !== null) return released(rejection(stranger.code, stranger.text));
   const ids = newIds();
-  const cluster = connectTo(run, settings, ids.holder);
+  const cluster = connectTo(run, shell.settings, ids.holder);
   if (!cluster.ok && spec.followed?.isKindNamed === false) return released(misconfigured(spec.followed.otherwise));
   if (!cluster.ok) return released(unconnected(cluster.problem));
-  return releaseOrFollow(run, settings, releaseOf({ ...run, context }, shell, spec, cluster.value, ids));
+  const namespace = spec.namespace ?? cluster.value.defaultNamespace;
+  const host = hostOf({ ...run, context }, shell, spec, cluster.value, ids);
+  return runRelease(host, adaptersOf(run, shell, spec, cluster.value), {
+    spec,
+    sourcePermissions: [...sourcePermissions(spec.sources), ...endpointPermissions(spec, namespace)],
+    sourceNotices: sourceNotices(spec.sources, namespace),
+  });
 };
 
 const threadOf = (run: Process, shell: Reporting, word: string): Thread => {
@@ -92,64 +88,32 @@ const answered = async (run: Process, shell: Reporting, word: string, outcome: O
   return released(outcome);
 };
 
-const releaseOf = (run: Process, shell: Reporting, spec: Spec, cluster: Cluster, ids: Ids): Release => {
-  const target = { namespace: spec.namespace ?? cluster.defaultNamespace, deployment: spec.deployment };
-  return {
-    ...dependenciesOf(run, shell, spec, cluster, ids),
-    spec,
-    run: { ...runOf(run.context), ...shell.fleet.kept },
-    rolloutId: ids.rolloutId,
-    sourcePermissions: [...sourcePermissions(spec.sources), ...endpointPermissions(spec, target.namespace)],
-    sourceNotices: sourceNotices(spec.sources, target.namespace),
-    store: storeOf(cluster, target),
-  };
-};
-
 // --- commands -----------------------------------------------------------------
 
 /** A command on open rollouts: proven first, when it came by a comment, and answered there. */
-const command = async (run: Process, shell: Reporting, spec: ControlSpec, settings: Settings): Promise<Released> => {
+const command = async (run: Process, shell: Reporting, spec: ControlSpec): Promise<Released> => {
   const thread = threadOf(run, shell, spec.command);
-  const ended = await commanded(run, shell, spec, settings, () => thread.seen());
+  const ended = await commanded(run, shell, spec, () => thread.seen());
   await shell.waits.during(() => thread.conclude(ended.outcome));
   return { ...ended, outcome: await shell.fleet.page(spec, ended.outcome) };
 };
 
-const commanded = async (
-  run: Process,
-  shell: Reporting,
-  spec: ControlSpec,
-  settings: Settings,
-  proven: () => void,
-): Promise<Released> => {
+const commanded = async (run: Process, shell: Reporting, spec: ControlSpec, proven: () => void): Promise<Released> => {
   const github = shell.github && patient(shell.github, run.cancelled, run.log.headline);
   const asker = await findActor(run.context, github, spec.command);
   if (!('ok' in asker)) return released(rejection(asker.refused.code, asker.refused.text));
   proven();
   const ids = newIds();
-  const cluster = connectTo(run, settings, ids.holder);
+  const cluster = connectTo(run, shell.settings, ids.holder);
   if (!cluster.ok) return released(unconnected(cluster.problem));
-  const input = controlOf(run, shell, spec, cluster.value, ids, asker.ok);
-  return control(run, settings, input);
+  const { by, comment } = asker.ok;
+  return runControl(hostOf(run, shell, spec, cluster.value, ids), adaptersOf(run, shell, spec, cluster.value), spec, {
+    by,
+    commandId: comment?.id ?? ids.rolloutId,
+    rolloutId: comment?.rolloutId ?? null,
+    mayNotSteer: (rollout) => (comment === null ? null : fitsRollout(comment, rollout)),
+  });
 };
-
-const controlOf = (
-  run: Process,
-  shell: Reporting,
-  spec: ControlSpec,
-  cluster: Cluster,
-  ids: Ids,
-  { by, comment }: Actor,
-): Control => ({
-  ...dependenciesOf(run, shell, spec, cluster, ids),
-  spec,
-  by,
-  commandId: comment?.id ?? ids.rolloutId,
-  rolloutId: comment?.rolloutId ?? null,
-  mayNotSteer: (rollout) => (comment === null ? null : fitsRollout(comment, rollout)),
-  storeOf: (target) => storeOf(cluster, target),
-  listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
-});
 
 // --- the end ------------------------------------------------------------------
 
@@ -191,7 +155,7 @@ const showText = ({ log }: Process, outcome: Outcome, { named }: Reporting): voi
 };
 
 /** A rollout that ended leaves nothing for the post step. */
-const loadRunOfThis = (outcome: Outcome): Parameters<typeof saveRun>[0] | null => {
+const loadRunOfThis = (outcome: Outcome): SavedRun | null => {
   if (outcome.kind === 'first-release' && outcome.times !== null) {
     const { deployment } = outcome.subject;
     const target = { namespace: outcome.subject.namespace ?? '', deployment };
@@ -237,14 +201,11 @@ const finishRollout = async (run: Process): Promise<number> => {
     run.log.error(cluster.problem.message);
     return 1;
   }
-  const input = {
-    ...dependenciesOf(run, shell, asked, cluster.value, saved),
-    store: storeOf(cluster.value, saved.target),
-  };
+  const host = hostOf(run, shell, asked, cluster.value, saved);
   const giveUpAt = systemClock.now() + POST_MS;
   // A signal must not end it early: what is left to do here is what a cancel asks for.
   const ended = await Promise.race([
-    finisherOf(run, read.settings, asked, saved)(input, giveUpAt),
+    finishRun(host, adaptersOf(run, shell, asked, cluster.value), saved, giveUpAt),
     systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => 'late' as const),
   ]);
   if (ended === 'late') {

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { INPUTS } from '../config/inputs/inputs.ts';
 import { inPieces, secretsOf } from '../config/secrets/secrets.ts';
 import { type RunContext, readContext } from '../github/context.ts';
+import type { Environment } from '../ports/host.ts';
 import { pieceRedactor } from '../util/redact.ts';
 import { type Inputs, maskSecrets, scanInputs } from './runner/inputs.ts';
 import { type ActionLog, createLog, outliveReaders, printLine } from './runner/log.ts';
@@ -9,7 +10,7 @@ import { onCancel } from './runner/signals.ts';
 
 /** Everything the process itself is: its environment, its console, and whether somebody asked it to end. */
 export interface Process {
-  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly environment: Environment;
   readonly context: RunContext;
   readonly inputs: Inputs;
   readonly log: ActionLog;

@@ -1,6 +1,5 @@
 import { problemFinding, warningText } from '../findings/cluster-errors.ts';
 import type { Finding } from '../findings/finding.ts';
-import { isMoving } from '../kube/objects/image-name.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
 import type { Permission } from '../kube/objects/objects.ts';
@@ -10,13 +9,14 @@ import { plannedFirst } from '../preflight/first-release.ts';
 import { withJobs } from '../preflight/jobs.ts';
 import { planDetails } from '../preflight/plan-details.ts';
 import { type Preflight, preflight } from '../preflight/preflight.ts';
+import { unchanged } from '../preflight/unchanged.ts';
 import { withWorkflows } from '../preflight/workflows.ts';
 import { requestOf } from '../preflight/workload-request.ts';
 import { isTerminal } from '../rollout/machine/stage.ts';
 import { startRollout } from '../rollout/machine/start.ts';
-import type { Doubt, Outcome, Subject } from '../rollout/model/outcome.ts';
+import type { Subject } from '../rollout/model/outcome.ts';
 import type { Run } from '../rollout/model/plan.ts';
-import type { Reason, ReasonCode } from '../rollout/model/reason.ts';
+import type { Reason } from '../rollout/model/reason.ts';
 import { refused, rejection } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Spec } from '../rollout/model/spec.ts';
@@ -52,16 +52,16 @@ const passingTrouble = ({ outcome }: Released): Finding | null =>
     ({ severity, code, passes }) => severity === 'error' && code === 'cluster-unreachable' && passes !== undefined,
   ) ?? null;
 
-/**
- * Reads and checks, locks, drives to the end, and cleans up. Expected trouble is an outcome, not a throw. A plan does not wait
- * for the API server: somebody is trying an address out.
- */
-export const release = async (input: Release): Promise<Released> => {
+/** Repeats `work` while the API server is away. A plan does not wait for it: somebody is trying an address out. */
+const patiently = async <Value extends Released | Settled>(
+  input: Release,
+  work: (isFirst: boolean) => Promise<Value>,
+): Promise<Value> => {
   const { clock, cancelled, spec } = input;
   let until: Ms | null = null;
   for (;;) {
-    const ended = await attempt(input);
-    const trouble = spec.command === 'plan' ? null : passingTrouble(ended);
+    const ended = await work(until === null);
+    const trouble = spec.command === 'plan' || !('outcome' in ended) ? null : passingTrouble(ended);
     if (trouble === null || cancelled.aborted || clock.now() >= (until ?? Number.POSITIVE_INFINITY)) return ended;
     const text = `${trouble.message}; asking again, for at most ${PATIENCE_MS / 1000} s`;
     if (until === null) input.log({ at: clock.now(), group: 'prepare', level: 'info', text });
@@ -70,38 +70,53 @@ export const release = async (input: Release): Promise<Released> => {
   }
 };
 
-const attempt = async (input: Release): Promise<Released> => {
+/** No earlier run is in the way. `warning`: this run is older than the one whose version it replaces. */
+interface Settled {
+  readonly warning: Finding | null;
+}
+
+/** Resumes or ends what earlier runs left open, and checks the order of runs. An outcome means that this run is over. */
+export const settleEarlier = (input: Release): Promise<Released | Settled> => patiently(input, () => settle(input));
+
+/** Reads and checks, locks, reconciles to the end, and cleans up. Expected trouble is an outcome, not a throw. */
+export const release = (input: Release, settled?: Settled): Promise<Released> =>
+  patiently(input, (isFirst) => attempt(input, isFirst ? settled : undefined));
+
+const settle = async (input: Release): Promise<Released | Settled> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
-  const settled = await recoverOpenRollout({ ...input, commandId: input.rolloutId }, subjectOf(input, namespace));
-  if (settled.kind === 'ended') return settled.released;
+  const subject = subjectOf(input, namespace);
+  const recovered = await recoverOpenRollout({ ...input, commandId: input.rolloutId }, subject);
+  if (recovered.kind === 'ended') return recovered.released;
   const last = await lastRelease(input, namespace);
-  const needless =
-    overtaken(input, last, subjectOf(input, namespace)) ?? repeatedRollback(input, last, subjectOf(input, namespace));
+  const needless = overtaken(input, last, subject) ?? repeatedRollback(input, last, subject);
   if (needless !== null) return released(needless);
   const first =
-    input.spec.command === 'run'
-      ? await settleFirst(input, requestOf({ ...input, namespace }), subjectOf(input, namespace))
-      : null;
-  if (first !== null) return first;
+    input.spec.command === 'run' ? await settleFirst(input, requestOf({ ...input, namespace }), subject) : null;
+  return first ?? { warning: recovered.warning ?? olderRunWarning(input, last) };
+};
+
+const attempt = async (input: Release, known?: Settled): Promise<Released> => {
+  const settled = known ?? (await settle(input));
+  if ('outcome' in settled) return settled;
+  const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
+  const subject = subjectOf(input, namespace);
   const signal = input.cancelled;
   const found = await withWorkflows(input, preflight({ ...input, namespace, now: input.clock.now(), signal }));
   const checked = await withJobs(input, found);
   // First: checks that were given up would look like a cluster that cannot be reached.
   if (signal.aborted)
-    return released(
-      rejected(input, namespace, 'cancelled', 'the workflow run was cancelled before anything was written'),
-    );
+    return released(rejection('cancelled', 'the workflow run was cancelled before anything was written', subject));
   // What another run has made since is no reason to refuse this one: that run is.
   if (checked.kind !== 'ready' && checked.kind !== 'first' && (await hasBegun(input))) return attempt(input);
-  if (checked.kind === 'rejected') return released(refused(checked.findings, subjectOf(input, namespace)));
-  if (checked.kind === 'unchanged') return released(unchanged(input, namespace, checked.left));
+  if (checked.kind === 'rejected') return released(refused(checked.findings, subject));
+  if (checked.kind === 'unchanged') return released(unchanged(input.spec, subject, checked.left));
   if (checked.kind === 'first') return createFirst(input, checked, namespace);
   if (input.spec.command === 'plan') {
     const reason: Reason = { code: 'planned', text: 'the plan was made and nothing was written', metric: null };
     const details = await planDetails(checked, { ...input, now: input.clock.now(), signal });
     return released({ kind: 'planned', reason, details });
   }
-  return roll(input, checked, namespace, settled.warning ?? olderRunWarning(input, last));
+  return roll(input, checked, namespace, settled.warning);
 };
 
 const lastRelease = async ({ cluster, workload, spec, run }: Release, namespace: string): Promise<LastRelease> =>
@@ -138,7 +153,7 @@ const lock = async (
     // Another run began one and died or halted while this one was checking: its plan and marks are not this run's.
     await input.store.release(true, AbortSignal.timeout(20_000));
     const text = 'another rollout began meanwhile and was not finished; run again to finish it first';
-    return { ended: released(rejected(input, namespace, 'lock-held', text)) };
+    return { ended: released(rejection('lock-held', text, subjectOf(input, namespace))) };
   }
   input.locked({ namespace, deployment: input.spec.deployment });
   return { token: acquired.token };
@@ -200,33 +215,8 @@ const openingOfPost = (saved: Rollout): Opening | Declined => {
   return { why: isKept(saved) ? null : why };
 };
 
-// --- outcomes -----------------------------------------------------------------
-
 const subjectOf = ({ spec }: Pick<Release, 'spec'>, namespace: string): Subject => ({
   namespace,
   deployment: spec.deployment,
   images: imagesAsked(spec),
-});
-
-const rejected = (input: Release, namespace: string, code: ReasonCode, text: string): Outcome =>
-  rejection(code, text, subjectOf(input, namespace));
-
-/** The cluster knows an image by its name: another one under the same name changes nothing that could be rolled out. */
-const pushedAgain = (spec: Spec): readonly Doubt[] => {
-  const image = imagesAsked(spec).find(isMoving);
-  if (image === undefined) return [];
-  const text = `if ${image} was pushed again, that build was NOT released`;
-  const next = 'give each build a tag of its own, such as the commit, or name its digest';
-  return [{ text, next }];
-};
-
-export const unchanged = (input: Pick<Release, 'spec'>, namespace: string, left: readonly Finding[]): Outcome => ({
-  kind: 'unchanged',
-  reason: {
-    code: 'already-running',
-    text: `stable already runs this ${input.spec.manifest === null ? 'image' : 'version'} and is ready`,
-    metric: null,
-  },
-  subject: subjectOf(input, namespace),
-  doubts: [...pushedAgain(input.spec), ...left.map(({ message, advice }) => ({ text: message, next: advice ?? '' }))],
 });

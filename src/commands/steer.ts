@@ -1,5 +1,6 @@
 import { missingProvider } from '../analysis/providers/planned-buckets.ts';
 import { problemFinding } from '../findings/cluster-errors.ts';
+import type { Sender } from '../ports/host.ts';
 import type { ListOpen, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
 import { refusal } from '../rollout/machine/commands.ts';
 import { cannotEndThere } from '../rollout/machine/gates.ts';
@@ -19,14 +20,8 @@ import { type Declined, type Opening, reconnect, takeOver } from '../rollout/rec
 import type { Ms } from '../util/units.ts';
 
 /** Everything a command on open rollouts works with. */
-export interface Control extends Dependencies {
+export interface Control extends Dependencies, Sender {
   readonly spec: ControlSpec;
-  /** Who asks, and what tells this request from every other. */
-  readonly by: string | null;
-  readonly commandId: string;
-  readonly rolloutId: string | null;
-  /** Why the sender may not steer this rollout; null: they may. A comment is bound to its pull request. */
-  readonly mayNotSteer: (rollout: Rollout) => string | null;
   readonly storeOf: (target: OpenRollout) => StateStore;
   readonly listOpen: ListOpen;
 }
@@ -86,21 +81,32 @@ interface Steer {
 
 /**
  * One command on one rollout: handed to the run that holds the lock, which acts within 2 s; with no live holder this job
- * takes the lock and drives the rollout itself.
+ * takes the lock and drives the rollout itself. Where we have no state, or may not read it, the command is for `external`, which
+ * answers null unless a controller owns the workload.
  */
-export const steer = async (asked: Control, name: CommandName, run: RunAttempt): Promise<Released> => {
+export const steer = async (
+  asked: Control,
+  name: CommandName,
+  run: RunAttempt,
+  external: () => Promise<Released | null>,
+): Promise<Released> => {
   const input = { ...asked, commandId: stepCommandId(asked.commandId, run) };
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const target = { namespace, deployment: input.spec.deployment ?? '' };
   const steering: Steer = { input, name, run, target, store: input.storeOf(target) };
   const found = await steering.store.load(AbortSignal.timeout(LOAD_MS));
-  if (found.kind === 'failed')
-    return released(refusedBy([problemFinding(found.problem, 'the rollout', input.cluster.server)], subjectOf(input)));
+  if (found.kind === 'failed') {
+    const followed = found.problem.kind === 'forbidden' ? await external() : null;
+    return (
+      followed ??
+      released(refusedBy([problemFinding(found.problem, 'the rollout', input.cluster.server)], subjectOf(input)))
+    );
+  }
   const rollout = found.kind === 'open' && found.saved.kind === 'rollout' ? found.saved.rollout : null;
   const isForeign = rollout !== null && isForeignTo(steering, rollout);
   if ((isForeign || (found.kind === 'none' && isRerun(run))) && (await wasPromoted(steering)))
     return promotedBefore(steering);
-  if (found.kind === 'none') return rejectedWith(input, 'no-rollout', noRollout(target));
+  if (found.kind === 'none') return (await external()) ?? rejectedWith(input, 'no-rollout', noRollout(target));
   if (rollout !== null && found.lock !== null && wasGiven(rollout, name, run)) return drive(steering);
   const wrong = whyNot(steering, found.saved, found.lock !== null);
   if (wrong !== null) return rejectedWith(input, 'command-refused', wrong);

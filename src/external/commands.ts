@@ -1,6 +1,6 @@
-import type { Control } from '../commands/steer.ts';
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { refText } from '../kube/objects/objects.ts';
+import type { Sender } from '../ports/host.ts';
 import { checkRbac } from '../preflight/rbac.ts';
 import { releaseStatusText } from '../report/external/describe.ts';
 import type { CommandName } from '../rollout/model/command.ts';
@@ -8,6 +8,7 @@ import { isOver } from '../rollout/model/external.ts';
 import type { Outcome, RolloutEntry, Subject } from '../rollout/model/outcome.ts';
 import { refused, rejection } from '../rollout/model/rejection.ts';
 import { isOfAnotherRun } from '../rollout/model/run-order.ts';
+import type { ControlSpec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { lackingInputs } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
@@ -17,11 +18,12 @@ import { part } from './notifier-state.ts';
 import { listControllers, lookAgain, meantAmong, outdated } from './observe.ts';
 import { permissionsOf, unreachedUntil } from './prepare.ts';
 import { follow } from './reconcile.ts';
+import * as notes from './release-note.ts';
 import { foreignText, isAtOwnGate, notedIn, wasPromoted } from './run-order.ts';
 import { advanced, bareNote, requestsFor, statusIn, trackOf } from './track.ts';
 import { obey, saveNote } from './write.ts';
 
-export type FollowedControl = Following & Pick<Control, 'spec' | 'by' | 'commandId' | 'rolloutId' | 'mayNotSteer'>;
+export type FollowedControl = Following & Sender & { readonly spec: ControlSpec };
 
 /** The release that the engine has now, whoever began it; null: none is open. */
 export const openIn = (input: Following, look: PollResult): Track | null => {
@@ -90,11 +92,9 @@ const afterCommand = async (input: FollowedControl, track: Track, name: CommandN
   return released(handed(seen, name));
 };
 
-/** A command for which there is no rollout of our own goes to the engine that has the workload. */
-export const orSteered = async (input: FollowedControl, own: Released, name: CommandName): Promise<Released> => {
+/** Gives a command to the controller that owns the workload; null: none does. */
+export const steerFollowed = async (input: FollowedControl, name: CommandName): Promise<Released | null> => {
   const { spec, cluster } = input;
-  const { outcome } = own;
-  if (outcome.kind !== 'rejected' || !['no-rollout', 'forbidden'].includes(outcome.reason.code)) return own;
   const subject = {
     namespace: spec.namespace ?? cluster.defaultNamespace,
     deployment: spec.deployment ?? '',
@@ -106,7 +106,7 @@ export const orSteered = async (input: FollowedControl, own: Released, name: Com
     subject.deployment,
     spec.followed?.isKindNamed,
   );
-  if (found === null) return own;
+  if (found === null) return null;
   const rights = await checkRbac(
     cluster,
     permissionsOf(found, { starts: false, steers: true }),
@@ -150,7 +150,7 @@ const steer = async (
 
 /** The job after one that ended with `until` wants the outcome, also where the engine was quicker. */
 const endedBefore = (input: FollowedControl, look: PollResult, name: CommandName): Promise<Released> | null => {
-  const note = input.notes.read(look.object);
+  const note = notes.read(look.object);
   if (name !== 'resume' || note === null || isOfAnotherRun(input.run, note.run)) return null;
   const track = trackOf(input, look, note);
   return input.mayNotSteer(track.rollout) === null
@@ -168,8 +168,8 @@ export const finishFollowed = async (
   giveUpAt: Ms,
 ): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
   const { looks, unread } = await listControllers(input, saved.target.namespace);
-  const look = looks.find(({ object }) => input.notes.read(object)?.id === saved.rolloutId);
-  const note = look === undefined ? null : input.notes.read(look.object);
+  const look = looks.find(({ object }) => notes.read(object)?.id === saved.rolloutId);
+  const note = look === undefined ? null : notes.read(look.object);
   const away = unread.find(({ problem }) => problem.kind !== 'forbidden');
   if (look === undefined || note === null)
     return away === undefined ? { kind: 'nothing' } : { kind: 'failed', why: away.problem.message };

@@ -1,23 +1,9 @@
-import type { KubeObject, ObjectRef, Request } from '../kube/objects/objects.ts';
 import type { ControllerSnapshot, ExternalController } from '../ports/external-controller.ts';
-import type { Command } from '../rollout/model/command.ts';
 import type { Note } from '../rollout/model/external-note.ts';
 import type { Run } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
 import type { Ms } from '../util/units.ts';
-
-/** Our annotations on the object of an engine; each write is refused where they have changed since it was read. */
-export interface Notes {
-  read(object: KubeObject): Note | null;
-  /** null removes it. */
-  write(ref: ObjectRef, object: KubeObject, note: Note | null): Request;
-  /** Records the run whose release was promoted; [] where the runner does not number its runs. */
-  promoted(ref: ObjectRef, object: KubeObject, run: Run): readonly Request[];
-  /** What somebody left with kubectl. */
-  command(object: KubeObject): Command | null;
-  takeCommand(ref: ObjectRef, object: KubeObject): Request;
-}
 
 /** What a job needs to follow releases that a controller carries out. */
 export interface Following
@@ -26,7 +12,6 @@ export interface Following
     'cluster' | 'source' | 'workload' | 'presets' | 'clock' | 'cancelled' | 'log' | 'progress' | 'witness' | 'readsLogs'
   > {
   readonly engines: readonly ExternalController[];
-  readonly notes: Notes;
   /** This job's own. */
   readonly run: Run;
   /** From here on a post step has something to do. */

@@ -1,14 +1,15 @@
 import { canonical } from '../util/shape.ts';
 import type { Following, Track } from './context.ts';
+import * as notes from './release-note.ts';
 import { rewrite } from './write.ts';
 
 /** Puts what receivers were told into the release's note, where it has one. A failure costs a second message at worst. */
 export const keepNotifierState = async (input: Following, { look, note, rollout }: Track): Promise<void> => {
   const memos = input.witness?.memos(rollout) ?? {};
-  const isKept = canonical(input.notes.read(look.object)?.memos ?? {}) === canonical(memos);
+  const isKept = canonical(notes.read(look.object)?.memos ?? {}) === canonical(memos);
   if (isKept || Object.keys(memos).length === 0) return;
   await rewrite(input, look, ({ ref, object }, found) =>
-    found?.id === note.id ? [input.notes.write(ref, object, { ...found, memos })] : [],
+    found?.id === note.id ? [notes.write(ref, object, { ...found, memos })] : [],
   );
 };
 

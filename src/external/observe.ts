@@ -31,15 +31,19 @@ export interface Listed {
 }
 
 /** The objects of all engines in a namespace; `''`: in all. */
-export const listControllers = async ({ engines, cluster }: Poller, namespace: string): Promise<Listed> => {
+export const listControllers = async (
+  { engines, cluster }: Poller,
+  namespace: string,
+  signal: () => AbortSignal = deadline,
+): Promise<Listed> => {
   const byKind = [...new Map(engines.map((engine) => [engine.kind.plural, engine])).values()];
   const served = await cluster.discover(
     byKind.map(({ kind }) => kind),
-    deadline(),
+    signal(),
   );
   const there = byKind.filter((_, index) => served.kind !== 'ok' || served.value[index]?.length !== 0);
   const answers = await Promise.all(
-    there.map(async (engine) => ({ engine, answer: await cluster.list(listRef(engine.kind, namespace), deadline()) })),
+    there.map(async (engine) => ({ engine, answer: await cluster.list(listRef(engine.kind, namespace), signal()) })),
   );
   const ownerOf = (listed: ExternalController, object: KubeObject): ExternalController =>
     engines.find((one) => one.kind.plural === listed.kind.plural && one.owns(object)) ?? listed;

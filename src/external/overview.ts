@@ -10,6 +10,7 @@ import { turnOf } from './machine/fold.ts';
 import { part } from './notifier-state.ts';
 import { listControllers, lookAgain, meantAmong } from './observe.ts';
 import { troubleOf, unfinished, withDoubts } from './reconcile.ts';
+import * as notes from './release-note.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
 import { pressStop, saveNote, tidy, watchAnnotation } from './write.ts';
 
@@ -60,11 +61,11 @@ const sweepOne = async (input: Following, look: PollResult, note: Note): Promise
 
 const visit = async (input: FollowedControl, found: PollResult): Promise<readonly RolloutEntry[]> => {
   const isSweep = input.spec.command === 'sweep';
-  if (isSweep && input.notes.read(found.object) === null) return [];
+  if (isSweep && notes.read(found.object) === null) return [];
   const looked = await lookAgain(input, found);
   if (looked.kind === 'missing') return [];
   if (looked.kind !== 'ok') return [unreadEntry(found.ref.namespace, found.ref.name, looked.message)];
-  const note = input.notes.read(looked.value.object);
+  const note = notes.read(looked.value.object);
   if (isSweep) return note === null ? [] : [await sweepOne(input, looked.value, note)];
   const open = openIn(input, looked.value);
   return open === null ? [] : [entryOf(open)];

@@ -18,6 +18,7 @@ import { deadline, type PollResult } from './context.ts';
 import { carries, markIn, reasonOf } from './controllers/shared.ts';
 import { holderIn, lookAgain } from './observe.ts';
 import { type FollowedRelease, permissionsOf, unreachedUntil, withJudge } from './prepare.ts';
+import * as notes from './release-note.ts';
 import { bareNote, planOf, revisionIn } from './track.ts';
 import { templateWrite, type Version, versionOf } from './version.ts';
 import { standingCommands } from './write.ts';
@@ -34,7 +35,7 @@ export interface Checked {
 }
 
 const policyFindings = (
-  { spec, notes }: FollowedRelease,
+  { spec }: FollowedRelease,
   look: PollResult,
   { holder, images }: Version,
 ): readonly Finding[] => {

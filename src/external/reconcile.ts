@@ -21,6 +21,7 @@ import { questionOf, unjudged, verdictOn } from './machine/analysis.ts';
 import { recorded, turnOf } from './machine/fold.ts';
 import { keepNotifierState, part } from './notifier-state.ts';
 import { lookAgain, outdated } from './observe.ts';
+import * as notes from './release-note.ts';
 import { advanced, statusIn, warned } from './track.ts';
 import { pressStop, saveNote, stopped, tidy, watchAnnotation } from './write.ts';
 
@@ -228,8 +229,7 @@ export const follow = async (input: Following, start: Track, reach: Reach): Prom
     const end = trouble ?? goesOn;
     if (end !== null) return ended(await left(input, track, end, reach));
     narrate(track.rollout);
-    if (!reach.isGuest && input.notes.read(track.look.object)?.id === track.note.id)
-      await keepNotifierState(input, track);
+    if (!reach.isGuest && notes.read(track.look.object)?.id === track.note.id) await keepNotifierState(input, track);
     await rest(input, pauseOf(track, now));
   }
 };

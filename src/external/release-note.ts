@@ -1,12 +1,12 @@
+// Our annotations on a Canary or Rollout.
 import { z } from 'zod';
 import { addAt, annotationPath, jsonPatch, removeAt, testAbsent, testOf } from '../kube/objects/json-patch.ts';
 import { LAST_RELEASE } from '../kube/objects/last-release.ts';
 import type { KubeObject, ObjectRef, Request } from '../kube/objects/objects.ts';
-import type { Command } from '../rollout/model/command.ts';
 import { NOTE, type Note } from '../rollout/model/external-note.ts';
 import type { Run } from '../rollout/model/plan.ts';
 import { attemptIn } from '../rollout/model/run-order.ts';
-import { COMMAND, commandIn } from '../rollout/state/command-text.ts';
+import { COMMAND } from '../rollout/state/command-text.ts';
 import { planSchema } from '../rollout/state/plan-schema.ts';
 import { rolloutSchema } from '../rollout/state/rollout-schema.ts';
 import { count, image, instant, name, nullable, strings, text } from '../rollout/state/schema-values.ts';
@@ -33,7 +33,7 @@ const noteSchema = z.object({
 });
 
 /** Whoever may write the object may write anything: null for what is no note. */
-const read = (object: KubeObject): Note | null => {
+export const read = (object: KubeObject): Note | null => {
   try {
     return noteSchema.parse(JSON.parse(object.metadata.annotations?.[NOTE] ?? ''));
   } catch {
@@ -60,13 +60,13 @@ const annotated = (ref: ObjectRef, { metadata }: KubeObject, key: string, value:
   return jsonPatch(ref, [...guard, value === null ? removeAt(path) : addAt(path, value)]);
 };
 
-/** Our annotations on the object of an engine. */
-export const releaseNotesCodec = {
-  read,
-  write: (ref: ObjectRef, object: KubeObject, note: Note | null): Request =>
-    annotated(ref, object, NOTE, note === null ? null : textOf(note)),
-  promoted: (ref: ObjectRef, object: KubeObject, run: Run): readonly Request[] =>
-    run.order === undefined ? [] : [annotated(ref, object, LAST_RELEASE, JSON.stringify(attemptIn(run)))],
-  command: (object: KubeObject): Command | null => commandIn(object),
-  takeCommand: (ref: ObjectRef, object: KubeObject): Request => annotated(ref, object, COMMAND, null),
-};
+/** null removes it. */
+export const write = (ref: ObjectRef, object: KubeObject, note: Note | null): Request =>
+  annotated(ref, object, NOTE, note === null ? null : textOf(note));
+
+/** Records the run whose release was promoted; [] where the runner does not number its runs. */
+export const promoted = (ref: ObjectRef, object: KubeObject, run: Run): readonly Request[] =>
+  run.order === undefined ? [] : [annotated(ref, object, LAST_RELEASE, JSON.stringify(attemptIn(run)))];
+
+/** Removes the command that somebody left with kubectl. */
+export const takeCommand = (ref: ObjectRef, object: KubeObject): Request => annotated(ref, object, COMMAND, null);

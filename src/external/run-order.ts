@@ -8,11 +8,12 @@ import { isOfAnotherRun, isRerun, isSameRun, runText } from '../rollout/model/ru
 import type { Until } from '../rollout/model/spec.ts';
 import { runOrderFinding } from '../rules/run-order.ts';
 import type { Following, PollResult, Track } from './context.ts';
+import * as notes from './release-note.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
 
 /** The release that the annotation describes, as it stands now; null: there is no annotation. */
 export const notedIn = (input: Following, look: PollResult): Track | null => {
-  const note = input.notes.read(look.object);
+  const note = notes.read(look.object);
   return note === null ? null : advanced(input, trackOf(input, look, note));
 };
 
@@ -30,7 +31,7 @@ export const orderFinding = (input: Following, look: PollResult): Finding | null
 
 /** Why the open release is not this job's to steer; null: it is, or the job may steer any. */
 export const foreignText = (input: Following, { look, note }: Track): string | null => {
-  const found = input.notes.read(look.object);
+  const found = notes.read(look.object);
   const instead = 'To steer the open release, use its own run, a manual dispatch or a comment';
   if (isOfAnotherRun(input.run, note.run))
     return `this job belongs to ${runText(input.run)}, and the open release to ${runText(note.run)}. ${instead}`;

@@ -4,6 +4,7 @@ import { refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { isOver, isUnderWay, UNNOTICED } from '../rollout/model/external.ts';
 import { isSameRelease, memosOf, type Note, type Revision } from '../rollout/model/external-note.ts';
+import { commandIn } from '../rollout/state/command-text.ts';
 import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { ownerIn } from './arms.ts';
@@ -14,6 +15,7 @@ import { holderIn, lookAgain, outdated } from './observe.ts';
 import type { Checked } from './preflight.ts';
 import type { FollowedRelease } from './prepare.ts';
 import { withDoubts } from './reconcile.ts';
+import * as notes from './release-note.ts';
 import { isPromoted, notedIn, orderFinding } from './run-order.ts';
 import { advanced, revisionIn, statusIn, trackOf, warned } from './track.ts';
 import { templateWrite, versionOf } from './version.ts';
@@ -75,7 +77,7 @@ const revisionOf = (
     return [{ images, mark: null, baseline: engine.baseline(before), wasThere: checked.isThere }, false];
   const now = { ...revisionIn(look), images };
   const isBusy = isUnderWay(engine.read(look, revisionIn(look)));
-  const isStopped = (input.notes.read(look.object)?.stop ?? null) !== null;
+  const isStopped = (notes.read(look.object)?.stop ?? null) !== null;
   if (checked.isThere && carries(holderIn(look), now) && isBusy && !isStopped) return [now, false];
   const stable = ownerIn(look, 'stable');
   // With stable's own mark it is stable's template again, and there is nothing to try out.
@@ -98,7 +100,7 @@ const written = async (input: FollowedRelease, look: PollResult, revision: Revis
   const holder = holderIn(look);
   const where = refText(look.engine.holder(look));
   if (holder === null) return finding('controller-target-missing', where, `${where} went away`);
-  const earlier = input.notes.read(look.object);
+  const earlier = notes.read(look.object);
   // First: what hurried the release before must not let this one through unchecked.
   const unhurried =
     earlier !== null && standingCommands(earlier).includes('promote') ? look.engine.undo(look, 'promote') : [];
@@ -121,15 +123,12 @@ const noted = async (
   note: Note,
   earlier: Note | null,
 ): Promise<readonly string[]> => {
-  const { notes } = input;
   const before = earlier === null ? null : notedIn(input, look);
   const failed = await rewrite(input, look, (fresh) => [
     ...(earlier === null ? [] : undoing(fresh, earlier)),
     ...(before !== null && isPromoted(before) ? notes.promoted(fresh.ref, fresh.object, before.note.run) : []),
     notes.write(fresh.ref, fresh.object, note),
-    ...(notes.command(fresh.object) === null || note.revision.wasThere
-      ? []
-      : [notes.takeCommand(fresh.ref, fresh.object)]),
+    ...(commandIn(fresh.object) === null || note.revision.wasThere ? [] : [notes.takeCommand(fresh.ref, fresh.object)]),
   ]);
   return failed === null ? [] : [`comments cannot steer it, and no sweep knows of it: ${failed.message}`];
 };
@@ -143,7 +142,7 @@ export const start = async (input: FollowedRelease, checked: Checked): Promise<R
   const order = checked.version.owner === null ? orderFinding(input, look) : null;
   if (order?.severity === 'error') return problem(order);
   const [revision, writes] = revisionOf(input, checked, ready.value);
-  const found = input.notes.read(look.object);
+  const found = notes.read(look.object);
   const same = found !== null && !writes && revision.wasThere && isSameRelease(found, revision) ? found : null;
   const earlier = same === null ? found : null;
   const { id, startedAt, asked, steps, leftAt } = same ?? { ...checked.note, startedAt: input.clock.now() };

@@ -16,6 +16,7 @@ import type { Following, PollResult, Track } from './context.ts';
 import { carries, imagesIn, markIn } from './controllers/shared.ts';
 import { foldStatus } from './machine/fold.ts';
 import { holderIn } from './observe.ts';
+import * as notes from './release-note.ts';
 
 /** Whatever the template has now. */
 export const revisionIn = (look: PollResult): Revision => ({
@@ -126,7 +127,7 @@ const withStepsRun = (plan: Plan, { steps }: Rollout, standing: ControllerStatus
 };
 
 /** With what a look shows, and what other jobs have noted. */
-export const advanced = ({ notes, clock }: Following, before: Track, look: PollResult = before.look): Track => {
+export const advanced = ({ clock }: Following, before: Track, look: PollResult = before.look): Track => {
   const found = notes.read(look.object);
   const isOurs = found !== null && isSameRelease(found, before.note.revision);
   const note = isOurs ? withWishes(before.note, found) : before.note;

@@ -3,7 +3,9 @@ import type { CallProblem } from '../ports/cluster.ts';
 import type { Asked, Command, CommandName } from '../rollout/model/command.ts';
 import { isSameRelease, memosOf, type Note, withWishes } from '../rollout/model/external-note.ts';
 import type { Reason } from '../rollout/model/reason.ts';
+import { commandIn } from '../rollout/state/command-text.ts';
 import { deadline, type Following, type PollResult, type Track } from './context.ts';
+import * as notes from './release-note.ts';
 import { isPromoted } from './run-order.ts';
 import { advanced, requestsFor, statusIn, warned } from './track.ts';
 
@@ -27,7 +29,7 @@ export const rewrite = async (
 ): Promise<CallProblem | null> => {
   const read = await input.cluster.read(look.ref, deadline());
   if (read.kind !== 'ok') return read;
-  const failed = await sendAll(input, plan({ ...look, object: read.value }, input.notes.read(read.value)));
+  const failed = await sendAll(input, plan({ ...look, object: read.value }, notes.read(read.value)));
   return failed === null || failed.kind === 'forbidden' || tries === 1 ? failed : rewrite(input, look, plan, tries - 1);
 };
 
@@ -35,8 +37,8 @@ export const rewrite = async (
 export const saveNote = (input: Following, { look, note }: Pick<Track, 'look' | 'note'>): Promise<CallProblem | null> =>
   rewrite(input, look, ({ ref, object }, found) => {
     if (found !== null && isSameRelease(found, note.revision))
-      return [input.notes.write(ref, object, { ...withWishes(note, found), ...memosOf(found) })];
-    return found !== null && found.startedAt > note.startedAt ? [] : [input.notes.write(ref, object, note)];
+      return [notes.write(ref, object, { ...withWishes(note, found), ...memosOf(found) })];
+    return found !== null && found.startedAt > note.startedAt ? [] : [notes.write(ref, object, note)];
   });
 
 /** Commands of ours that still stand in the object's spec. */
@@ -55,8 +57,8 @@ export const tidy = async (input: Following, track: Track, keepsNote = false): P
       ? []
       : [
           ...undoing(fresh, found),
-          ...(isPromoted(track) ? input.notes.promoted(fresh.ref, fresh.object, found.run) : []),
-          ...(keepsNote ? [] : [input.notes.write(fresh.ref, fresh.object, null)]),
+          ...(isPromoted(track) ? notes.promoted(fresh.ref, fresh.object, found.run) : []),
+          ...(keepsNote ? [] : [notes.write(fresh.ref, fresh.object, null)]),
         ],
   );
   if (failed === null) return track;
@@ -109,7 +111,7 @@ export const obey = async (input: Following, track: Track, command: Command): Pr
 /** A command that was left with kubectl: whoever takes it away carries it out. */
 export const watchAnnotation = async (input: Following, track: Track): Promise<Track> => {
   const { ref, object } = track.look;
-  const command = input.notes.command(object);
+  const command = commandIn(object);
   if (command === null || statusIn(track).phase === 'unnoticed') return track;
-  return (await sendAll(input, [input.notes.takeCommand(ref, object)])) === null ? obey(input, track, command) : track;
+  return (await sendAll(input, [notes.takeCommand(ref, object)])) === null ? obey(input, track, command) : track;
 };

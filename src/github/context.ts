@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Environment } from '../action/runner/inputs.ts';
+import type { Environment } from '../ports/host.ts';
 import type { Run } from '../rollout/model/plan.ts';
 import { attemptIn, type RunAttempt } from '../rollout/model/run-order.ts';
 import type { GitHubClient } from './client.ts';

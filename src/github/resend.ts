@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ActionLog } from '../action/runner/log.ts';
 import { formatTime } from '../util/format.ts';
 import { type Ms, ok } from '../util/units.ts';
 import { problemText } from './api-errors.ts';
@@ -15,7 +14,7 @@ import { createWaits } from './time-budget.ts';
 export interface Resending {
   readonly token: string;
   readonly context: RunContext;
-  readonly log: Pick<ActionLog, 'headline' | 'warning'>;
+  readonly log: { headline(text: string): void; warning(text: string): void };
   readonly cancelled: AbortSignal;
 }
 

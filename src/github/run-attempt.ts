@@ -1,8 +1,8 @@
 // A run's number, attempt and step, from the runner's variables and the event:
 // https://docs.github.com/en/actions/reference/workflows-and-actions/variables
 
-import type { Environment } from '../action/runner/inputs.ts';
 import { shortHash } from '../kube/objects/fencing-tokens.ts';
+import type { Environment } from '../ports/host.ts';
 import type { RunAttempt, RunOrder } from '../rollout/model/run-order.ts';
 import { field, numberAt, textAt } from './json.ts';
 

@@ -1,4 +1,4 @@
-import type { Environment } from '../action/runner/inputs.ts';
+import type { Environment } from '../ports/host.ts';
 import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
 import type { WorkflowFile } from '../rollout/model/checks.ts';
 import { problemText } from './api-errors.ts';

@@ -12,9 +12,3 @@ export interface Reporter {
   /** Once, at the end. */
   conclude(outcome: Outcome, journal: readonly Entry[], pods: readonly PodNote[]): Promise<void>;
 }
-
-/** Where journal entries go as they happen: the console. */
-export interface Log {
-  entry(entry: Entry): void;
-  debug(text: string): void;
-}

@@ -1,7 +1,6 @@
 // For the first bundle, which masks secrets before @actions/core is loaded. The rest uses toolkit.ts.
+import type { Environment } from '../../ports/host.ts';
 import { command, type Sink } from './workflow-commands.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface Inputs {
   /** What was given, trimmed, by input name; an input that is empty or absent is not in it. */

@@ -1,4 +1,4 @@
-import type { Log } from '../../ports/reporter.ts';
+import type { Log } from '../../ports/host.ts';
 import { consoleLines } from '../../report/console.ts';
 import { cut, plain, visible } from '../../report/escape.ts';
 import type { Entry } from '../../rollout/model/journal.ts';
@@ -8,6 +8,7 @@ export interface ActionLog extends Log {
   /** Seen as an annotation of the run too. GitHub shows ten warnings and ten errors of a step; further ones are plain lines. */
   warning(text: string): void;
   error(text: string): void;
+  debug(text: string): void;
   /** Text of several lines, folded under a title. Their indentation stays: they may be there to be pasted. */
   block(title: string, text: string): void;
   /** Outside of every group: how it ended. */

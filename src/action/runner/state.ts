@@ -1,20 +1,13 @@
 import { getState, saveState } from '@actions/core';
 import { field, textAt } from '../../github/json.ts';
-
-/** What main leaves for the post step: whose rollout it was, and whether anything is left to do. */
-export interface SavedState {
-  readonly target: { readonly namespace: string; readonly deployment: string };
-  readonly rolloutId: string;
-  readonly holder: string;
-  readonly finished: boolean;
-}
+import type { SavedRun } from '../../ports/host.ts';
 
 const KEY = 'rollout';
 
-export const saveRun = (state: SavedState): void => saveState(KEY, JSON.stringify(state));
+export const saveRun = (state: SavedRun): void => saveState(KEY, JSON.stringify(state));
 
 /** null when main saved nothing: it never got as far as taking the lock. */
-export const loadRun = (): SavedState | null => {
+export const loadRun = (): SavedRun | null => {
   const text = getState(KEY);
   if (text === '') return null;
   const json: unknown = parse(text);

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join, posix, relative } from 'node:path';
-import { fileText } from '../../util/file-text.ts';
+import { fileText } from './file-text.ts';
 
 const LIMIT_KIB = 256;
 

@@ -1,5 +1,5 @@
-import { encodingOf } from '../kube/kubeconfig/text.ts';
-import { ok, problem, type Result } from './units.ts';
+import { encodingOf } from '../../kube/kubeconfig/text.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 
 /**
  * A file that people wrote, as text. UTF-16 is what `>` of Windows PowerShell 5.1 writes, and its `Set-Content` the ANSI

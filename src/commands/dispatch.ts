@@ -1,0 +1,91 @@
+// The entry points of a front end. Each goes to our own reconciler, or to the controller that owns the workload.
+import { NO_METRICS } from '../config/release/followed.ts';
+import { finishFollowed, steerFollowed } from '../external/commands.ts';
+import type { Following } from '../external/context.ts';
+import { withFollowed } from '../external/overview.ts';
+import { findOwner, withPermissionHints } from '../external/owner.ts';
+import { followRelease } from '../external/release.ts';
+import type { ExternalController } from '../ports/external-controller.ts';
+import type { Host, SavedRun, Sender } from '../ports/host.ts';
+import { misconfigured } from '../rollout/model/rejection.ts';
+import type { ControlSpec } from '../rollout/model/spec.ts';
+import type { Dependencies } from '../rollout/reconciler/context.ts';
+import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import type { Ms } from '../util/units.ts';
+import { finish, type Release, release, settleEarlier } from './release.ts';
+import { type Control, status, steer } from './steer.ts';
+import { sweep } from './sweep.ts';
+
+/** The implementations of the ports, as the front end chose them. */
+export interface Adapters
+  extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'witness'>,
+    Pick<Control, 'storeOf' | 'listOpen'> {
+  readonly engines: readonly ExternalController[];
+}
+
+/** Saved in place of the lock's holder: a followed release has no lock. */
+const FOLLOWS = 'follows';
+
+const dependenciesOf = (
+  { log, cancelled, files, identity, reporters }: Host,
+  adapters: Adapters,
+): Adapters & Dependencies & Following => ({
+  ...adapters,
+  holder: identity.holder,
+  run: identity.run,
+  cancelled,
+  log: (entry) => log.entry(entry),
+  locked: (target) =>
+    files.saveRun({ target, holder: identity.holder.id, rolloutId: identity.rolloutId, finished: false }),
+  began: (namespace, { deployment, id }) =>
+    files.saveRun({ target: { namespace, deployment }, rolloutId: id, holder: FOLLOWS, finished: false }),
+  progress: reporters.progress,
+  tell: reporters.reportOther,
+  witness: reporters.notifier,
+});
+
+/** `run`, `plan` and `rollback`. What an earlier run of ours left open is settled first, whoever owns the workload now. */
+export const runRelease = async (
+  host: Host,
+  adapters: Adapters,
+  request: Pick<Release, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
+): Promise<Released> => {
+  const { namespace: named, deployment, followed, metrics } = request.spec;
+  const namespace = named ?? adapters.cluster.defaultNamespace;
+  const store = adapters.storeOf({ namespace, deployment });
+  const input = { ...dependenciesOf(host, adapters), ...request, rolloutId: host.identity.rolloutId, store };
+  const native = (ended: Released): Released => {
+    if (metrics.length === 0) host.log.warning(NO_METRICS);
+    return ended;
+  };
+  const settled = followed === undefined ? await settleEarlier(input) : undefined;
+  if (settled !== undefined && 'outcome' in settled) return native(settled);
+  const { owner, unread } = await findOwner(input, namespace);
+  const spec = owner === null ? null : host.files.readForController();
+  if (owner !== null && spec !== null && 'images' in spec) return followRelease({ ...input, spec }, owner);
+  const ended = followed === undefined ? await release(input, settled) : released(misconfigured(followed.otherwise));
+  return (await withPermissionHints(input, ended, unread, namespace)) ?? native(ended);
+};
+
+/** `status`, `sweep`, `pause`, `resume`, `promote` and `abort`. */
+export const runControl = async (
+  host: Host,
+  adapters: Adapters,
+  spec: ControlSpec,
+  sender: Sender,
+): Promise<Released> => {
+  const { command, engine } = spec;
+  const input = { ...dependenciesOf(host, adapters), ...sender, spec };
+  const reread = host.files.readForController();
+  const following = { ...input, spec: reread === null || 'images' in reread ? spec : reread };
+  if (command !== 'status' && command !== 'sweep')
+    return steer(input, command, input.run, async () => (engine === 'none' ? null : steerFollowed(following, command)));
+  const own = await (command === 'status' ? status(input) : sweep(input));
+  return engine === 'none' ? own : withFollowed(following, own);
+};
+
+/** Finishes the rollout of a process that was not given the time. */
+export const finishRun = (host: Host, adapters: Adapters, saved: SavedRun, giveUpAt: Ms): ReturnType<typeof finish> => {
+  const input = { ...dependenciesOf(host, adapters), store: adapters.storeOf(saved.target) };
+  return saved.holder === FOLLOWS ? finishFollowed(input, saved, giveUpAt) : finish(input, giveUpAt);
+};

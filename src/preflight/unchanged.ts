@@ -1,0 +1,26 @@
+import type { Finding } from '../findings/finding.ts';
+import { isMoving } from '../kube/objects/image-name.ts';
+import { imagesAsked } from '../kube/objects/manifest.ts';
+import type { Doubt, Outcome, Subject } from '../rollout/model/outcome.ts';
+import type { Spec } from '../rollout/model/spec.ts';
+
+/** The cluster knows an image by its name: another one under the same name changes nothing that could be rolled out. */
+const pushedAgain = (spec: Spec): readonly Doubt[] => {
+  const image = imagesAsked(spec).find(isMoving);
+  if (image === undefined) return [];
+  const text = `if ${image} was pushed again, that build was NOT released`;
+  const next = 'give each build a tag of its own, such as the commit, or name its digest';
+  return [{ text, next }];
+};
+
+/** Stable already runs what was requested. `left`: differences that a release would not apply. */
+export const unchanged = (spec: Spec, subject: Subject, left: readonly Finding[]): Outcome => ({
+  kind: 'unchanged',
+  reason: {
+    code: 'already-running',
+    text: `stable already runs this ${spec.manifest === null ? 'image' : 'version'} and is ready`,
+    metric: null,
+  },
+  subject,
+  doubts: [...pushedAgain(spec), ...left.map(({ message, advice }) => ({ text: message, next: advice ?? '' }))],
+});
