@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 
 /** Stores of one pod whose points may alternate in a series, each with a clock of its own. */
@@ -70,13 +70,10 @@ const hasWorkers = ({ points }: Series): boolean =>
 /** Worker processes that share one metrics port each answer a scrape with their own counters. */
 export const severalWorkers = (where: string, history: Sample | null): Finding | null =>
   history?.kind === 'counters' && notCounted(history) === null && history.requests.some(hasWorkers)
-    ? {
-        severity: 'warning',
-        code: 'metric-invalid',
+    ? finding(
+        'counter-several-workers',
         where,
-        message:
-          "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
-        advice:
-          "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
-      }
+        "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
+        "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
+      )
     : null;

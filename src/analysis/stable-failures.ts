@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 import type { Tally } from '../rollout/model/tally.ts';
@@ -20,16 +20,15 @@ export const failingStable = (where: string, counted: Sample | null): Finding | 
   const numbers = isMore
     ? `${formatCount(failures)} failures of ${formatCount(requests)} requests`
     : `${formatCount(failures)} of ${formatCount(requests)} requests as failed (${formatRatio(Math.min(1, failures / requests))})`;
-  return {
-    severity: 'error',
-    code: 'metric-invalid',
+  return finding(
+    'counter-all-failures',
     where,
-    message: `By these selectors stable counted ${numbers} lately: a new version could not be worse, whatever it does.`,
-    advice: isMore
+    `By these selectors stable counted ${numbers} lately: a new version could not be worse, whatever it does.`,
+    isMore
       ? 'See that `requests` and `failures` are not mixed up, and that both count the same requests'
       : 'See that `failures` selects failures, such as `code=~"5.."`, and not what went well',
-    allow: METRIC_ALLOWANCES.failing,
-  };
+    { allow: METRIC_ALLOWANCES.failing },
+  );
 };
 
 const totalsOf = ({ requests, failures }: Extract<Sample, { kind: 'counters' }>): Tally => {

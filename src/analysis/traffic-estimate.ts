@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../util/format.ts';
@@ -23,7 +23,9 @@ export const thinTraffic = (where: string, past: Sample | null, asked: Asked): F
   const rate = requestsPerMs(past);
   if (rate === null) return null;
   const found = asked.judgement.isPerStep === true ? thinStep(rate, asked) : thinRollout(rate, asked);
-  return found === null ? null : { severity: 'warning', code: 'metric-no-data', where, ...found, cannotSucceed: true };
+  return found === null
+    ? null
+    : finding('metrics-low-traffic', where, found.message, found.advice, { cannotSucceed: true });
 };
 
 type Words = Pick<Finding, 'message' | 'advice'>;

@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 
 /** Said in every plan and rollout that nothing but readiness judges. */
@@ -6,11 +6,11 @@ export const noMetrics = (spec: Pick<Spec, 'metrics' | 'smoke' | 'workflows' | '
   spec.metrics.length > 0
     ? []
     : [
-        {
-          severity: 'warning',
-          code: 'metric-no-data',
-          where: 'metrics',
-          message: `no metrics: the canary is judged by its pods being ready${spec.smoke.length + (spec.workflows ?? spec.jobs ?? []).length === 0 ? '' : ' and by `checks`'}, and nothing else`,
-          advice: 'add `metrics`',
-        },
+        finding(
+          'metrics-not-configured',
+          'metrics',
+          `no metrics: the canary is judged by its pods being ready${spec.smoke.length + (spec.workflows ?? spec.jobs ?? []).length === 0 ? '' : ' and by `checks`'}, and nothing else`,
+          'add `metrics`',
+          { code: 'metric-no-data' },
+        ),
       ];

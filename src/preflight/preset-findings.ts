@@ -1,5 +1,5 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import type { RuleId } from '../findings/catalog/index.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import type { MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 
@@ -16,17 +16,20 @@ export interface Resolved extends ResolvedPresets {
   readonly unasked: boolean;
 }
 
-const refused = (spec: PresetSpec, code: Finding['code'], message: string, advice: string | null): Resolved => ({
+const refused = (
+  rule: RuleId,
+  spec: PresetSpec,
+  message: string,
+  advice: string | null,
+  more: Pick<Finding, 'passes'> = {},
+): Resolved => ({
   metrics: [],
-  findings: [errorFinding(code, whereOf(spec), message, advice)],
+  findings: [finding(rule, whereOf(spec), message, advice, more)],
   unasked: false,
 });
 
-/** The same, and time may mend it: the store has none of it yet. */
-const notThere = (spec: PresetSpec, message: string, advice: string | null): Resolved => {
-  const { findings, ...rest } = refused(spec, 'metric-not-found', message, advice);
-  return { ...rest, findings: findings.map((finding) => ({ ...finding, passes: 'perhaps' })) };
-};
+/** The next scrapes may bring the series. */
+const NOT_YET = { passes: 'perhaps' } as const;
 
 export const whereOf = ({ name }: { readonly name: string }): string => `metric "${name}"`;
 
@@ -44,24 +47,24 @@ export const metricOf = (selector: string): string => selector.slice(0, selector
 
 export type Named = Pick<Preset, 'name' | 'advice'>;
 
-export const chosenFinding = (spec: PresetSpec, { name }: Named, { requests }: PresetVariant): Finding => ({
-  severity: 'warning',
-  code: 'metric-not-found',
-  where: whereOf(spec),
-  message: `\`preset: auto\` found \`${metricOf(requests)}\` and judges by the preset \`${name}\``,
-  advice: `write \`preset: ${name}\` to be judged by it every time`,
-});
+export const chosenFinding = (spec: PresetSpec, { name }: Named, { requests }: PresetVariant): Finding =>
+  finding(
+    'preset-auto-selected',
+    whereOf(spec),
+    `\`preset: auto\` found \`${metricOf(requests)}\` and judges by the preset \`${name}\``,
+    `write \`preset: ${name}\` to be judged by it every time`,
+  );
 
 const toPaste = ({ requests, failures }: PresetVariant): string =>
   `metrics: |\n  - name: errors\n    requests: ${requests}\n    failures: ${failures}`;
 
-export const ownChosen = (spec: PresetSpec, variant: PresetVariant): Finding => ({
-  severity: 'warning',
-  code: 'metric-not-found',
-  where: whereOf(spec),
-  message: `\`preset: auto\` judges by \`${metricOf(variant.requests)}\`, in which stable's pods count requests by their status`,
-  advice: `to have failures judged by it every time, write:\n${toPaste(variant)}`,
-});
+export const ownChosen = (spec: PresetSpec, variant: PresetVariant): Finding =>
+  finding(
+    'preset-auto-selected',
+    whereOf(spec),
+    `\`preset: auto\` judges by \`${metricOf(variant.requests)}\`, in which stable's pods count requests by their status`,
+    `to have failures judged by it every time, write:\n${toPaste(variant)}`,
+  );
 
 const MOST_NAMED = 5;
 
@@ -71,43 +74,55 @@ export const ownUnclear = (spec: PresetSpec, counters: readonly PresetVariant[])
   if (first === undefined) return null;
   const names = listed(counters.slice(0, MOST_NAMED).map(({ requests }) => metricOf(requests)));
   const message = `stable's pods count by a status in ${names}, and \`preset: auto\` cannot tell whether they answer these requests or send them`;
-  return notThere(spec, message, `name the counter of those that they answer:\n${toPaste(first)}`);
+  return refused(
+    'preset-ambiguous-counter',
+    spec,
+    message,
+    `name the counter of those that they answer:\n${toPaste(first)}`,
+    NOT_YET,
+  );
 };
 
-export const onlyHalf = (spec: PresetSpec, { name }: Named, calls: 'http' | 'grpc'): Finding => ({
-  severity: 'warning',
-  code: 'metric-not-found',
-  where: whereOf(spec),
-  message: `the preset \`${name}\` judges the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} of these routes only`,
-  advice: `give a metric of its own for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}`,
-});
+export const onlyHalf = (spec: PresetSpec, { name }: Named, calls: 'http' | 'grpc'): Finding =>
+  finding(
+    'preset-one-protocol',
+    whereOf(spec),
+    `the preset \`${name}\` judges the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} of these routes only`,
+    `give a metric of its own for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}`,
+  );
 
 export const noLatency = (spec: PresetSpec, { name, advice }: Named, { histogram }: PresetVariant): Finding => {
   const missing =
     histogram === null ? 'it has no histogram' : `the store has no \`${metricOf(histogram)}\` of stable for it`;
   const message = `the preset \`${name}\` judges failures only, not latency: ${missing}`;
   return spec.bound === null
-    ? { severity: 'warning', code: 'metric-not-found', where: whereOf(spec), message, advice }
-    : errorFinding('metric-not-found', whereOf(spec), `${message}, and \`bound\` is set`, advice);
+    ? finding('preset-no-latency', whereOf(spec), message, advice, { severity: 'warning' })
+    : finding('preset-no-latency', whereOf(spec), `${message}, and \`bound\` is set`, advice);
 };
 
 export const notUsable = (spec: PresetSpec, presets: readonly Preset[], looked: Polled | null): Resolved => {
   if (looked === null) {
     const known = [AUTO, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
-    return refused(spec, 'invalid-config', `unknown preset \`${spec.preset}\`; known: ${known}`, null);
+    return refused('preset-unknown', spec, `unknown preset \`${spec.preset}\`; known: ${known}`, null);
   }
   const { preset } = looked;
   if (looked.kind === 'blended') {
     const message = `the preset \`${preset.name}\` cannot tell the canary from stable here: ${looked.why}`;
-    return refused(spec, 'invalid-config', message, adviceFor(preset));
+    return refused('preset-cannot-separate', spec, message, adviceFor(preset));
   }
   const [blind] = looked.blind;
   if (blind !== undefined) {
     const message = `the store has what the preset \`${preset.name}\` counts, but not how it went: ${blind}`;
-    return refused(spec, 'metric-not-found', message, 'give `requests` and `failures` of your own');
+    return refused('preset-no-status', spec, message, 'give `requests` and `failures` of your own');
   }
   const message = `the store has nothing of stable for the preset \`${preset.name}\`; looked for ${listed(looked.counters)}`;
-  return notThere(spec, message, `${preset.advice.replace(/\.$/, '')}; \`preset: auto\` looks for all presets`);
+  return refused(
+    'preset-no-data',
+    spec,
+    message,
+    `${preset.advice.replace(/\.$/, '')}; \`preset: auto\` looks for all presets`,
+    NOT_YET,
+  );
 };
 
 const adviceFor = ({ kind, blended, advice }: Preset): string =>
@@ -129,7 +144,6 @@ export const nothingFound = (spec: PresetSpec, looked: readonly Polled[]): Resol
   ].join('; ');
   const names = counters.length === 0 ? '' : `; looked for ${listed([...new Set(counters)])}`;
   const advice = `see that stable gets requests and is scraped, and that its series have the labels \`namespace\` and \`pod\`, or give \`requests\` and \`failures\` of your own${names}`;
-  return blind === undefined && counters.length > 0
-    ? notThere(spec, message, advice)
-    : refused(spec, 'metric-not-found', message, advice);
+  if (blind !== undefined) return refused('preset-no-status', spec, message, advice);
+  return refused('preset-no-data', spec, message, advice, counters.length > 0 ? NOT_YET : {});
 };

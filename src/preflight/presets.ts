@@ -1,5 +1,4 @@
-import { errorFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
@@ -229,6 +228,11 @@ const repeatedNames = (metrics: readonly MetricSpec[]): readonly Finding[] => {
   const names = metrics.map(({ name }) => name);
   const repeated = [...new Set(names.filter((name, index) => names.indexOf(name) !== index))];
   return repeated.map((name) =>
-    errorFinding('invalid-config', whereOf({ name }), 'two metrics have this name', 'give the preset another `name`'),
+    finding(
+      'metrics-duplicate-name',
+      whereOf({ name }),
+      'two metrics have this name',
+      'give the preset another `name`',
+    ),
   );
 };

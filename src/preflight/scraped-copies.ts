@@ -1,5 +1,5 @@
 import { problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { COPIED, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import {
@@ -93,5 +93,5 @@ export const withScrapedCopies = async (
   if (why === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
   const where = copies.map(({ ref }) => refText(ref)).join(', ');
   const message = `${where}, through which the canary would be scraped, cannot be made: ${why}`;
-  return { target, findings: [{ severity: 'warning', code: 'policy-mismatch', where, message, advice: null }] };
+  return { target, findings: [finding('scrape-copy-refused', where, message)] };
 };

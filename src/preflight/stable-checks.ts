@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { MeasuredSpec, MetricSpec, StableCheck } from '../rollout/model/spec.ts';
@@ -33,14 +33,11 @@ const checkMetric = async (metric: MeasuredSpec, sampleOf: SampleOf): Promise<re
   return (await Promise.all(findings)).flat();
 };
 
-const findingOf = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => ({
-  severity: check.severity,
-  code: 'invalid-config',
-  where: whereOf(metric),
-  message: `${state} ${check.message}`,
-  advice: check.advice,
-  allow,
-});
+const findingOf = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
+  const { severity, message, advice, when } = check;
+  const rule = 'isEmpty' in when ? 'selector-unknown-value' : 'query-unusual-gate';
+  return finding(rule, whereOf(metric), `${state} ${message}`, advice, { severity, code: 'invalid-config', allow });
+};
 
 /** They are no part of the plan. */
 export const withoutChecks = (metric: MetricSpec): MetricSpec => {

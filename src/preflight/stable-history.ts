@@ -3,7 +3,7 @@ import { calibrate } from '../analysis/calibration.ts';
 import { requestsPerMs } from '../analysis/traffic-estimate.ts';
 import { ofUsers } from '../analysis/user-history.ts';
 import type { EvidenceSpec } from '../analysis/verdict.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Facts } from '../rollout/machine/make-plan.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
@@ -78,19 +78,18 @@ export const calibrateAll = (
 const hasNoUsers = (metric: EvidenceSpec, history: Past['history']): boolean =>
   metric.signals !== undefined && requestsPerMs(sampleOf(history, metric)) === 0;
 
-const withoutHistory = ({ name }: EvidenceSpec): Finding => ({
-  severity: 'warning',
-  code: 'metric-no-data',
-  where: whereOf({ name }),
-  message: 'Stable has no history in the source: whether its failures come in clumps is learnt while the steps run.',
-  advice:
+const withoutHistory = ({ name }: EvidenceSpec): Finding =>
+  finding(
+    'metrics-no-history',
+    whereOf({ name }),
+    'Stable has no history in the source: whether its failures come in clumps is learnt while the steps run.',
     'Until stable has failed a few times, a rollback takes a few more failures. A store with 15 minutes of history spares these.',
-});
+  );
 
-const noBounds = ({ name }: EvidenceSpec): Finding => ({
-  severity: 'error',
-  code: 'metric-invalid',
-  where: whereOf({ name }),
-  message: 'The histogram has no finite bound of stable to judge by.',
-  advice: 'See that its `_bucket` series are selected.',
-});
+const noBounds = ({ name }: EvidenceSpec): Finding =>
+  finding(
+    'histogram-missing-buckets',
+    whereOf({ name }),
+    'The histogram has no finite bound of stable to judge by.',
+    'See that its `_bucket` series are selected.',
+  );

@@ -4,7 +4,7 @@ import { thinTraffic } from '../analysis/traffic-estimate.ts';
 import type { EvidenceSpec } from '../analysis/verdict.ts';
 import { allowing } from '../findings/allow.ts';
 import { hasErrors } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
 import { type ObjectCache, objectIn } from '../kube/objects/objects.ts';
 import { type PodProbe, podProbes } from '../kube/objects/pod-probes.ts';
@@ -138,8 +138,7 @@ const checkOnStable = async (
     async (metric) => (await source.sample(bind([metric]), now - RECENT_MS, now, signal))[0],
   );
   // A suspicious gate is no reason to hold up a rollback.
-  const mild = (finding: Finding): Finding =>
-    spec.command === 'rollback' ? { ...finding, severity: 'warning' } : finding;
+  const mild = (one: Finding): Finding => (spec.command === 'rollback' ? { ...one, severity: 'warning' } : one);
   return { ...answered, findings: [...confirmed.map(mild), ...answered.findings] };
 };
 
@@ -178,21 +177,20 @@ const queriesOfStable = (
 const isEvidence = (metric: MetricSpec): metric is EvidenceSpec => metric.kind !== 'measured';
 
 /** Nobody asks stable anything now, so that it has no pods, and the store nothing of them: whoever released then would be refused. */
-const untried = (finding: Finding): Finding =>
-  finding.code === 'metric-not-found'
+const untried = (one: Finding): Finding =>
+  one.code === 'metric-not-found'
     ? {
-        ...finding,
+        ...one,
         severity: 'warning',
         advice: 'Stable has no pods now, because nobody asks it anything: it could not be tried',
       }
-    : finding;
+    : one;
 
 /** Selectors that mislead a verdict do no harm where a metric never decides: people may be trying it out. */
-const mildWhereSilent = ({ judgement }: Spec, metrics: readonly MetricSpec[]): ((finding: Finding) => Finding) => {
+const mildWhereSilent = ({ judgement }: Spec, metrics: readonly MetricSpec[]): ((one: Finding) => Finding) => {
   const silent = metrics.filter(({ dryRun }) => dryRun || judgement.mode === 'dry-run').map(whereOf);
   const misleads = ({ allow }: Finding): boolean => Object.values(METRIC_ALLOWANCES).some((one) => one === allow);
-  return (finding) =>
-    misleads(finding) && silent.includes(finding.where) ? { ...finding, severity: 'warning' } : finding;
+  return (one) => (misleads(one) && silent.includes(one.where) ? { ...one, severity: 'warning' } : one);
 };
 
 /** What stable's own counts say about the selectors that a user wrote. */
@@ -218,12 +216,11 @@ const thinFor = (spec: Spec, metric: EvidenceSpec, { history }: Past): Finding |
   return decides ? thinTraffic(whereOf(metric), sampleOf(history, metric), spec) : null;
 };
 
-const noCounter = (metric: EvidenceSpec, key: string): Finding => ({
-  severity: 'error',
-  code: 'metric-invalid',
-  where: whereOf(metric),
-  message: `\`${key}\` selects no counters: of stable they fell again and again in the last 15 minutes, to values well above 0, as a gauge or a recorded rate does.`,
-  advice:
+const noCounter = (metric: EvidenceSpec, key: string): Finding =>
+  finding(
+    'counter-is-gauge',
+    whereOf(metric),
+    `\`${key}\` selects no counters: of stable they fell again and again in the last 15 minutes, to values well above 0, as a gauge or a recorded rate does.`,
     'Select the counters themselves, or judge the number by `query`. Where many processes of a pod count each for itself, and now one answers and now another, let them answer with their sum',
-  allow: METRIC_ALLOWANCES.gauge,
-});
+    { allow: METRIC_ALLOWANCES.gauge },
+  );

@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MetricsProvider, SourceCheck } from '../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
@@ -173,10 +173,9 @@ const isWrong = ({ findings }: SourceCheck, metric: string): boolean =>
     ({ severity, where }) => severity === 'error' && (where === `metric "${metric}"` || where === 'prometheus'),
   );
 
-const slower = ({ metric }: BoundQuery): Finding => ({
-  severity: 'warning',
-  code: 'metric-not-found',
-  message: 'The pods that are read themselves do not have it: Prometheus answers it, and sees new pods later.',
-  where: `metric "${metric}"`,
-  advice: null,
-});
+const slower = ({ metric }: BoundQuery): Finding =>
+  finding(
+    'scrape-fallback',
+    `metric "${metric}"`,
+    'The pods that are read themselves do not have it: Prometheus answers it, and sees new pods later.',
+  );

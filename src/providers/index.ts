@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import { serviceProxyPermission } from '../kube/objects/rbac.ts';
 import type { PrometheusSpec, SourcesSpec } from '../rollout/model/providers-spec.ts';
@@ -53,10 +53,10 @@ export const sourceNotices = (sources: SourcesSpec, namespace: string): readonly
   ...(sources.scrapeRouter === null ? [] : [farRight('scrape-router', sources.scrapeRouter.namespace)]),
 ];
 
-const farRight = (where: 'scrape' | 'scrape-router', namespace: string): Finding => ({
-  severity: 'warning',
-  code: 'metrics-unreachable',
-  message: `Where the runner does not reach the pods' own addresses, their metrics are read with the right to \`get\` \`pods/proxy\`. That right reaches every GET on every port of every pod in the namespace ${namespace}; only the configured port and path are read.`,
-  where,
-  advice: 'Give it to an identity that nothing else uses, or run where the addresses of pods can be reached.',
-});
+const farRight = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
+  finding(
+    'scrape-proxy-permission',
+    where,
+    `Where the runner does not reach the pods' own addresses, their metrics are read with the right to \`get\` \`pods/proxy\`. That right reaches every GET on every port of every pod in the namespace ${namespace}; only the configured port and path are read.`,
+    'Give it to an identity that nothing else uses, or run where the addresses of pods can be reached.',
+  );

@@ -1,3 +1,189 @@
-import type { Rule } from './rule.ts';
+import { error, type Rule, warning } from './rule.ts';
 
-export const METRICS_CATALOG = {} satisfies Record<string, Rule>;
+export const METRICS_CATALOG = {
+  'metrics-provider-unreachable': error(
+    'metrics-unreachable',
+    'The metrics provider did not answer, or refused the credentials. Check its address, headers and login.',
+  ),
+  'metrics-duplicate-name': error(
+    'invalid-config',
+    'Two metrics have the same name once the presets are resolved. Give the preset another `name`.',
+  ),
+  'metrics-low-traffic': warning(
+    'metric-no-data',
+    "At stable's request rate the canary cannot get the requests that the analysis needs, and would be rolled back. Release when there is more traffic, raise `interval`, or set `on-no-data: ignore`.",
+  ),
+  'metrics-no-history': warning(
+    'metric-no-data',
+    'The provider has no history of stable, so the analysis learns how bursty failures are during the steps. A rollback takes a few more failures until then.',
+  ),
+  'metrics-provider-delay': warning(
+    'metric-invalid',
+    "The provider's newest data is older than its `delay` setting, so steps take longer than planned. Raise `delay` in `store-settings`.",
+  ),
+  'query-rejected': error(
+    'metric-invalid',
+    'The provider rejects the query, or its result is not of the type that the metric needs. Try the query in the provider, with the names of stable for the placeholders.',
+  ),
+  'query-no-data': error(
+    'metric-not-found',
+    'A query or selector returns nothing for stable. Check the metric name and the labels, and that stable is scraped and gets traffic. Where a threshold suggests that stable fails every request, `allow: failing-stable` accepts that.',
+  ),
+  'query-several-series': error(
+    'metric-invalid',
+    'The query returns several series where one number is needed. Aggregate them.',
+  ),
+  'query-nan': warning(
+    'metric-not-found',
+    'The query returns NaN or infinity for stable, which counts as no data. A ratio or quantile needs traffic during the rollout.',
+  ),
+  'query-too-few-samples': error(
+    'metric-not-found',
+    "Stable's pods were scraped only once, and a rate needs two samples. Run again after a few scrapes.",
+  ),
+  'query-range-too-short': error(
+    'metric-not-found',
+    'A range is shorter than two scrape intervals, so a rate over it is empty. Write `[{{window}}]`.',
+  ),
+  'query-empty-result': error(
+    'metric-not-found',
+    'All selectors have series, but the expression drops them. Check that both sides of an operator have the same labels, and that no comparison filters the value.',
+  ),
+  'query-failures-only': warning(
+    'metric-no-data',
+    'A selector matches only failures, so the query has no value for a canary that never fails. Add `or vector(0)`.',
+  ),
+  'query-needs-prometheus': error(
+    'metric-invalid',
+    '`scrape` reads counters and cannot evaluate an expression. Add `prometheus`, or use `requests` and `failures`.',
+  ),
+  'query-stable-beyond-threshold': warning(
+    'metric-failed',
+    'Stable itself violates `min` or `max`, so a version like it is rolled back. Check the threshold and its unit.',
+  ),
+  'query-stable-zero': warning(
+    'metric-no-data',
+    "Stable's value is 0, so `max-increase` has no baseline. Add `max`, or use `requests` and `failures`.",
+  ),
+  'query-unusual-gate': error(
+    'invalid-config',
+    "Stable's value suggests that the threshold has the wrong unit or direction, or that the query selects the wrong series. Correct it, or accept it with `allow: unusual-gate`.",
+  ),
+  'selector-unknown-metric': warning(
+    'metric-not-found',
+    'A selector names a metric that does not exist yet, and counts nothing until it does. Check the name.',
+  ),
+  'selector-unknown-label': error(
+    'metric-not-found',
+    "A selector needs a label that stable's series do not have, so it would miss every failure. Use a label that they have, or `allow: unseen-series` if it appears with the first failure.",
+  ),
+  'selector-unknown-value': error(
+    'metric-not-found',
+    'A selector needs a label value that no series has. It is an error where the value can never appear, such as `5xx` in a label of status codes. Correct the value, or accept it with `allow: unseen-series`.',
+  ),
+  'selector-keeps-failures': error(
+    'metric-not-found',
+    'A negative matcher such as `code!~"5.."` excludes nothing, so every failure counts as a success. Use the label and spelling of the series, or `allow: unseen-series`.',
+  ),
+  'selector-keeps-successes': error(
+    'metric-not-found',
+    'A negative matcher such as `status!="OK"` excludes no success, so every request counts as a failure. Use the spelling of the series, or `allow: unseen-series`.',
+  ),
+  'counter-is-gauge': error(
+    'metric-invalid',
+    '`requests`, `failures` or `histogram` selects a gauge or a recorded rate. Select the counters, or use `query`. `allow: not-a-counter` accepts the series.',
+  ),
+  'counter-all-failures': error(
+    'metric-invalid',
+    "The selectors count nearly all of stable's requests as failures, so no canary could be worse. Correct `failures`, or use `allow: failing-stable` to release a fix for a stable that really fails.",
+  ),
+  'counter-several-workers': warning(
+    'metric-invalid',
+    'Several worker processes share one metrics port, and each scrape shows only one of them. Export the sum of all workers, or use the preset of your router.',
+  ),
+  'counter-decreases': error(
+    'metric-invalid',
+    "A web endpoint's counters fell between two requests, as when pods answer in turn. Return the total of all pods, or use `scrape`.",
+  ),
+  'counter-no-failures': warning(
+    'metric-invalid',
+    "`failures` found nothing in stable's recent history. If it never matches, every release succeeds. Try it over a time in which requests failed.",
+  ),
+  'counter-running-total': warning(
+    'metric-invalid',
+    '`requests` rises in every time bucket, as a running total does, so requests would be counted repeatedly. Query the increase per bucket.',
+  ),
+  'counter-fractions': warning(
+    'metric-invalid',
+    '`requests` returns fractions, as a rate or an average does. Query the number of requests.',
+  ),
+  'histogram-missing-buckets': error(
+    'metric-invalid',
+    '`histogram` does not select the buckets of a classic histogram, including `le="+Inf"` and a finite bound. Select all its `_bucket` series.',
+  ),
+  'histogram-unknown-bound': error(
+    'metric-invalid',
+    '`bound` is not a bucket boundary of the histogram. Use one of its boundaries, in its unit.',
+  ),
+  'histogram-max-unreachable': error(
+    'metric-invalid',
+    "`max` is at or above the histogram's last finite bucket, so the quantile can never exceed it. Lower `max` or add buckets. `allow: unseen-series` accepts it where the new version adds them.",
+  ),
+  'preset-unknown': error('invalid-config', 'There is no preset of this name. Use one of those listed, or `auto`.'),
+  'preset-cannot-separate': error(
+    'invalid-config',
+    "The preset's series do not distinguish canary from stable in this setup. Use the pods' own metrics, such as `preset: http` or `preset: otel`.",
+  ),
+  'preset-no-data': error(
+    'metric-not-found',
+    "The provider has none of the preset's series for stable. Check that stable is scraped and gets requests, or give `requests` and `failures`.",
+  ),
+  'preset-no-status': error(
+    'metric-not-found',
+    "The preset's request counter exists, but has no status that shows failures. Give `requests` and `failures`.",
+  ),
+  'preset-ambiguous-counter': error(
+    'metric-not-found',
+    '`preset: auto` found counters with a status, but cannot tell served requests from sent ones. Name the counter in `requests` and `failures`.',
+  ),
+  'preset-auto-selected': warning(
+    'metric-not-found',
+    '`preset: auto` chose a preset or a counter, and may choose another next time. Write the choice into `metrics` to pin it.',
+  ),
+  'preset-one-protocol': warning(
+    'metric-not-found',
+    'The routes carry HTTP and gRPC, and the preset covers only one of them. Add a metric for the other.',
+  ),
+  'preset-no-latency': error(
+    'metric-not-found',
+    'The preset has no histogram for stable, so latency is not analysed. It is an error if `bound` is set. Export the histogram, or add a metric with `histogram`.',
+  ),
+  'scrape-forbidden': error(
+    'forbidden',
+    'RBAC permissions to find or scrape the pods are missing. Grant `list` on `pods` and `get` on `pods/proxy`, and for `scrape-router` also `get` on `services`.',
+  ),
+  'scrape-unreachable': error(
+    'metrics-unreachable',
+    'No pod was found, or none answered with metrics. Check the port and the path.',
+  ),
+  'scrape-partial': warning(
+    'metrics-unreachable',
+    'Some pods cannot be scraped, and their requests are not analysed. Check their metrics endpoint.',
+  ),
+  'scrape-large-response': warning(
+    'metrics-unreachable',
+    "The pods' metrics are too large to scrape all pods every second, so they are scraped in turn. A path with fewer metrics is faster.",
+  ),
+  'scrape-fallback': warning(
+    'metric-not-found',
+    'The scraped pods do not export the metric, so Prometheus answers it and sees new pods later. Check the port and the path if the pods should export it.',
+  ),
+  'scrape-proxy-permission': warning(
+    'metrics-unreachable',
+    '`get` on `pods/proxy` allows every GET on every port of the pods in the namespace. Grant it to a dedicated identity, or run where pod addresses are reachable.',
+  ),
+  'scrape-copy-refused': warning(
+    'policy-mismatch',
+    'A copy of a Service or monitor through which the canary would be scraped cannot be created. Raise the quota or grant the permission that the message names.',
+  ),
+} satisfies Record<string, Rule>;

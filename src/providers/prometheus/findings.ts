@@ -1,10 +1,9 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { Selector } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { wrongMatcher } from '../../rules/metrics/wrong-matcher.ts';
 import { nearest } from '../../util/nearest.ts';
 import type { Ask, LabelledSeries, QueryProblem } from './response.ts';
-import { REFUSED } from './response.ts';
 
 /** Long enough for a few scrapes at the usual intervals. */
 export const RAW_RANGE = '5m';
@@ -20,24 +19,17 @@ export interface Checked {
 
 export const whereOf = (query: BoundQuery): string => `metric "${query.metric}"`;
 
-export const errorOf = (query: BoundQuery, { code, message }: QueryProblem): Finding =>
+export const errorOf = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding =>
   code === 'metrics-unreachable'
-    ? {
-        severity: 'error',
-        code,
-        message: `The metrics store did not answer: ${message}.`,
-        where: 'prometheus',
-        advice: message.includes(REFUSED)
+    ? finding(
+        'metrics-provider-unreachable',
+        'prometheus',
+        `The metrics store did not answer: ${message}.`,
+        isUnauthorised
           ? 'Give a valid token or tenant as `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`; for a Basic login, as at Grafana Cloud, `username: …` and `password: …`), or log in to the store of a cloud with `prometheus-login`.'
           : null,
-      }
-    : {
-        severity: 'error',
-        code,
-        message: `The query cannot be used: ${message}.`,
-        where: whereOf(query),
-        advice: null,
-      };
+      )
+    : finding('query-rejected', whereOf(query), `The query cannot be used: ${message}.`);
 
 export const failed = (query: BoundQuery, problem: QueryProblem): Checked => ({
   findings: [errorOf(query, problem)],
@@ -51,14 +43,14 @@ export interface Missing {
   readonly isLasting?: boolean;
 }
 
-export const notFound = (query: BoundQuery, message: string, missing: readonly Missing[]): Finding => ({
-  severity: 'error',
-  code: 'metric-not-found',
-  message: [message, ...missing.map(({ text }) => text)].join(' '),
-  where: whereOf(query),
-  advice: [...new Set(missing.map(({ advice }) => advice))].join(' ') || null,
-  ...(missing.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' as const }),
-});
+export const notFound = (query: BoundQuery, message: string, missing: readonly Missing[]): Finding =>
+  finding(
+    'query-no-data',
+    whereOf(query),
+    [message, ...missing.map(({ text }) => text)].join(' '),
+    [...new Set(missing.map(({ advice }) => advice))].join(' ') || null,
+    missing.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' },
+  );
 
 /** Why a selector matches nothing: no such metric, one without such a label, or other values of it; and what there is. */
 export const explain = async (

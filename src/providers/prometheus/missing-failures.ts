@@ -1,5 +1,5 @@
 import { parser } from '@prometheus-io/lezer-promql';
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { type Selector as Readable, readSelector } from '../../promql/scrape-selector.ts';
 import { type Selector, selectorsIn } from '../../promql/selectors.ts';
 import { FIXED } from '../../promql/status-matchers.ts';
@@ -82,13 +82,14 @@ export const onlyFailures = (
       isOfFailures(selector) &&
       !mayBeEmpty(query.query, selector.text, () => true),
   );
-  return open.map(({ selector }) => ({
-    severity: 'warning',
-    code: 'metric-no-data',
-    message: `${codeOf(`${selector.metric}{…}`)} of the query selects failures only. A new version that never fails has none, so the query gives no value for it, and that is no pass.`,
-    where: whereOf(query),
-    advice: 'Fill it in: `(… or vector(0))`.',
-  }));
+  return open.map(({ selector }) =>
+    finding(
+      'query-failures-only',
+      whereOf(query),
+      `${codeOf(`${selector.metric}{…}`)} of the query selects failures only. A new version that never fails has none, so the query gives no value for it, and that is no pass.`,
+      'Fill it in: `(… or vector(0))`.',
+    ),
+  );
 };
 
 type Node = ReturnType<typeof parser.parse>['topNode'];

@@ -14,6 +14,8 @@ export interface QueryProblem {
   readonly code: ReasonCode & ('metrics-unreachable' | 'metric-invalid');
   readonly message: string;
   readonly retryAfterMs: Ms | null;
+  /** 401 or 403: the address is right, and the credentials are not. */
+  readonly isUnauthorised?: true;
 }
 
 /** What a query gives: a scalar counts as one series without labels. A point's value may be NaN or infinite. */
@@ -43,7 +45,12 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
       return unreachable(`it answered ${status}, without Prometheus's reason${said}${wayOut(body)}`);
     case 401:
     case 403:
-      return unreachable(`${REFUSED} (${status})${said}`);
+      return problem({
+        code: 'metrics-unreachable',
+        message: `it refused the credentials (${status})${said}`,
+        retryAfterMs: null,
+        isUnauthorised: true,
+      });
     case 404:
       return unreachable(
         'it answered 404: there is no Prometheus API at this address; see to its path: Prometheus has none unless it was given a prefix, Mimir has `/prometheus`, a VictoriaMetrics cluster `/select/0/prometheus`',
@@ -154,6 +161,3 @@ export const toNumber = (text: string): number => {
       return Number(text);
   }
 };
-
-/** The address is right then. */
-export const REFUSED = 'it refused the credentials';

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { rangeOf, type Selector, selectorsIn } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { type Checked, explain, failed, type Missing, notFound, RAW_RANGE, whereOf } from './findings.ts';
@@ -20,23 +20,23 @@ export const checkLatency = async (ask: Ask, query: Latency, signal: AbortSignal
   return { findings: [notFound(query, '`histogram` has no data for stable.', missing)], raw: [] };
 };
 
-const invalid = (query: Latency, message: string, advice: string): Finding => ({
-  severity: 'error',
-  code: 'metric-invalid',
-  message,
-  where: whereOf(query),
-  advice,
-});
-
 const checkBounds = (query: Latency, series: readonly LabelledSeries[]): readonly Finding[] => {
   if (series.some(({ labels }) => boundOf(labels) === null)) {
-    return [invalid(query, `The query cannot be used: ${NO_BOUNDS_MESSAGE}.`, 'Select `NAME_bucket` series only.')];
+    return [
+      finding(
+        'histogram-missing-buckets',
+        whereOf(query),
+        `The query cannot be used: ${NO_BOUNDS_MESSAGE}.`,
+        'Select `NAME_bucket` series only.',
+      ),
+    ];
   }
   const bounds = boundsOf(query, series);
   if (bounds.some((all) => !all.has(Number.POSITIVE_INFINITY))) {
     return [
-      invalid(
-        query,
+      finding(
+        'histogram-missing-buckets',
+        whereOf(query),
         'The histogram has no bucket le="+Inf", so nobody knows how many requests there were.',
         'See that neither the selector nor relabelling leaves it out.',
       ),
@@ -45,7 +45,7 @@ const checkBounds = (query: Latency, series: readonly LabelledSeries[]): readonl
   const { bound = null } = query;
   if (bound === null || bounds.every((all) => all.has(bound))) return [];
   const message = `The histogram has no bound ${bound}, so nobody knows how many requests took longer.`;
-  return [invalid(query, message, nearestTo(bound, bounds))];
+  return [finding('histogram-unknown-bound', whereOf(query), message, nearestTo(bound, bounds))];
 };
 
 /** The bounds of each histogram that the selector matches: one for each pod, code, … */

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { SourceCheck } from '../../ports/metrics-provider.ts';
 import { rangeOf, scalarsIn, selectorsIn, shortestRange } from '../../promql/selectors.ts';
@@ -69,7 +69,7 @@ const checkKind = (ask: Ask, query: BoundQuery, signal: AbortSignal): Promise<Ch
 };
 
 const withoutRepeats = (findings: readonly Finding[]): readonly Finding[] => [
-  ...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values(),
+  ...new Map(findings.map((one) => [JSON.stringify(one), one])).values(),
 ];
 
 /** Failures that match nothing are no finding where they could: there may have been none yet. */
@@ -139,15 +139,15 @@ const checkMeasured = async (
 const orFailing = async (
   ask: Ask,
   query: BoundQuery & { readonly kind: 'measured' },
-  finding: Finding,
+  found: Finding,
   signal: AbortSignal,
 ): Promise<Finding> => {
-  if ((query.limits?.min ?? 0) <= 0) return finding;
-  if ((await withoutSuccesses(ask, { ...query, failsAtZero: true }, null, signal)) === null) return finding;
+  if ((query.limits?.min ?? 0) <= 0) return found;
+  if ((await withoutSuccesses(ask, { ...query, failsAtZero: true }, null, signal)) === null) return found;
   return {
-    ...finding,
-    message: `${finding.message} Either stable fails every request, or that is not how its successes are told.`,
-    advice: [finding.advice, 'A version without successes is rolled back.'].filter(Boolean).join(' '),
+    ...found,
+    message: `${found.message} Either stable fails every request, or that is not how its successes are told.`,
+    advice: [found.advice, 'A version without successes is rolled back.'].filter(Boolean).join(' '),
     allow: METRIC_ALLOWANCES.failing,
   };
 };
@@ -168,13 +168,13 @@ const askMeasured: (...of: [ask: Ask, query: string, signal: AbortSignal]) => Re
 const isEmpty = (answer: Awaited<ReturnType<Ask>> | undefined): boolean =>
   answer?.ok === true && answer.value.series.length === 0;
 
-const several = (query: BoundQuery & { readonly kind: 'measured' }, series: readonly LabelledSeries[]): Finding => ({
-  severity: 'error',
-  code: 'metric-invalid',
-  message: `The query gives ${series.length} series for stable where one number is needed.`,
-  where: whereOf(query),
-  advice: `${towardsOneNumber(query.query)}. They differ in: ${differingLabels(series).join(', ') || 'nothing but time'}.`,
-});
+const several = (query: BoundQuery & { readonly kind: 'measured' }, series: readonly LabelledSeries[]): Finding =>
+  finding(
+    'query-several-series',
+    whereOf(query),
+    `The query gives ${series.length} series for stable where one number is needed.`,
+    `${towardsOneNumber(query.query)}. They differ in: ${differingLabels(series).join(', ') || 'nothing but time'}.`,
+  );
 
 /** At most ten, so that hostile labels do not flood a report. */
 const differingLabels = (series: readonly LabelledSeries[]): readonly string[] => {
@@ -189,13 +189,12 @@ const beyondLimits = (query: BoundQuery & { readonly kind: 'measured' }, value: 
   const beyond = min !== null && value < min ? `below \`min: ${min}\`` : limit;
   if (beyond === null) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'metric-failed',
-      message: `Stable itself is beyond the limit: ${Number(value.toPrecision(3))} is ${beyond}, and a version like it will be rolled back.`,
-      where: whereOf(query),
-      advice: 'See that the limit is right, and in the unit that the query gives.',
-    },
+    finding(
+      'query-stable-beyond-threshold',
+      whereOf(query),
+      `Stable itself is beyond the limit: ${Number(value.toPrecision(3))} is ${beyond}, and a version like it will be rolled back.`,
+      'See that the limit is right, and in the unit that the query gives.',
+    ),
   ];
 };
 
@@ -204,14 +203,12 @@ const nothingToIncrease = (query: BoundQuery & { readonly kind: 'measured' }, va
   const { max = null, maxIncrease = null } = query.limits ?? {};
   if (value !== 0 || max !== null || maxIncrease === null) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'metric-no-data',
-      message:
-        "Stable's value is 0, of which `max-increase` can take no share: a version above 0 keeps its weight until `no-data-timeout`, however bad it is.",
-      where: whereOf(query),
-      advice: 'Add `max`, which holds at once; for failures, `requests` and `failures` compare without a limit.',
-    },
+    finding(
+      'query-stable-zero',
+      whereOf(query),
+      "Stable's value is 0, of which `max-increase` can take no share: a version above 0 keeps its weight until `no-data-timeout`, however bad it is.",
+      'Add `max`, which holds at once; for failures, `requests` and `failures` compare without a limit.',
+    ),
   ];
 };
 
@@ -224,32 +221,31 @@ const scalarOfSeveral = async (
   const answers = await Promise.all(scalarsIn(query.query).map((inner) => ask(inner, null, signal)));
   const most = Math.max(...answers.map((answer) => (answer.ok ? answer.value.series.length : 0)));
   if (most < 2) return null;
-  return {
-    severity: 'error',
-    code: 'metric-invalid',
-    message: `The query gives NaN for stable: \`scalar\` is given ${most} series, and makes a number of one only.`,
-    where: whereOf(query),
-    advice: 'Add them up first: scalar(sum(…)).',
-  };
+  return finding(
+    'query-several-series',
+    whereOf(query),
+    `The query gives NaN for stable: \`scalar\` is given ${most} series, and makes a number of one only.`,
+    'Add them up first: scalar(sum(…)).',
+  );
 };
 
-const notANumber = (query: BoundQuery, value: number): Finding => ({
-  severity: 'warning',
-  code: 'metric-not-found',
-  message: `The query gives ${value} for stable now, which counts as no data.`,
-  where: whereOf(query),
-  advice: 'Without traffic on stable a ratio or quantile has no value. See that there is traffic during the rollout.',
-});
+const notANumber = (query: BoundQuery, value: number): Finding =>
+  finding(
+    'query-nan',
+    whereOf(query),
+    `The query gives ${value} for stable now, which counts as no data.`,
+    'Without traffic on stable a ratio or quantile has no value. See that there is traffic during the rollout.',
+  );
 
 /** `rate` and its like give nothing for one sample. */
-const tooNew = (query: BoundQuery, message: string): Finding => ({
-  severity: 'error',
-  code: 'metric-not-found',
-  message: `${message} The store has read each of stable's pods only once so far, and a rate needs two samples.`,
-  where: whereOf(query),
-  advice: 'Run again when stable has been scraped a few times.',
-  passes: 'soon',
-});
+const tooNew = (query: BoundQuery, message: string): Finding =>
+  finding(
+    'query-too-few-samples',
+    whereOf(query),
+    `${message} The store has read each of stable's pods only once so far, and a rate needs two samples.`,
+    'Run again when stable has been scraped a few times.',
+    { passes: 'soon' },
+  );
 
 /** Two samples make a rate: a range that begins after the last but one gives nothing, now and later. */
 const shortRange = (
@@ -259,22 +255,21 @@ const shortRange = (
   const interval = scrapeInterval(raw);
   const range = shortestRange(query.query);
   if (interval === null || range === null || range.ms >= 2 * interval) return null;
-  return {
-    severity: 'error',
-    code: 'metric-not-found',
-    message: `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000} s, and a rate needs two samples.`,
-    where: whereOf(query),
-    advice: 'Write [{{window}}], which is at least four scrapes long.',
-  };
+  return finding(
+    'query-range-too-short',
+    whereOf(query),
+    `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000} s, and a rate needs two samples.`,
+    'Write [{{window}}], which is at least four scrapes long.',
+  );
 };
 
-const nothingJoined = (query: BoundQuery, message: string): Finding => ({
-  severity: 'error',
-  code: 'metric-not-found',
-  message: `${message} Its metrics have series, but the expression leaves none of them.`,
-  where: whereOf(query),
-  advice: 'See that both sides of an operator have the same labels; a comparison in a query filters values away.',
-});
+const nothingJoined = (query: BoundQuery, message: string): Finding =>
+  finding(
+    'query-empty-result',
+    whereOf(query),
+    `${message} Its metrics have series, but the expression leaves none of them.`,
+    'See that both sides of an operator have the same labels; a comparison in a query filters values away.',
+  );
 
 /** As many gaps make a median of them trustworthy. */
 const ENOUGH_GAPS = 3;

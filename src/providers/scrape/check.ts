@@ -1,5 +1,5 @@
 import { closest } from 'fastest-levenshtein';
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { Selector } from '../../promql/scrape-selector.ts';
 import { selectorsIn } from '../../promql/selectors.ts';
 import { emptyFailures, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
@@ -64,25 +64,19 @@ const unseenFailures = async (
   return unseen(catalogueOf(readings), emptyFailures(query.metric, failures.value, requests));
 };
 
-const invalid = ({ metric }: CounterQuery, why: string): Finding => ({
-  severity: 'error',
-  code: 'metric-invalid',
-  message: `The query cannot be used: ${why}.`,
-  where: `metric "${metric}"`,
-  advice: null,
-});
+const invalid = ({ metric }: CounterQuery, why: string): Finding =>
+  finding('query-rejected', `metric "${metric}"`, `The query cannot be used: ${why}.`);
 
 /** Why a selector has no series on the pods that answered: no such metric, one without such a label, or other values of it. */
 const notFound = (query: CounterQuery, selector: Selector, readings: readonly Reading[]): Finding => {
   const { key, text } = neededBy(query);
   const missing = explain(text, selector, readings);
-  return {
-    severity: 'error',
-    code: 'metric-not-found',
-    message: `\`${key}\` has no data for stable. ${missing.text}`,
-    where: `metric "${query.metric}"`,
-    advice: missing.advice,
-  };
+  return finding(
+    'query-no-data',
+    `metric "${query.metric}"`,
+    `\`${key}\` has no data for stable. ${missing.text}`,
+    missing.advice,
+  );
 };
 
 const explain = (text: string, selector: Selector, readings: readonly Reading[]) => {

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
@@ -129,10 +129,10 @@ const needsPrometheusSample = ({ metric, arm }: BoundQuery): Sample => ({
   retryAfterMs: null,
 });
 
-export const needsPrometheus = ({ metric }: BoundQuery): Finding => ({
-  severity: 'error',
-  code: 'metric-invalid',
-  message: 'The query is an expression, which needs `prometheus`: pods are asked for counters only.',
-  where: `metric "${metric}"`,
-  advice: 'Add `prometheus`, or use `requests` and `failures`.',
-});
+export const needsPrometheus = ({ metric }: BoundQuery): Finding =>
+  finding(
+    'query-needs-prometheus',
+    `metric "${metric}"`,
+    'The query is an expression, which needs `prometheus`: pods are asked for counters only.',
+    'Add `prometheus`, or use `requests` and `failures`.',
+  );

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { Ms } from '../../util/units.ts';
 import { PODS_PER_ROUND, type Round } from './rounds.ts';
 
@@ -32,63 +32,53 @@ interface About {
 export const findingsOf = (about: About, round: Round): readonly Finding[] => {
   if (round.kind === 'unlisted') return [unlisted(about, round)];
   if (round.pods === 0) {
-    return [error(about, 'metrics-unreachable', round.unknown[0] ?? `There are none of ${about.whose}.`, null)];
+    return [finding('scrape-unreachable', about.name, round.unknown[0] ?? `There are none of ${about.whose}.`)];
   }
   if (round.readings.length === 0) return [silence(about, round)];
   return [...someUnknown(about, round), ...someSilent(about, round), ...tooLarge(about, round)];
 };
 
-const error = ({ name }: About, code: Finding['code'], message: string, advice: string | null): Finding => ({
-  severity: 'error',
-  code,
-  message,
-  where: name,
-  advice,
-});
-
-const warning = ({ name }: About, message: string, advice: string | null): Finding => ({
-  severity: 'warning',
-  code: 'metrics-unreachable',
-  message,
-  where: name,
-  advice,
-});
-
 const unlisted = (about: About, { problem }: Round & { readonly kind: 'unlisted' }): Finding => {
   const message = `Could not find ${about.whose}: ${problem.message}.`;
   return problem.kind === 'forbidden' || problem.kind === 'unauthorised'
-    ? error(
-        about,
-        'forbidden',
+    ? finding(
+        'scrape-forbidden',
+        about.name,
         message,
         'It needs the right to `list` `pods`, and with `scrape-router` to `get` `services`.',
       )
-    : error(about, 'metrics-unreachable', message, null);
+    : finding('scrape-unreachable', about.name, message);
 };
 
 const silence = (about: About, { silent, postponed }: Read): Finding => {
   const refused = silent.find(({ problem }) => problem.kind === 'forbidden');
   if (refused !== undefined)
-    return error(
-      about,
-      'forbidden',
+    return finding(
+      'scrape-forbidden',
+      about.name,
       `Pod ${refused.pod} does not answer at its own address, and may not be asked through the API server: ${refused.problem.message}.`,
       'Give the right to `get` `pods/proxy`, or run where the addresses of pods can be reached.',
     );
   const message = silent.length === 0 ? `${postponed} pods were not asked yet.` : `There are ${silenceText(silent)}.`;
-  return error(about, 'metrics-unreachable', message, 'See that port and path are those of the metrics.');
+  return finding('scrape-unreachable', about.name, message, 'See that port and path are those of the metrics.');
 };
 
 const someUnknown = (about: About, { unknown, pods }: Read): readonly Finding[] =>
   unknown[0] === undefined
     ? []
-    : [warning(about, `Of ${unknown.length + pods} pods ${unknown.length} cannot be read. ${unknown[0]}`, null)];
+    : [
+        finding(
+          'scrape-partial',
+          about.name,
+          `Of ${unknown.length + pods} pods ${unknown.length} cannot be read. ${unknown[0]}`,
+        ),
+      ];
 
 const someSilent = (about: About, { silent, readings }: Read): readonly Finding[] => {
   const [first] = silent;
   if (first === undefined) return [];
   const message = `Of ${silent.length + readings.length} pods that were asked ${silent.length} did not answer: ${first.pod}: ${first.problem.message}.`;
-  return [warning(about, message, 'What they count is not judged.')];
+  return [finding('scrape-partial', about.name, message, 'What they count is not judged.')];
 };
 
 /** Said once, before the start: the pods may grow later. */
@@ -98,8 +88,9 @@ const tooLarge = (about: About, { readings, pods }: Read): readonly Finding[] =>
   if (bytes * inRound <= about.bytesPerSecond) return [];
   const fit = Math.max(1, Math.floor(about.bytesPerSecond / bytes));
   return [
-    warning(
-      about,
+    finding(
+      'scrape-large-response',
+      about.name,
       `Each pod sends about ${Math.round(bytes / 1024)} KiB of metrics: ${fit} of ${pods} are read in a second, in turn.`,
       'A path with fewer metrics makes it faster.',
     ),

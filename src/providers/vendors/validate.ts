@@ -1,4 +1,5 @@
-import type { Finding } from '../../findings/finding.ts';
+import type { RuleId } from '../../findings/catalog/index.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Polled, Sides, Span } from './poll.ts';
@@ -6,7 +7,7 @@ import { toldBy } from './samples.ts';
 import type { SendOptions } from './send.ts';
 import { NO_TOTALS, sumsByBucket } from './totals.ts';
 
-type Said = readonly [message: string, advice: string];
+type Said = readonly [rule: RuleId, message: string, advice: string];
 
 /** Traffic does not rise so many times in a row by chance. */
 const RISING_BUCKETS = 10;
@@ -17,54 +18,46 @@ const BUSY = 20;
 export const findingsOf = ({ vendor, spec }: SendOptions, looked: Polled, span: Span): readonly Finding[] => {
   const { query, answer } = looked;
   const where = `metric "${query.metric}"`;
-  const error = (code: Finding['code'], [message, advice]: Said): Finding => ({
-    severity: 'error',
-    code,
-    where,
-    message,
-    advice,
-  });
   if (!answer.ok) {
     const { code, message } = answer.problem;
-    if (code === 'metric-not-found')
-      return [
-        error(code, [
-          `${message}.`,
-          'Check its name. If it only exists after the first failure, select the failures from the request metric by status',
-        ]),
-      ];
-    return code === 'metric-invalid'
-      ? [error(code, [`${message}.`, `Try the query in ${vendor.title}, with stable's names for the placeholders`])]
-      : [
-          {
-            ...error(code, [
-              `${message}.`,
-              'Check `store-url`, `store-settings`, and `store-headers` or `store-login`',
-            ]),
-            where: 'store',
-          },
-        ];
+    const [rule, advice] = problemRule(code, vendor.title);
+    return [finding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code })];
   }
   const { sample } = toldBy(looked, NO_TOTALS, spec.bucketMs);
   if (sample.kind === 'no-data' && sample.why === 'several')
     return [
-      error('metric-invalid', [
+      finding(
+        'query-several-series',
+        where,
         'The query gives several series for stable where one number is needed.',
         'Aggregate them to one',
-      ]),
+      ),
     ];
   if (sample.kind === 'no-data') {
     const time = `the ${formatDuration(span.to - span.from)} up to ${formatDuration(spec.delayMs)} ago`;
     const key = query.kind === 'measured' ? 'query' : 'requests';
     return [
-      error('metric-not-found', [
+      finding(
+        'query-no-data',
+        where,
         `${vendor.title} has nothing of stable for \`${key}\` in ${time}.`,
         `Check the names in the query, and that stable had requests then${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}`,
-      ]),
+      ),
     ];
   }
   const doubts = query.kind === 'measured' ? [] : doubtsOf(answer.value, span, spec.bucketMs);
-  return doubts.map((said) => ({ ...error('metric-invalid', said), severity: 'warning' }));
+  return doubts.map(([rule, message, advice]) => finding(rule, where, message, advice));
+};
+
+const problemRule = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
+  if (code === 'metric-not-found')
+    return [
+      'query-no-data',
+      'Check its name. If it only exists after the first failure, select the failures from the request metric by status',
+    ];
+  return code === 'metric-invalid'
+    ? ['query-rejected', `Try the query in ${vendor}, with stable's names for the placeholders`]
+    : ['metrics-provider-unreachable', 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`'];
 };
 
 const doubtsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs: Ms): readonly Said[] => {
@@ -74,21 +67,25 @@ const doubtsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs: M
   const doubts: Said[] = [];
   if (!failures.some(({ value }) => value > 0))
     doubts.push([
+      'counter-no-failures',
       `\`failures\` found nothing of stable in ${formatDuration(to - from)}: either nothing failed, or it never finds anything, and then every release passes.`,
       'Try it in the store over a time in which requests failed',
     ]);
   if (sums.length >= RISING_BUCKETS && sums.every((sum, index) => sum > (sums[index - 1] ?? 0)))
     doubts.push([
+      'counter-running-total',
       '`requests` rose from each bucket to the next, as a running total does: the same requests would count again and again.',
       'Ask for the increase within a bucket',
     ]);
   if (2 * sums.filter((sum) => Math.abs(sum - Math.round(sum)) > 0.01).length > sums.length)
     doubts.push([
+      'counter-fractions',
       '`requests` gives fractions, as a rate or an average does: evidence needs counts.',
       'Ask for the number of requests',
     ]);
   if (behind > 0 && (sums.toSorted((a, b) => a - b)[Math.floor(sums.length / 2)] ?? 0) >= BUSY)
     doubts.push([
+      'metrics-provider-delay',
       `The newest count of stable is ${formatDuration(behind)} older than \`delay\` allows for: steps will take longer than planned.`,
       'Raise `delay` in `store-settings` by as much',
     ]);

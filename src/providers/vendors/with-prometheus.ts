@@ -1,3 +1,4 @@
+import { finding } from '../../findings/finding.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import { errorOf } from './samples.ts';
@@ -9,12 +10,9 @@ const absent = (inputs: string): MetricsProvider => {
     queries.map((query) => errorOf(query, lack));
   return {
     check: async (queries) => ({
-      findings: queries.map(({ metric }) => ({
-        ...lack,
-        severity: 'error',
-        where: `metric "${metric}"`,
-        advice: null,
-      })),
+      findings: queries.map(({ metric }) =>
+        finding('metrics-provider-missing', `metric "${metric}"`, lack.message, null, { code: lack.code }),
+      ),
       scrapeIntervalMs: null,
       paceMs: 5_000,
     }),

@@ -1,4 +1,5 @@
-import type { Finding } from '../../findings/finding.ts';
+import type { RuleId } from '../../findings/catalog/index.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { whereOf } from '../prometheus/findings.ts';
@@ -36,10 +37,18 @@ export const sampleOf = ({ metric, arm }: BoundQuery, reading: Reading): Sample 
     : { metric, arm, kind: 'error', code: lack.code, message: lack.message, retryAfterMs: lack.retryAfterMs };
 };
 
-/** A ratio is no number while there is no traffic; a counter always is one. */
+const ruleOf = (lack: Lack): RuleId => {
+  if (!('why' in lack)) return lack.code === 'metric-invalid' ? 'query-rejected' : 'metrics-provider-unreachable';
+  return lack.why === 'several' ? 'query-several-series' : 'query-no-data';
+};
+
 export const findingOf = (query: BoundQuery, lack: Lack): Finding => {
-  const told = { where: whereOf(query), message: `Asked about stable, ${lack.message}.`, advice: lack.advice ?? null };
-  if (!('why' in lack)) return { ...told, severity: 'error', code: lack.code };
-  const severity = lack.why === 'nan' && query.kind === 'measured' ? 'warning' : 'error';
-  return { ...told, severity, code: lack.why === 'several' ? 'metric-invalid' : 'metric-not-found' };
+  // A ratio is no number while there is no traffic; a counter always is one.
+  const isIdle = 'why' in lack && lack.why === 'nan' && query.kind === 'measured';
+  return finding(
+    isIdle ? 'query-nan' : ruleOf(lack),
+    whereOf(query),
+    `Asked about stable, ${lack.message}.`,
+    lack.advice,
+  );
 };

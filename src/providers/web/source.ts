@@ -1,8 +1,9 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import { type Ms, problem } from '../../util/units.ts';
+import { whereOf } from '../prometheus/findings.ts';
 import { type ExternalOptions, readExternal } from './external.ts';
 import { type Page, type PageOptions, readPage } from './page.ts';
 import { findingOf, type Reading, sampleOf } from './reading.ts';
@@ -49,14 +50,8 @@ const fallsOf = ([query, reading]: Read): readonly Finding[] => {
   if (!series.some(({ points }) => points.some(([, value], index) => value < (points[index - 1]?.[1] ?? 0)))) return [];
   const advice =
     'Let the endpoint tell the total of all pods of a version since their start. Counters of single pods are read by `scrape`, a number of the last minutes by `query`.';
-  return [
-    findingOf(query, {
-      code: 'metric-invalid',
-      message: 'its counters fell from one answer to the next',
-      retryAfterMs: null,
-      advice,
-    }),
-  ];
+  const message = 'Asked about stable, its counters fell from one answer to the next.';
+  return [finding('counter-decreases', whereOf(query), message, advice)];
 };
 
 /** How long after a weight its first value may be of it. */

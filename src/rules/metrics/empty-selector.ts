@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { Matcher, Selector } from '../../promql/scrape-selector.ts';
 import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
@@ -122,7 +122,7 @@ const onlyOfOthers = async (
         if (comesWithFailure(matcher)) return [];
         const there = await theyHave(catalogue, about, metric);
         const message = `can match nothing: of ${shown(metric)} only other apps have the label ${shown(label)}, not stable's series.${there}`;
-        return [finding(about, 'error', message, 'Ask for a label that they have')];
+        return [selectorFinding('label', about, 'error', message, 'Ask for a label that they have')];
       }
       // Only where it is clear what was meant: the pods before these may have had any value.
       const meant = ofStable.flatMap(({ values }) => {
@@ -160,19 +160,17 @@ export const joined = (found: readonly Unseen[]): Unseen => ({
   notices: found.flatMap(({ notices }) => notices),
 });
 
-const finding = (
+const selectorFinding = (
+  unknown: 'metric' | 'label' | 'value',
   { metric, what }: Empty,
   severity: Finding['severity'],
   message: string,
   advice: string | null,
-): Finding => ({
-  severity,
-  code: 'metric-not-found',
-  message: `${what} ${message}`,
-  where: `metric "${metric}"`,
-  advice,
-  ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
-});
+): Finding =>
+  finding(`selector-unknown-${unknown}`, `metric "${metric}"`, `${what} ${message}`, advice, {
+    severity,
+    ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
+  });
 
 /** A series without a label has it empty: a matcher that takes this asks for no label. */
 const askedOf = ({ matchers }: Selector): readonly Matcher[] => matchers.filter(({ matches }) => !matches(''));
@@ -202,7 +200,8 @@ const noMetric = async (catalogue: Catalogue, about: Empty, metric: string): Pro
   // OpenMetrics writes counters with it, and some stores drop it.
   const other = metric.endsWith(TOTAL) ? metric.slice(0, -TOTAL.length) : `${metric}${TOTAL}`;
   const isOther = (await catalogue.has(other, [])) === 'now';
-  return finding(
+  return selectorFinding(
+    'metric',
     about,
     'warning',
     `matches nothing yet: there is no metric ${shown(metric)}. Until there is one, ${about.effect}.`,
@@ -231,10 +230,11 @@ const noLabel = async (
   if (has === 'never' && (isForFailures || !isOfStable)) {
     const why = isForFailures ? ', which comes with the first failure' : '';
     const message = `matches nothing yet: no series of ${shown(metric)} has the label ${shown(label)}${why}. Until one does, ${about.effect}.`;
-    return finding(about, 'warning', message, isForFailures ? null : 'See that the label is right.');
+    return selectorFinding('label', about, 'warning', message, isForFailures ? null : 'See that the label is right.');
   }
   const there = await theyHave(catalogue, about, metric);
-  return finding(
+  return selectorFinding(
+    'label',
     about,
     has === 'never' ? 'error' : 'warning',
     `can match nothing: no series of ${shown(metric)} has the label ${shown(label)}${has === 'past' ? ' any more' : ''}.${there}`,
@@ -267,8 +267,8 @@ const noValue = async (catalogue: Catalogue, about: Empty, { metric, matcher, is
   const there = whatItIs(matcher, values);
   const message = `matches nothing yet: no series of ${shown(metric)} has ${codeOf(matcher.text)}; ${there}. Until one does, ${about.effect}.`;
   return prospect.kind === 'will'
-    ? { ...NOTHING, notices: [finding(about, 'warning', message, null)] }
-    : { ...NOTHING, findings: [finding(about, 'warning', message, 'See that the value is right.')] };
+    ? { ...NOTHING, notices: [selectorFinding('value', about, 'warning', message, null)] }
+    : { ...NOTHING, findings: [selectorFinding('value', about, 'warning', message, 'See that the value is right.')] };
 };
 
 const neverHas = (
@@ -279,7 +279,8 @@ const neverHas = (
   instead: string | null,
 ): Finding => {
   const message = `can match nothing: in ${shown(metric)} ${whatItIs(matcher, values)}, and never ${codeOf(matcher.text)}.`;
-  return finding(
+  return selectorFinding(
+    'value',
     about,
     'error',
     message,

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { selectorsIn } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
@@ -34,16 +34,16 @@ export const gaugesIn = (query: Counters, why: (name: string) => string | null):
 
 /** A name is only a convention. Preflight refuses the series if stable's history shows that they fall. */
 export const recordedRatesIn = (query: Counters): readonly Finding[] =>
-  gaugesIn(query, (name) => (isRecordedRate(name) ? 'is a recorded rate by its name' : null)).map((finding) => ({
-    ...finding,
+  gaugesIn(query, (name) => (isRecordedRate(name) ? 'is a recorded rate by its name' : null)).map((one) => ({
+    ...one,
     severity: 'warning',
   }));
 
-const gauge = ({ metric }: Counters, key: string, what: string): Finding => ({
-  severity: 'error',
-  code: 'metric-invalid',
-  message: `\`${key}\` needs counters, whose increase is taken here, and ${what}.`,
-  where: `metric "${metric}"`,
-  advice: 'Select the counters that it was made from, or judge the number by `query`',
-  allow: METRIC_ALLOWANCES.gauge,
-});
+const gauge = ({ metric }: Counters, key: string, what: string): Finding =>
+  finding(
+    'counter-is-gauge',
+    `metric "${metric}"`,
+    `\`${key}\` needs counters, whose increase is taken here, and ${what}.`,
+    'Select the counters that it was made from, or judge the number by `query`',
+    { allow: METRIC_ALLOWANCES.gauge },
+  );

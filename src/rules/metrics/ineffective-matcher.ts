@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { type Matcher, readSelector } from '../../promql/scrape-selector.ts';
 import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
@@ -20,14 +20,15 @@ export const nothingLeftOut = (
   const doubts = matchers.flatMap((matcher) => doubtOf(matcher, found) ?? []);
   // One query may be written for apps with either of two labels.
   if (doubts.length < matchers.length) return [];
-  return doubts.map(({ text, why, advice }) => ({
-    severity: 'error',
-    code: 'metric-not-found',
-    message: `${codeOf(text)} leaves nothing out, so every failure counts as a success: ${why}.`,
-    where,
-    advice,
-    allow: METRIC_ALLOWANCES.unseen,
-  }));
+  return doubts.map(({ text, why, advice }) =>
+    finding(
+      'selector-keeps-failures',
+      where,
+      `${codeOf(text)} leaves nothing out, so every failure counts as a success: ${why}.`,
+      advice,
+      { allow: METRIC_ALLOWANCES.unseen },
+    ),
+  );
 };
 
 /** A label for errors comes with the first one. */
@@ -87,14 +88,13 @@ export const successesLeftIn = (
     if (!isAgainstSuccesses || theirs === undefined || !theirs.every(matches)) return [];
     const instead = theirs.length === 1 ? `${label}!="${theirs[0]}"` : `${label}=~"5.."`;
     return [
-      {
-        severity: 'error',
-        code: 'metric-not-found',
-        message: `${codeOf(text)} leaves no success out, so every request counts as a failure: ${shown(label)} is ${listed(values)}.`,
+      finding(
+        'selector-keeps-successes',
         where,
-        advice: `Write ${codeOf(instead)}`,
-        allow: METRIC_ALLOWANCES.unseen,
-      },
+        `${codeOf(text)} leaves no success out, so every request counts as a failure: ${shown(label)} is ${listed(values)}.`,
+        `Write ${codeOf(instead)}`,
+        { allow: METRIC_ALLOWANCES.unseen },
+      ),
     ];
   });
 };

@@ -1,4 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { quantileFactor } from '../../promql/selectors.ts';
 import { whereOf } from '../../providers/prometheus/findings.ts';
@@ -23,15 +23,17 @@ export const beyondLastBucket = (
   if (max === null || factor === null || last === 0 || max < last * factor) return [];
   const most = Number((last * factor).toPrecision(6));
   return [
-    {
-      // Beside others that judge, it is no reason to stop a workflow that works.
-      severity: isAlone ? 'error' : 'warning',
-      code: 'metric-invalid',
-      where: whereOf(query),
-      message: `\`max: ${max}\` of ${whereOf(query)} can never be exceeded: the last bucket of stable's histogram ends at ${most}, and so does every quantile.`,
-      advice: `See that the limit is in the unit of the query and below ${most}, or give the histogram more buckets.`,
-      // The new version may bring them.
-      allow: METRIC_ALLOWANCES.unseen,
-    },
+    finding(
+      'histogram-max-unreachable',
+      whereOf(query),
+      `\`max: ${max}\` of ${whereOf(query)} can never be exceeded: the last bucket of stable's histogram ends at ${most}, and so does every quantile.`,
+      `See that the limit is in the unit of the query and below ${most}, or give the histogram more buckets.`,
+      {
+        // Beside others that judge, it is no reason to stop a workflow that works.
+        severity: isAlone ? 'error' : 'warning',
+        // The new version may bring them.
+        allow: METRIC_ALLOWANCES.unseen,
+      },
+    ),
   ];
 };
