@@ -2,16 +2,15 @@ import type { CopiedResource, Target } from '../../rollout/model/plan.ts';
 import type { Json } from '../../util/units.ts';
 import { type Guard, markField, markOn } from './fencing-tokens.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, type Request } from './objects.ts';
+import type { Labels } from './selecting.ts';
 
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export const MANAGER = 'canary-rollout';
 
-type Strings = Readonly<Record<string, string>>;
-
 /** What a router makes: everything but kind, name and namespace; `spec`, and labels and annotations of its own. */
 export interface Made {
-  readonly labels?: Strings;
-  readonly annotations?: Strings;
+  readonly labels?: Labels;
+  readonly annotations?: Labels;
   readonly fields: Readonly<Record<string, Json>>;
 }
 

@@ -28,7 +28,7 @@ export const selectorOf = (value: unknown): LabelSelector => ({
     })),
 });
 
-type Labels = Readonly<Record<string, string>>;
+export type Labels = Readonly<Record<string, string>>;
 
 const matchesExpression = (expression: LabelSelector['matchExpressions'][number], labels: Labels): boolean => {
   const value = labels[expression.key];

@@ -1,8 +1,7 @@
 import { MARK_PREFIX } from './fencing-tokens.ts';
 import { MANAGED_BY, MANAGER } from './managed.ts';
 import type { KubeObject } from './objects.ts';
-
-type Strings = Readonly<Record<string, string>>;
+import type { Labels } from './selecting.ts';
 
 export const INSTANCE = 'app.kubernetes.io/instance';
 
@@ -62,11 +61,11 @@ const startsWithOne = (key: string, prefixes: readonly string[]): boolean =>
 /** Whether a copy never carries this label or annotation. */
 export const isOfOriginal = (key: string): boolean => startsWithOne(key, [...TRACKING, ...OF_ONE_OBJECT]);
 
-const dropped = (entries: Strings, drop: (key: string) => boolean): Strings =>
+const dropped = (entries: Labels, drop: (key: string) => boolean): Labels =>
   Object.fromEntries(Object.entries(entries).filter(([key]) => !drop(key)));
 
 /** Labels or annotations of a pod template without what a tool or the old object owns. */
-export const untracked = (entries: Strings): Strings => dropped(entries, isOfOriginal);
+export const untracked = (entries: Labels): Labels => dropped(entries, isOfOriginal);
 
 /**
  * Argo CD's label tracking takes every object with `app.kubernetes.io/instance` for one of its own and prunes what is
@@ -88,7 +87,7 @@ const instanceMayBeTracking = (object: KubeObject): boolean => {
  * Labels of a created object: stable's, so that what selects objects by label (a ServiceMonitor) finds the copy too,
  * without anything that says that somebody else owns it.
  */
-export const copiedLabels = (object: KubeObject): Strings => ({
+export const copiedLabels = (object: KubeObject): Labels => ({
   ...dropped(
     untracked(object.metadata.labels ?? {}),
     (key) => key === MANAGED_BY || (key === INSTANCE && instanceMayBeTracking(object)),
@@ -99,12 +98,12 @@ export const copiedLabels = (object: KubeObject): Strings => ({
 /** Whoever has noted its work on the original, as `…/neg-status`, would take it for done on the copy, or undo it with the copy. */
 const isStatus = (key: string): boolean => /\/(?:[\w.-]*[-_.])?status$/.test(key);
 
-export const copiedAnnotations = (object: KubeObject): Strings =>
+export const copiedAnnotations = (object: KubeObject): Labels =>
   dropped(untracked(object.metadata.annotations ?? {}), isStatus);
 
 /**
  * Of the annotations of a Service, those for a copy that is there to be scraped and for nothing else: no other can then give it
  * a name in DNS, a balancer or an entry in a catalogue, whoever reads it. A probe would fail for as long as it has no pods.
  */
-export const ofScraping = (annotations: Strings): Strings =>
+export const ofScraping = (annotations: Labels): Labels =>
   dropped(annotations, (key) => !key.startsWith('prometheus.io/') || key === 'prometheus.io/probe');

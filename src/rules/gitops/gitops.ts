@@ -1,14 +1,23 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { FieldPath } from '../../kube/objects/field-managers.ts';
 import { pointerParts } from '../../kube/objects/json-patch.ts';
-import { type ObjectCache, type ObjectRef, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
+import {
+  groupOf,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  objectIn,
+  refKey,
+  refText,
+} from '../../kube/objects/objects.ts';
 import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { formatDuration } from '../../util/format.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import { plain } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 import { findKeel, findTriggers, KEEL_ROW, TRIGGERS_ROW } from './image-triggers.ts';
-import { findOwnerReferences, OWNER_REFERENCE_ROW } from './owner-references.ts';
 import { snippetFor } from './snippets.ts';
 
 const TEMPLATE: FieldPath = ['f:spec', 'f:template'];
@@ -55,6 +64,59 @@ const firstFlux = (seen: ObjectCache, ref: ObjectRef): readonly Finding[] => {
   const advice = `set \`until: promotion\`, and commit the version to git once the canary has passed (docs/gitops.md); if Flux 1 is gone, remove the annotation ${mark}`;
   return [finding('flux-v1-managed', refText(ref), `${refText(ref)}: ${text}`, advice)];
 };
+
+type OwnerReference = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
+
+/** A ConfigMap, a ClusterRole or a SIG Apps Application as owner usually serves garbage collection only. */
+const PASSIVE_GROUPS = ['', 'rbac.authorization.k8s.io', 'app.k8s.io'];
+
+const isPassive = (owner: OwnerReference): boolean => PASSIVE_GROUPS.includes(groupOf(owner));
+
+const findingFor = (ref: ObjectRef, owner: OwnerReference, effect: string, refusal: string | null): Finding => {
+  const where = refText(ref);
+  const name = plain(`${owner.kind} ${owner.name} (${owner.apiVersion})`);
+  const message = `${where} is owned by ${name}. If an operator reconciles it, ${effect}.`;
+  return refusal === null || isPassive(owner)
+    ? finding('owner-reference', where, message, null, { severity: 'warning' })
+    : finding('owner-reference', where, message, refusal, { allow: 'drift' });
+};
+
+/**
+ * `controller: true` is optional, and operators leave it out. Such an owner may also be there for garbage collection only, so
+ * the refusal can be overridden. An owner with `controller: true` has been refused before the checks run.
+ */
+const findOwnerReferences = ({ spec, target }: Situation, seen: ObjectCache): readonly Finding[] => {
+  const of = (ref: ObjectRef, effect: string, refusal: string | null): readonly Finding[] =>
+    (objectIn(seen, ref)?.metadata.ownerReferences ?? [])
+      .filter(({ controller }) => controller !== true)
+      .map((owner) => findingFor(ref, owner, effect, refusal));
+  const [own] = target.succeeds === undefined ? [] : target.routes;
+  const advice =
+    own === undefined
+      ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/gitops.md).'
+      : 'Release through its owner.';
+  const stable =
+    spec.conduct.until?.kind === 'promotion'
+      ? []
+      : of(own ?? deploymentRef(target, 'stable'), 'it will undo the promotion', advice);
+  const canary =
+    target.pair === null
+      ? []
+      : of(
+          deploymentRef(target, 'canary'),
+          'it may reset the image and replicas while the canary has traffic',
+          'Name a Deployment without an owner, or leave `canary-deployment` out.',
+        );
+  const routes = own === undefined ? target.routes : [];
+  return [...stable, ...canary, ...routes.flatMap((ref) => of(ref, 'it may reset the weights', null))];
+};
+
+const OWNER_REFERENCE_ROW: CheckRow = row(
+  'an owner reference without `controller: true`',
+  'refuses on a Deployment; warns on a route, and for owners such as a ConfigMap',
+  'owned-by-controller',
+  '`until: promotion`, `allow: drift`',
+);
 
 const stableFindings = ({ spec, target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
   const [own] = target.succeeds === undefined ? [] : target.routes;
@@ -138,36 +200,16 @@ const autoscalerFindings = ({ target: { autoscaler } }: Situation, seen: ObjectC
 // --- the check -------------------------------------------------------------------
 
 const ROWS: readonly CheckRow[] = [
-  {
-    found: 'stable owned by Argo CD, Flux or Config Sync',
-    handling: 'refuses: they would undo the promotion',
-    code: 'owned-by-controller',
-    override: '`until: promotion`, `allow: drift`',
-  },
-  {
-    found: 'a canary Deployment of your own owned by them',
-    handling: 'refuses',
-    code: 'owned-by-controller',
-    override: '`allow: drift`',
-  },
-  {
-    found: 'a route or autoscaler owned by them',
-    handling: "warns, with the lines that make them ignore the rollout's fields",
-    code: null,
-    override: null,
-  },
-  {
-    found: 'stable owned by a Helm release',
-    handling: 'warns: the next `helm upgrade` undoes a promotion',
-    code: null,
-    override: null,
-  },
-  {
-    found: 'stable applied by Flux 1',
-    handling: 'warns: if it still runs, it undoes the promotion',
-    code: null,
-    override: null,
-  },
+  row(
+    'stable owned by Argo CD, Flux or Config Sync',
+    'refuses: they would undo the promotion',
+    'owned-by-controller',
+    '`until: promotion`, `allow: drift`',
+  ),
+  row('a canary Deployment of your own owned by them', 'refuses', 'owned-by-controller', '`allow: drift`'),
+  row('a route or autoscaler owned by them', "warns, with the lines that make them ignore the rollout's fields"),
+  row('stable owned by a Helm release', 'warns: the next `helm upgrade` undoes a promotion'),
+  row('stable applied by Flux 1', 'warns: if it still runs, it undoes the promotion'),
   OWNER_REFERENCE_ROW,
   TRIGGERS_ROW,
   KEEL_ROW,

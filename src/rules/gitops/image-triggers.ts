@@ -5,22 +5,20 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 
 const TRIGGERS = 'image.openshift.io/triggers';
 
-export const TRIGGERS_ROW: CheckRow = {
-  found: 'an image trigger of OpenShift on stable, which is not paused',
-  handling: 'refuses: it would put the image of its stream back',
-  code: 'owned-by-controller',
-  override: null,
-};
+export const TRIGGERS_ROW: CheckRow = row(
+  'an image trigger of OpenShift on stable, which is not paused',
+  'refuses: it would put the image of its stream back',
+  'owned-by-controller',
+);
 
-export const KEEL_ROW: CheckRow = {
-  found: 'a policy of Keel on stable',
-  handling: 'warns: Keel may give stable a new image without steps',
-  code: null,
-  override: null,
-};
+export const KEEL_ROW: CheckRow = row(
+  'a policy of Keel on stable',
+  'warns: Keel may give stable a new image without steps',
+);
 
 const KEEL = 'keel.sh/policy';
 

@@ -4,6 +4,7 @@ import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
 import { MAX_REPLICAS } from '../../workloads/deployment/scaling/autoscaler.ts';
+import { row } from '../row.ts';
 
 /** Whoever holds more than the minimum takes from stable what it would get under load. */
 const standsStill = ({ target }: Situation): readonly Finding[] => {
@@ -39,42 +40,17 @@ const sharedSignals = ({ target }: Situation): readonly Finding[] =>
 export const autoscaling: ClusterRule = {
   name: 'autoscaling',
   rows: [
-    {
-      found: 'a HorizontalPodAutoscaler on stable',
-      handling: "holds `minReplicas` at stable's size; gives the canary a copy",
-      code: null,
-      override: null,
-    },
-    {
-      found: 'the same, with `route: replicas`',
-      handling: 'holds minimum and maximum; warns that stable does not scale',
-      code: null,
-      override: null,
-    },
-    {
-      found: 'a KEDA ScaledObject on stable',
-      handling: 'pauses it; warns that stable does not scale',
-      code: null,
-      override: null,
-    },
-    {
-      found: 'an autoscaler that is about to scale stable, or may not be patched',
-      handling: 'refuses',
-      code: 'autoscaler',
-      override: null,
-    },
-    {
-      found: 'several autoscalers on stable, or one on the canary',
-      handling: 'refuses',
-      code: 'autoscaler',
-      override: null,
-    },
-    {
-      found: 'a HorizontalPodAutoscaler that another controller owns',
-      handling: 'refuses',
-      code: 'autoscaler',
-      override: '`allow: HorizontalPodAutoscaler/NAME`',
-    },
+    row('a HorizontalPodAutoscaler on stable', "holds `minReplicas` at stable's size; gives the canary a copy"),
+    row('the same, with `route: replicas`', 'holds minimum and maximum; warns that stable does not scale'),
+    row('a KEDA ScaledObject on stable', 'pauses it; warns that stable does not scale'),
+    row('an autoscaler that is about to scale stable, or may not be patched', 'refuses', 'autoscaler'),
+    row('several autoscalers on stable, or one on the canary', 'refuses', 'autoscaler'),
+    row(
+      'a HorizontalPodAutoscaler that another controller owns',
+      'refuses',
+      'autoscaler',
+      '`allow: HorizontalPodAutoscaler/NAME`',
+    ),
   ],
   reads: () => [],
   permissions: [],

@@ -18,6 +18,7 @@ import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { type Demand, demandOf, newPodSpec } from '../../workloads/deployment/capacity.ts';
 import type { Amounts } from '../../workloads/deployment/read/pod-resources.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 import { NODES, PODS_OF_ALL, roomFor, usableNodes } from './nodes.ts';
 
 const quotas = ({ namespace }: Target): ListRef => listRef(RESOURCE_QUOTA, namespace);
@@ -116,19 +117,18 @@ const nodeFindings = (situation: Situation, plan: Plan, seen: ObjectCache, deman
 export const capacity: ClusterRule = {
   name: 'capacity',
   rows: [
-    {
-      found: 'a ResourceQuota without room for the plan',
-      handling: 'refuses; warns if the quota has scopes',
-      code: 'policy-mismatch',
-      override: '`allow: ResourceQuota/NAME`',
-    },
-    { found: 'nodes without room for the plan', handling: '`command: plan` warns', code: null, override: null },
-    {
-      found: "a LimitRange, PriorityClass, PodSecurity level or admission policy against the canary's pods",
-      handling: "refuses, with the API server's message",
-      code: 'refused-by-cluster',
-      override: null,
-    },
+    row(
+      'a ResourceQuota without room for the plan',
+      'refuses; warns if the quota has scopes',
+      'policy-mismatch',
+      '`allow: ResourceQuota/NAME`',
+    ),
+    row('nodes without room for the plan', '`command: plan` warns'),
+    row(
+      "a LimitRange, PriorityClass, PodSecurity level or admission policy against the canary's pods",
+      "refuses, with the API server's message",
+      'refused-by-cluster',
+    ),
   ],
   reads: ({ target }) => [quotas(target)],
   optional: nodeLists,

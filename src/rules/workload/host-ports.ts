@@ -9,8 +9,8 @@ import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/a
 import { canaryLabels } from '../../workloads/deployment/canary/copy.ts';
 import { demandOf, newPodSpec } from '../../workloads/deployment/capacity.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
-import { selectorOf } from '../../workloads/deployment/read/shape.ts';
-import { fenceposts } from '../../workloads/deployment/strategy.ts';
+import { fenceposts, selectorOf } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 import { NODES, usableNodes } from './nodes.ts';
 
 /** Ports that a pod takes of its node: hostPort, and with hostNetwork every port that it declares. */
@@ -91,18 +91,13 @@ const affinityFindings = ({ target, plan }: Situation, seen: ObjectCache): reado
 export const hostPorts: ClusterRule = {
   name: 'host-ports',
   rows: [
-    {
-      found: '`hostPort` or `hostNetwork`, and fewer nodes than pods',
-      handling: 'refuses; warns if nodes cannot be read',
-      code: 'unsafe-strategy',
-      override: '`allow: hostPort`, if nodes are added on demand',
-    },
-    {
-      found: 'a required `podAntiAffinity` by node, and fewer nodes than the plan needs',
-      handling: 'warns, if nodes can be read',
-      code: null,
-      override: null,
-    },
+    row(
+      '`hostPort` or `hostNetwork`, and fewer nodes than pods',
+      'refuses; warns if nodes cannot be read',
+      'unsafe-strategy',
+      '`allow: hostPort`, if nodes are added on demand',
+    ),
+    row('a required `podAntiAffinity` by node, and fewer nodes than the plan needs', 'warns, if nodes can be read'),
   ],
   reads: () => [],
   optional: ({ target }, seen) => (takenPorts(seen, target).length > 0 || apart(seen, target) !== null ? [NODES] : []),

@@ -9,13 +9,14 @@ import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { newPodSpec } from '../../workloads/deployment/capacity.ts';
 import { podsOf } from '../../workloads/deployment/read/discovery.ts';
 import { type Deployment, plain } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 
-export const GATES_ROW: CheckRow = {
-  found: "`readinessGates` in the template that wait for a target group of stable's Service at AWS",
-  handling: "refuses: the canary's pods would never be ready",
-  code: 'unsafe-strategy',
-  override: '`allow: readinessGates`',
-};
+export const GATES_ROW: CheckRow = row(
+  "`readinessGates` in the template that wait for a target group of stable's Service at AWS",
+  "refuses: the canary's pods would never be ready",
+  'unsafe-strategy',
+  '`allow: readinessGates`',
+);
 
 /**
  * The controller sets such a condition only on the pods of that one target group

@@ -8,6 +8,7 @@ import { isFields } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef, serviceRef } from '../../workloads/deployment/canary/arms.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 
 /** A container is not ready before its startup probe has passed (kubernetes v1.34.3, pkg/kubelet/prober/prober_manager.go). */
 const hasProbe = ({ readinessProbe, startupProbe }: Container): boolean =>
@@ -48,12 +49,10 @@ const findings = (target: Target, seen: ObjectCache): readonly Finding[] => {
 export const readinessProbe: ClusterRule = {
   name: 'readiness-probe',
   rows: [
-    {
-      found: 'no `readinessProbe` or `startupProbe` on the container behind the Service',
-      handling: 'warns: new pods get traffic before the app listens',
-      code: null,
-      override: null,
-    },
+    row(
+      'no `readinessProbe` or `startupProbe` on the container behind the Service',
+      'warns: new pods get traffic before the app listens',
+    ),
   ],
   reads: () => [],
   permissions: [],

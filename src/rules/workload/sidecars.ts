@@ -7,6 +7,7 @@ import { currentReplicaSet, deploymentIn, podsIn, replicaSetsIn } from '../../wo
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import { controllerUid } from '../../workloads/deployment/read/discovery.ts';
 import { containersOf, type Deployment, items, plain } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 
 /** The parts of a pod that its template has too. */
 interface PodParts {
@@ -160,25 +161,10 @@ const rewritten = ({ where, sent, admitted, stable, pod }: Compared): readonly F
 export const sidecars: ClusterRule = {
   name: 'sidecars',
   rows: [
-    {
-      found: 'a sidecar injected into both versions',
-      handling: 'waits until it is ready; `plan` names it',
-      code: null,
-      override: null,
-    },
-    { found: 'a sidecar injected into one version only', handling: 'warns', code: null, override: null },
-    {
-      found: "a webhook that changes only the canary's pods",
-      handling: 'warns, with the fields',
-      code: null,
-      override: null,
-    },
-    {
-      found: 'a webhook that changes the update of stable',
-      handling: 'refuses',
-      code: 'refused-by-cluster',
-      override: null,
-    },
+    row('a sidecar injected into both versions', 'waits until it is ready; `plan` names it'),
+    row('a sidecar injected into one version only', 'warns'),
+    row("a webhook that changes only the canary's pods", 'warns, with the fields'),
+    row('a webhook that changes the update of stable', 'refuses', 'refused-by-cluster'),
   ],
   reads: () => [],
   permissions: [],

@@ -6,8 +6,8 @@ import type { Plan } from '../../rollout/model/plan.ts';
 import { formatDuration } from '../../util/format.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
-import type { Deployment } from '../../workloads/deployment/read/shape.ts';
-import { fenceposts, isRecreate } from '../../workloads/deployment/strategy.ts';
+import { type Deployment, fenceposts, isRecreate } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 import { GATES_ROW, gateFindings } from './readiness-gates.ts';
 
 type Asked = Situation & { readonly stable: Deployment; readonly where: string };
@@ -135,38 +135,21 @@ const history = (asked: Asked): readonly Finding[] =>
     : [];
 
 const rows: readonly CheckRow[] = [
-  {
-    found: 'the strategy Recreate, or one that may take every pod',
-    handling: "refuses; [warns](workloads.md#how-stable-is-updated) where the canary's pods can stand in",
-    code: 'unsafe-strategy',
-    override: '`allow: Recreate`, `allow: maxUnavailable`; not with `route: replicas` or `promote-at: last-step`',
-  },
-  {
-    found: '`minReadySeconds` as long as `ready-timeout` or longer',
-    handling: 'refuses; warns from half of it on',
-    code: 'unsafe-strategy',
-    override: null,
-  },
-  {
-    found: '`progressDeadlineSeconds` below `ready-timeout`',
-    handling: 'warns: the shorter one holds; with `until: promotion` only below 10 min',
-    code: null,
-    override: null,
-  },
-  {
-    found: '`revisionHistoryLimit: 0`',
-    handling: 'warns: `command: rollback` will find nothing',
-    code: null,
-    override: null,
-  },
+  row(
+    'the strategy Recreate, or one that may take every pod',
+    "refuses; [warns](workloads.md#how-stable-is-updated) where the canary's pods can stand in",
+    'unsafe-strategy',
+    '`allow: Recreate`, `allow: maxUnavailable`; not with `route: replicas` or `promote-at: last-step`',
+  ),
+  row('`minReadySeconds` as long as `ready-timeout` or longer', 'refuses; warns from half of it on', 'unsafe-strategy'),
+  row(
+    '`progressDeadlineSeconds` below `ready-timeout`',
+    'warns: the shorter one holds; with `until: promotion` only below 10 min',
+  ),
+  row('`revisionHistoryLimit: 0`', 'warns: `command: rollback` will find nothing'),
   GATES_ROW,
-  { found: 'stable is paused', handling: 'refuses', code: 'stable-not-healthy', override: null },
-  {
-    found: 'a StatefulSet, DaemonSet, Argo Rollout or Knative Service of that name',
-    handling: 'refuses',
-    code: 'deployment-not-found',
-    override: null,
-  },
+  row('stable is paused', 'refuses', 'stable-not-healthy'),
+  row('a StatefulSet, DaemonSet, Argo Rollout or Knative Service of that name', 'refuses', 'deployment-not-found'),
 ];
 
 /** How stable is updated, and whether users would notice. */

@@ -3,6 +3,7 @@ import { type ListRef, listIn, listRef, type ResourceKind } from '../../kube/obj
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
+import { row } from '../row.ts';
 
 const VERTICAL_POD_AUTOSCALER: ResourceKind = {
   apiVersion: 'autoscaling.k8s.io/v1',
@@ -21,14 +22,7 @@ const effectOf = (mode: string): string | null => {
 
 export const verticalAutoscaler: ClusterRule = {
   name: 'vertical-autoscaler',
-  rows: [
-    {
-      found: 'a VerticalPodAutoscaler on stable',
-      handling: 'warns',
-      code: null,
-      override: null,
-    },
-  ],
+  rows: [row('a VerticalPodAutoscaler on stable', 'warns')],
   reads: (situation) => [autoscalers(situation)],
   permissions: [
     {

@@ -16,6 +16,7 @@ import { textOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
+import { row } from '../row.ts';
 
 const CLAIM: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
 
@@ -68,19 +69,19 @@ export const volumes: ClusterRule = {
   name: 'volumes',
   withoutRoute: true,
   rows: [
-    {
-      found: 'a ReadWriteOnce volume',
-      handling: 'refuses',
-      code: 'unsafe-strategy',
-      override: '`allow: PersistentVolumeClaim/NAME`, if all pods run on one node and may write together',
-    },
-    { found: 'a ReadWriteOncePod volume', handling: 'refuses', code: 'unsafe-strategy', override: null },
-    {
-      found: 'a PersistentVolumeClaim that does not exist',
-      handling: 'refuses',
-      code: 'unsafe-strategy',
-      override: '`allow: PersistentVolumeClaim/NAME`, if something creates it in time',
-    },
+    row(
+      'a ReadWriteOnce volume',
+      'refuses',
+      'unsafe-strategy',
+      '`allow: PersistentVolumeClaim/NAME`, if all pods run on one node and may write together',
+    ),
+    row('a ReadWriteOncePod volume', 'refuses', 'unsafe-strategy'),
+    row(
+      'a PersistentVolumeClaim that does not exist',
+      'refuses',
+      'unsafe-strategy',
+      '`allow: PersistentVolumeClaim/NAME`, if something creates it in time',
+    ),
   ],
   reads: ({ target }, seen) => (claimNames(seen, target).length > 0 ? [claims(target)] : []),
   permissions: [

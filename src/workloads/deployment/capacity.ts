@@ -6,8 +6,7 @@ import type { Plan, Target } from '../../rollout/model/plan.ts';
 import { deploymentIn, podsIn } from './canary/arms.ts';
 import { createSamplePod } from './canary/copy.ts';
 import { type Amounts, largerOf, type PodResources, podResources, sumOf, times } from './read/pod-resources.ts';
-import type { Deployment } from './read/shape.ts';
-import { fenceposts } from './strategy.ts';
+import { type Deployment, fenceposts } from './read/shape.ts';
 
 /** The most that a rollout runs at a time, counted with stable. */
 export interface Demand {

@@ -1,15 +1,20 @@
+// Finds stable's Service, and detects other workloads behind it.
+
 import { type Finding, finding } from '../../findings/finding.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
+import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { repositoryOf } from '../../kube/objects/image-name.ts';
-import { controllerOf, type KubeObject } from '../../kube/objects/objects.ts';
+import { controllerOf, type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import { entriesOf, hasFinished, podSpecOf } from '../../kube/objects/pods.ts';
 import type { Workload } from '../../ports/workload.ts';
+import type { Subsets } from '../../rollout/model/plan.ts';
 import { suggestion } from '../../util/nearest.ts';
-import { canonical } from '../../util/shape.ts';
+import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
+import { carries, hasService } from './canary/destination-rules.ts';
 import { type Discovery, discoveryOf, isOfRollout, podsOf } from './read/discovery.ts';
 import { getsTraffic } from './read/ports.ts';
 import { selects, serviceSelector } from './read/selectors.ts';
-import { type Deployment, plain } from './read/shape.ts';
+import { type Deployment, items, plain, texts } from './read/shape.ts';
 
 export interface ServiceChoice {
   /** null: none is needed, or none was found (then a finding says so). */
@@ -202,7 +207,7 @@ const OF_JOBS =
   "They are a Job's and get a part of the requests, because the Service gives its targetPort as a number. Give the Job's pod template another label, or name the port: `targetPort: http`.";
 
 /** Whom else the Service sends requests: Deployments with replicas, and pods of none of them. */
-export const othersBehind = (
+const othersBehind = (
   survey: Discovery,
   stable: Deployment,
   service: KubeObject,
@@ -236,11 +241,7 @@ export const othersBehind = (
  * A Service that also selects pods of others: its traffic is not stable's alone, so neither a share of it nor a
  * comparison with stable would mean anything.
  */
-export const sharedServiceFindings = (
-  survey: Discovery,
-  stable: Deployment,
-  service: KubeObject,
-): readonly Finding[] => {
+const sharedServiceFindings = (survey: Discovery, stable: Deployment, service: KubeObject): readonly Finding[] => {
   const { others, strays } = othersBehind(survey, stable, service);
   const found = [
     ...others.map(({ name }) => `Deployment ${name}`),
@@ -256,4 +257,62 @@ export const sharedServiceFindings = (
       others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(survey, stable, others),
     ),
   ];
+};
+
+export interface Sharing {
+  /** Absent: the Service is stable's alone, or a finding refuses it. */
+  readonly subsets?: Subsets;
+  readonly findings: readonly Finding[];
+}
+
+const BY_PODS =
+  "Select metrics by `{{pods}}` or `{{deployment}}`: by `{{service}}` the others would count as stable's.";
+
+/** Where the versions have subsets, the others are neither workers nor idle: what is missing is the route by them. */
+const withSubset = (refusal: Finding, { request }: Discovery, { own }: Subsets): Finding =>
+  request.unit === 'pods'
+    ? refusal
+    : {
+        ...refusal,
+        advice: `Let a VirtualService send the requests by subsets, and name it with \`route\`: then only what goes to \`subset: ${plain(own[0] ?? '')}\` is split. For another router, give these pods a Service of their own.`,
+      };
+
+/** A Service with the pods of others is served where the router sends by subsets, and one of these is stable's alone. */
+export const sharingOf = (
+  seen: ObjectCache,
+  survey: Discovery,
+  stable: Deployment,
+  service: KubeObject | null,
+): Sharing => {
+  if (service === null) return { findings: [] };
+  const refusals = sharedServiceFindings(survey, stable, service);
+  const { bySubsets, canaryDeployment, namespace } = survey.request;
+  const mayServe = refusals.length > 0 && canaryDeployment === null;
+  const subsets = mayServe ? subsetsOf(seen, survey, stable, service) : null;
+  if (subsets === null) return { findings: refusals };
+  if (bySubsets !== true) return { findings: refusals.map((one) => withSubset(one, survey, subsets)) };
+  const where = `Service ${namespace}/${service.metadata.name}`;
+  const message = `${where} has the pods of others too: only what is sent to the subset ${plain(subsets.own.join(', '))} is split.`;
+  const advice = survey.request.metricsByService === true ? BY_PODS : null;
+  return { subsets, findings: [finding('service-split-by-subset', where, message, advice)] };
+};
+
+/** https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset */
+const subsetsOf = (seen: ObjectCache, survey: Discovery, stable: Deployment, service: KubeObject): Subsets | null => {
+  const { namespace } = survey.request;
+  const { others, strays } = othersBehind(survey, stable, service);
+  const strangers = [...others.map(({ labels }) => labels), ...strays.map(({ metadata }) => metadata.labels ?? {})];
+  const all = listIn(seen, listRef(COPIED.DestinationRule, namespace))
+    .filter((rule) => hasService(rule, service.metadata.name, namespace))
+    .flatMap((rule) => items(fieldsOf(rule['spec'])['subsets']))
+    .map(({ name, labels }) => ({ name: textOf(name) ?? '', labels: texts(labels) }));
+  // Several rules may define one name, each for other callers.
+  const named = (holds: (labels: Subsets['labels']) => boolean): readonly string[] =>
+    [...new Set(all.map(({ name }) => name))].filter((name) =>
+      all.every((one) => one.name !== name || holds(one.labels)),
+    );
+  const own = named((labels) => carries(stable.labels, labels) && !strangers.some((pod) => carries(pod, labels)));
+  const first = all.find(({ name }) => own.includes(name));
+  if (first === undefined) return null;
+  return { own, foreign: named((labels) => !carries(stable.labels, labels)), labels: first.labels };
 };

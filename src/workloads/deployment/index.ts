@@ -6,7 +6,6 @@ import { scrapedCopies } from './canary/scraped-copies.ts';
 import { peakOf } from './capacity.ts';
 import { services } from './find-service.ts';
 import { observe } from './observe.ts';
-import { namesakes } from './ownership.ts';
 import { cannotUpdate, plan } from './plan.ts';
 import { podsExpression, podsOf } from './pods.ts';
 import { progress } from './progress.ts';
@@ -15,6 +14,7 @@ import { deploymentOf } from './read/shape.ts';
 import { isNewVersion, templateOf, withTemplate } from './read/template.ts';
 import { isUnchanged, resolve } from './resolve.ts';
 import { releaseNotes } from './scaling/autoscaler.ts';
+import { namesakes } from './validate-stable.ts';
 import { offer } from './version/manifest.ts';
 
 /** Rights in the rollout's namespace, with the verbs that are really sent. */

@@ -7,12 +7,12 @@ import type { ArmStatus } from '../../rollout/model/rollout.ts';
 import { textOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
 import { deploymentIn, podsIn, podsWereRead, serviceOf, serviceRef, slicesIn } from './canary/arms.ts';
-import { imagesRun } from './images-run.ts';
 import { hasBase, podNameBases } from './pods.ts';
 import { worstPod } from './read/pod-problem.ts';
 import { livesOf } from './read/restarts.ts';
 import { conditionMessage, type Deployment, isRolledOut, items, plain } from './read/shape.ts';
 import { isNewVersion, restartlessHash, templateHash } from './read/template.ts';
+import { imagesRun } from './running-images.ts';
 
 interface Endpoint {
   /** One pod has an endpoint in a slice of each IP family. */

@@ -1,23 +1,23 @@
+// The API requests that each stage of a Deployment's rollout needs.
 import { type Guard, markOn } from '../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { addAt, testOf } from '../../kube/objects/json-patch.ts';
 import { copiedResourcesOf, isHeld } from '../../kube/objects/managed.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../kube/objects/objects.ts';
-import type { Target } from '../../rollout/model/plan.ts';
+import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
 import { canonical } from '../../util/shape.ts';
-import { ok, problem, unreachable } from '../../util/units.ts';
-import { deploymentIn, deploymentRef, serviceRef } from './canary/arms.ts';
-import { planCopiedResources, removeCopiedResources } from './canary/companions.ts';
+import { type Json, ok, problem, unreachable } from '../../util/units.ts';
+import { guarded, notOurs, planRemoval, type Requests, setImage, setReplicas } from '../requests.ts';
+import { deploymentIn, deploymentRef, replicaSetsIn, serviceRef } from './canary/arms.ts';
+import { planCopiedResources, removeCopiedResources } from './canary/copied-resources.ts';
 import { canaryServiceSelector, createCanaryDeployment, createCanaryService } from './canary/copy.ts';
-import { guarded, notOurs, planRemoval, type Requests, setImage, setReplicas } from './canary/ours.ts';
 import { observeArm } from './observe.ts';
 import { adoptPair, giveBack, pairServiceSelector } from './pair/pair-plan.ts';
 import { planPreview, removePreview } from './preview/pod.ts';
 import { serviceSelector } from './read/selectors.ts';
 import { type Deployment, toJson } from './read/shape.ts';
-import { isNewVersion } from './read/template.ts';
-import { oldVersion } from './revert.ts';
+import { isNewVersion, restartlessHash, templateHash, templateOf } from './read/template.ts';
 import { holdAutoscaler, raiseAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling/autoscaler.ts';
 
 const missing = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not exist.`);
@@ -98,6 +98,25 @@ const planUpdate = (seen: ObjectCache, target: Target, guard: Guard): Requests =
   if (isNewVersion(stable, target)) return ok([]);
   const operations = [testOf('/spec/template', toJson(stable.template)), addAt('/spec/template', target.template)];
   return ok([guarded(stable.object, ref, guard, operations)]);
+};
+
+type Revert = Extract<WorkloadStage, { kind: 'revert-stable' }>;
+
+const hasHash = (replicaSet: KubeObject, hash: string): boolean =>
+  [templateHash, restartlessHash].some((hashOf) => hashOf(templateOf(replicaSet)) === hash);
+
+/** The old version, in the form in which the new one was released; null when its ReplicaSet is gone. */
+const oldVersion = (
+  seen: ObjectCache,
+  target: Target,
+  { images, template }: Revert,
+): { readonly images: readonly ContainerImage[]; readonly template: Json | null } | null => {
+  if (target.template === null) {
+    const released = new Set(target.images.map(({ container }) => container));
+    return { images: images.filter(({ container }) => released.has(container)), template: null };
+  }
+  const replicaSet = replicaSetsIn(seen, target, 'stable').find((one) => hasHash(one, template));
+  return replicaSet === undefined ? null : { images, template: toJson(templateOf(replicaSet)) };
 };
 
 /** Only a stable that has the new version is written: a hotfix stays. */

@@ -1,3 +1,4 @@
+// Regular expressions and label selectors for the pods of each arm.
 import { type KubeObject, type ListRef, listRef, type ObjectCache, POD } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Arm } from '../../util/units.ts';

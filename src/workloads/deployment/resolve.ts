@@ -1,3 +1,4 @@
+// Resolves a request and the namespace's objects to the rollout's target.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
@@ -6,8 +7,7 @@ import { runsImages } from '../../kube/objects/pair.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { copiesFor, namesTaken } from './canary/copies.ts';
-import { findService } from './find-service.ts';
-import { missingDeployment, ownerFindings } from './ownership.ts';
+import { findService, sharingOf } from './find-service.ts';
 import { adoptPair } from './pair/pair.ts';
 import { previewFindings, previewPod } from './preview/pod.ts';
 import { type Discovery, discoveryOf, isOfRollout } from './read/discovery.ts';
@@ -16,10 +16,9 @@ import { type Deployment, isRolledOut } from './read/shape.ts';
 import { isSameTemplate } from './read/template.ts';
 import { scalingOf } from './scaling/scaling.ts';
 import { armsOf, countedTogether, noLabels, relabelling, strangerFindings } from './separate-labels.ts';
-import { healthFindings } from './stable-health.ts';
-import { sharingOf } from './subsets.ts';
+import { healthFindings, missingDeployment, ownerFindings } from './validate-stable.ts';
+import { lostFindings } from './version/dropped-fields.ts';
 import { chooseImages } from './version/images.ts';
-import { lostFindings } from './version/lost.ts';
 import { templateOfManifest } from './version/manifest.ts';
 import { chooseVersion, movingLabels } from './version/version.ts';
 

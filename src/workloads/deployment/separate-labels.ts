@@ -1,14 +1,13 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Labels } from '../../kube/objects/selecting.ts';
 import { isOfOriginal, untracked } from '../../kube/objects/tracking.ts';
 import { canaryDeploymentSelector, canaryServiceSelector } from './canary/copy.ts';
 import { type Discovery, isLeaving, podsOf } from './read/discovery.ts';
 import { CANARY_LABEL, canaryServiceName, findRelabel, type LabelRules, type Relabelling } from './read/labels.ts';
 import { matches, selectorKeys, selectorText, serviceSelector } from './read/selectors.ts';
 import type { Deployment, LabelSelector } from './read/shape.ts';
-
-type Labels = Readonly<Record<string, string>>;
 
 /** What the canary's pods have to be told from: everything but objects of the canary's own names, which `resolve` reports. */
 interface Others {

@@ -12,11 +12,11 @@ import type { Target } from '../../rollout/model/plan.ts';
 import type { ArmStatus, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import type { Arm } from '../../util/units.ts';
-import { DONE, pending } from '../deployment/canary/ours.ts';
 import { worstPod } from '../deployment/read/pod-problem.ts';
 import { livesOf } from '../deployment/read/restarts.ts';
 import { containersOf, items, plain } from '../deployment/read/shape.ts';
 import { templateHash } from '../deployment/read/template.ts';
+import { DONE, pending } from '../requests.ts';
 import { complaintOf, isPinned, isPinnedByStatus, podsIn, podsOf, revisionRef } from './read.ts';
 
 /**

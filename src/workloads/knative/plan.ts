@@ -5,8 +5,8 @@ import { type KubeObject, type ObjectCache, objectIn, refText } from '../../kube
 import type { Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
-import type { Requests } from '../deployment/canary/ours.ts';
 import { toJson } from '../deployment/read/shape.ts';
+import type { Requests } from '../requests.ts';
 import { isPinned } from './read.ts';
 
 const patch = (service: KubeObject, target: Target, guard: Guard, operations: readonly Operation[]): Requests => {

@@ -1,3 +1,4 @@
+// Looks up the objects of each arm, stable and canary, in the object cache.
 import { asKind } from '../../../kube/objects/built-in.ts';
 import {
   DEPLOYMENT,
@@ -24,7 +25,7 @@ import { CANARY_DEPLOYMENT_LIMIT } from '../read/labels.ts';
 import { type Deployment, deploymentOf } from '../read/shape.ts';
 import { isNewVersion, isSameTemplate, templateOf } from '../read/template.ts';
 import { autoscalerReads } from '../scaling/autoscaler.ts';
-import { copiedResourceReads } from './companions.ts';
+import { copiedResourceReads } from './copied-resources.ts';
 
 const SERVICE_NAME = 'kubernetes.io/service-name';
 

@@ -1,6 +1,7 @@
 import { ATTACHED_KINDS } from '../../../kube/objects/attached-kinds.ts';
 import { COPIED } from '../../../kube/objects/copied-kinds.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
 import { type Fields, fieldsOf, isFields, listOf } from '../../../util/shape.ts';
 import { matches } from '../read/selectors.ts';
@@ -8,8 +9,6 @@ import { texts } from '../read/shape.ts';
 import { ciliumCoverage, ciliumRules } from './cilium.ts';
 import { type ArmLabels, type Coverage, coverageOf } from './coverage.ts';
 import type { ArmServices } from './destination-rules.ts';
-
-type Labels = Readonly<Record<string, string>>;
 
 export const isAttached = (kind: CopiedKind): boolean => ATTACHED_KINDS.some((one) => one === kind);
 

@@ -1,3 +1,4 @@
+// Builds the canary's copies of the policies and monitors that cover only stable.
 import { type Finding, finding } from '../../../findings/finding.ts';
 import { COPIED } from '../../../kube/objects/copied-kinds.ts';
 import { fitName } from '../../../kube/objects/fencing-tokens.ts';
@@ -20,8 +21,8 @@ import { isOfRollout } from '../read/discovery.ts';
 import { type Deployment, texts, toJson, without } from '../read/shape.ts';
 import { withNewTemplate } from '../read/template.ts';
 import { contentForAttached, isAttached } from './attached-policies.ts';
-import { LARGEST_COMPANIONS_BYTES } from './companions.ts';
 import { budgetOf, type Covered, copyRef, lackingCopies, lackingPeers, peersRef } from './copied-policies.ts';
+import { LARGEST_COMPANIONS_BYTES } from './copied-resources.ts';
 import { canaryDeploymentSelector, canaryLabels, selectorJson } from './copy.ts';
 import { specForCanaryHost } from './destination-rules.ts';
 import { specForCanary, specOfPeers } from './network-policies.ts';

@@ -1,6 +1,9 @@
+// Builds the canary's Deployment and Service from stable's.
+
 import { asKind } from '../../../kube/objects/built-in.ts';
 import { fitName, type Guard, markField } from '../../../kube/objects/fencing-tokens.ts';
 import { DEPLOYMENT, type KubeObject, objectRef, POD, type Request, SERVICE } from '../../../kube/objects/objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import { copiedAnnotations, copiedLabels, untracked } from '../../../kube/objects/tracking.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf } from '../../../util/shape.ts';
@@ -9,12 +12,10 @@ import { canarySelector } from '../read/labels.ts';
 import { type Deployment, type LabelSelector, texts, toJson, without } from '../read/shape.ts';
 import { podSpecWithImages, withNewTemplate } from '../read/template.ts';
 
-type Strings = Readonly<Record<string, string>>;
-
 /** Pod names may be longer, but a pod's name is its host name. */
 const POD_NAME_LIMIT = 63;
 
-const marks = (kind: string, guard: Guard): { readonly labels: Strings; readonly annotations: Strings } => {
+const marks = (kind: string, guard: Guard): { readonly labels: Labels; readonly annotations: Labels } => {
   const both = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
   return markField(kind) === 'labels' ? { labels: both, annotations: {} } : { labels: {}, annotations: both };
 };
@@ -31,7 +32,7 @@ const createdMetadata = (from: KubeObject, name: string, target: Target, guard: 
 };
 
 /** Labels of the canary's pods, from the new template's. */
-export const canaryLabels = (labels: Strings, relabel: Strings): Strings => ({
+export const canaryLabels = (labels: Labels, relabel: Labels): Labels => ({
   ...untracked(labels),
   ...relabel,
 });
@@ -71,11 +72,11 @@ export const selectorJson = (selector: LabelSelector): Fields => ({
 });
 
 /** The selector of the canary Deployment: matches no pod of stable's. `next`: stable with the new template. */
-export const canaryDeploymentSelector = (next: Deployment, relabel: Strings): LabelSelector =>
+export const canaryDeploymentSelector = (next: Deployment, relabel: Labels): LabelSelector =>
   canarySelector(next.selector, canaryLabels(next.labels, relabel), relabel);
 
 /** The selector of the canary Service: every changed label is in it, so it cannot select a pod of stable's. */
-export const canaryServiceSelector = (service: KubeObject, relabel: Strings): Strings => ({
+export const canaryServiceSelector = (service: KubeObject, relabel: Labels): Labels => ({
   ...untracked(texts(asKind('Service', service).spec?.selector)),
   ...relabel,
 });
@@ -118,7 +119,7 @@ const NOT_OF_A_COPY = new Set([
 ]);
 
 /** The ports and behaviour of a Service, of type ClusterIP; headless stays headless. */
-export const innerSpec = (spec: Fields, selector: Strings): Json =>
+export const innerSpec = (spec: Fields, selector: Labels): Json =>
   toJson({
     ...without(spec, NOT_OF_A_COPY),
     type: 'ClusterIP',
@@ -130,7 +131,7 @@ export const innerSpec = (spec: Fields, selector: Strings): Json =>
 /** The canary Service: stable's, from inside only. */
 export const createCanaryService = (
   service: KubeObject,
-  { name, selector }: { readonly name: string; readonly selector: Strings },
+  { name, selector }: { readonly name: string; readonly selector: Labels },
   target: Target,
   guard: Guard,
 ): Request => ({

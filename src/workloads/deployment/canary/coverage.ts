@@ -1,10 +1,9 @@
 import type { ObjectCache } from '../../../kube/objects/objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { withNewTemplate } from '../read/template.ts';
 import { deploymentIn } from './arms.ts';
 import { canaryLabels } from './copy.ts';
-
-type Labels = Readonly<Record<string, string>>;
 
 /** The labels of what there is of each arm: their pods, or their Services. */
 export interface ArmLabels {

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../../kube/objects/objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import { hostForService, serviceOfHost } from '../../../kube/objects/service-host.ts';
 import { type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
 import { items, texts, without } from '../read/shape.ts';
@@ -9,8 +10,6 @@ export interface ArmServices {
   readonly stable: string;
   readonly canary: string;
 }
-
-type Labels = Readonly<Record<string, string>>;
 
 const hostOf = (rule: KubeObject): string => textOf(fieldsOf(rule['spec'])['host']) ?? '';
 

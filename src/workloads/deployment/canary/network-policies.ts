@@ -1,13 +1,12 @@
 import { asKind } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../../util/shape.ts';
 import { matches } from '../read/selectors.ts';
 import { items, selectorOf } from '../read/shape.ts';
 import type { ArmLabels } from './coverage.ts';
 
 export type Direction = 'ingress' | 'egress';
-
-type Labels = Readonly<Record<string, string>>;
 
 const DIRECTIONS: readonly Direction[] = ['ingress', 'egress'];
 const PEERS = { ingress: 'from', egress: 'to' } as const;

@@ -9,6 +9,7 @@ import {
   objectRef,
   SERVICE,
 } from '../../../kube/objects/objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import { copiedLabels, ofScraping } from '../../../kube/objects/tracking.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
@@ -23,15 +24,13 @@ import { companion, fitsTheState, LONGEST_NAME } from './copies.ts';
 import { canaryDeploymentSelector, innerSpec, selectorJson } from './copy.ts';
 import { type Monitor, type Scraped, scrapedBeside, selectsService } from './scraped.ts';
 
-type Strings = Readonly<Record<string, string>>;
-
 export const scrapedCopyRef = ({ metadata }: KubeObject, namespace: string): ObjectRef =>
   objectRef(SERVICE, namespace, canaryServiceName(metadata.name));
 
 export const isTaken = (seen: ObjectCache, ref: ObjectRef): boolean =>
   listIn(seen, listRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
 
-const serviceCopy = (service: KubeObject, namespace: string, selector: Strings): CopiedResource => ({
+const serviceCopy = (service: KubeObject, namespace: string, selector: Labels): CopiedResource => ({
   ref: scrapedCopyRef(service, namespace),
   body: toJson({
     apiVersion: SERVICE.apiVersion,

@@ -1,7 +1,10 @@
+// Finds the metrics Services through which Prometheus scrapes only stable.
+
 import { asKind } from '../../../kube/objects/built-in.ts';
 import { COPIED, MONITOR_KINDS } from '../../../kube/objects/copied-kinds.ts';
 import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../../../kube/objects/objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
 import { type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
@@ -11,8 +14,6 @@ import { withNewTemplate } from '../read/template.ts';
 import { coverageIn } from './copied-policies.ts';
 import { canaryLabels } from './copy.ts';
 import type { ArmLabels } from './coverage.ts';
-
-type Labels = Readonly<Record<string, string>>;
 
 export interface Monitor {
   readonly kind: CopiedKind;

@@ -1,15 +1,17 @@
+// Patches that give the user's own canary Deployment the new version, and restore it.
+
 import { type Guard, markOn } from '../../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../../kube/objects/image-name.ts';
 import type { Operation } from '../../../kube/objects/json-patch.ts';
 import { type ObjectCache, type ObjectRef, refText } from '../../../kube/objects/objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { ContainerImage, Pair, Target } from '../../../rollout/model/plan.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
+import { allOf, DONE, guarded, notOurs, pending, type Requests, setImage, setReplicas } from '../../requests.ts';
 import { deploymentIn, deploymentRef } from '../canary/arms.ts';
-import { allOf, DONE, guarded, notOurs, pending, type Requests, setImage, setReplicas } from '../canary/ours.ts';
 import { type Container, type Deployment, isRolledOut } from '../read/shape.ts';
 
-type Labels = Readonly<Record<string, string>>;
 type Operations = Result<readonly Operation[], string>;
 
 /** What the pair's own selector demands, and what tells its pods from stable's. */

@@ -11,19 +11,18 @@ import {
   SERVICE,
 } from '../../../kube/objects/objects.ts';
 import { previewObjects } from '../../../kube/objects/preview-objects.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { PreviewPod, Target } from '../../../rollout/model/plan.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
 import { ok, problem } from '../../../util/units.ts';
+import { allOf, DONE, notOurs, pending, planRemoval, type Requests } from '../../requests.ts';
 import { deploymentIn, serviceRef } from '../canary/arms.ts';
 import { canaryLabels, canaryServiceSelector, createCanaryDeployment, createCanaryService } from '../canary/copy.ts';
-import { allOf, DONE, notOurs, pending, planRemoval, type Requests } from '../canary/ours.ts';
 import { observeArm } from '../observe.ts';
 import { type Discovery, isOfRollout } from '../read/discovery.ts';
 import { CANARY_DEPLOYMENT_LIMIT, LABEL_LIMIT } from '../read/labels.ts';
 import { matches, selects } from '../read/selectors.ts';
 import type { Deployment } from '../read/shape.ts';
-
-type Labels = Readonly<Record<string, string>>;
 
 /** In front: queries that people write for `checkout-.*` or `checkout-canary-.*` must not count it in. */
 const previewOf = (name: string, limit: number): string => fitName(`preview-${name}`, limit);

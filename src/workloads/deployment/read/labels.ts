@@ -1,9 +1,8 @@
 import { fitName, MARK_PREFIX } from '../../../kube/objects/fencing-tokens.ts';
+import type { Labels } from '../../../kube/objects/selecting.ts';
 import { INSTANCE, untracked } from '../../../kube/objects/tracking.ts';
 import { matches, selectorKeys } from './selectors.ts';
 import type { LabelSelector } from './shape.ts';
-
-type Labels = Readonly<Record<string, string>>;
 
 /** Names and label values: `metadata.name` of a Service, a label value. */
 export const LABEL_LIMIT = 63;

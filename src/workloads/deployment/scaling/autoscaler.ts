@@ -1,3 +1,4 @@
+// Patches that hold, raise and release an autoscaler.
 import { asKind } from '../../../kube/objects/built-in.ts';
 import { type Guard, markOn } from '../../../kube/objects/fencing-tokens.ts';
 import {
@@ -23,7 +24,7 @@ import type { Autoscaler, Target } from '../../../rollout/model/plan.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
 import { canonical } from '../../../util/shape.ts';
 import { type Json, ok, problem } from '../../../util/units.ts';
-import { DONE, guarded, pending, type Requests } from '../canary/ours.ts';
+import { DONE, guarded, pending, type Requests } from '../../requests.ts';
 import { toJson } from '../read/shape.ts';
 
 type Field = Autoscaler['fields'][number];

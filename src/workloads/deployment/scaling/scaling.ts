@@ -1,3 +1,4 @@
+// Finds stable's autoscaler and plans how to hold it.
 import { type Finding, finding } from '../../../findings/finding.ts';
 import { asKind } from '../../../kube/objects/built-in.ts';
 import { annotationPath } from '../../../kube/objects/json-patch.ts';

@@ -1,8 +1,13 @@
+// Assigns the released images to containers, and warns of likely mistakes.
+
 import { type Finding, finding } from '../../../findings/finding.ts';
-import { repositoryOf } from '../../../kube/objects/image-name.ts';
+import { isMoving, isSameImage, repositoryOf } from '../../../kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import type { ImageChange } from '../../../rollout/model/spec.ts';
-import { nearest } from '../../../util/nearest.ts';
+import { nearest, someOf } from '../../../util/nearest.ts';
+import { hasPorts } from '../find-service.ts';
+import type { Discovery } from '../read/discovery.ts';
+import { selects } from '../read/selectors.ts';
 import type { Container, Deployment } from '../read/shape.ts';
 
 export interface ImageChoice {
@@ -10,7 +15,7 @@ export interface ImageChoice {
   readonly findings: readonly Finding[];
 }
 
-const named = (containers: readonly Container[]): string =>
+const containerNames = (containers: readonly Container[]): string =>
   containers.map(({ name, list }) => (list === 'containers' ? name : `${name} (init)`)).join(', ');
 
 /** What the containers are of, with what users call it: a Deployment. */
@@ -18,7 +23,7 @@ type Containers = Pick<Deployment, 'name' | 'containers'> & { readonly title?: s
 
 const choose = (deployment: Containers, change: ImageChange): ContainerImage | Finding => {
   const main = deployment.containers.filter(({ list }) => list === 'containers');
-  const known = named(deployment.containers);
+  const known = containerNames(deployment.containers);
   if (change.container !== null) {
     const container = deployment.containers.find(({ name }) => name === change.container);
     if (container !== undefined) return { container: container.name, image: change.image };
@@ -94,3 +99,151 @@ export const chooseImages = (deployment: Containers, changes: readonly ImageChan
     ],
   };
 };
+
+/** Of the containers of one repository, the one that most likely runs the build that is released. */
+const releasedAmong = (same: readonly Container[], isChanged: (one: Container) => boolean): Container | undefined => {
+  const pinned = same.filter(({ image }) => !isMoving(image));
+  const [changed, main] = [same.filter(isChanged), same.filter(({ list }) => list === 'containers')];
+  const changedMain = main.filter(isChanged);
+  if (changed.length === 0) return undefined;
+  return (
+    [changedMain, changed, main].map((some) => some.find((one) => pinned.includes(one))).find(Boolean) ??
+    changedMain[0] ??
+    changed[0]
+  );
+};
+
+/**
+ * Containers of the released repository that get another image than the released one, such as an init container that
+ * migrates. They keep stable's image, or take the one that a manifest has for them.
+ */
+export const leftBehind = (stable: Deployment, next: readonly Container[]): readonly Finding[] => {
+  const before = ({ name }: Container): string | undefined => stable.containers.find((one) => one.name === name)?.image;
+  const isChanged = (one: Container): boolean => !isSameImage(before(one), one.image);
+  // Charts keep tools under a word in the app's repository, as Superset's does with `dockerize`.
+  const isTool = ({ image }: Container, released: Container): boolean =>
+    /:[A-Za-z_-]+$/.test(image) && !isMoving(image) && before(released) !== image;
+  const state = (one: Container): string => {
+    const name = `${one.list === 'containers' ? '' : 'init '}container "${one.name}"`;
+    return isChanged(one) ? `${name} gets ${one.image} from the manifest` : `${name} keeps ${one.image}`;
+  };
+  return [...Map.groupBy(next, ({ image }) => repositoryOf(image)).values()].flatMap((same) => {
+    const released = releasedAmong(same, isChanged);
+    if (released === undefined) return [];
+    const left = same.filter((one) => !isSameImage(one.image, released.image) && !isTool(one, released));
+    if (left.length === 0) return [];
+    const lines = [released, ...left].map(({ name }) => `  ${name}=IMAGE`);
+    return finding(
+      'image-container-left-behind',
+      'image',
+      `In Deployment ${stable.name} the ${left.map(state).join(', the ')}, while "${released.name}" gets another image of the same repository.`,
+      `To release them together, name each container in the workflow:\nimage: |\n${lines.join('\n')}`,
+    );
+  });
+};
+
+/** Stable's containers with the images that are released. */
+const withImages = ({ containers }: Deployment, images: readonly ContainerImage[]): readonly Container[] =>
+  containers.map((one) => ({
+    ...one,
+    image: images.find(({ container }) => container === one.name)?.image ?? one.image,
+  }));
+
+/**
+ * Without a port, or a Service, nobody calls it, although it may have a port for metrics: what else serves users, such as
+ * another tenant's, is released by itself.
+ */
+const isWorker = ({ services }: Discovery, deployment: Deployment): boolean =>
+  !hasPorts(deployment) || services.every((service) => !selects(service, deployment.labels));
+
+/** The warning is shown after a rollback too, so its command reads the image from stable and never names the new one. */
+const imageOfStable = (namespace: string, { name, containers }: Deployment, container: string): string => {
+  const list = containers.find((one) => one.name === container)?.list ?? 'containers';
+  return `"$(kubectl -n ${namespace} get deployment/${name} -o jsonpath='{.spec.template.spec.${list}[?(@.name=="${container}")].image}')"`;
+};
+
+/** Workers of the same build as stable: jobs of the new version would be done by the old one. */
+const workers = (survey: Discovery, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
+  const { namespace } = survey.request;
+  const left = survey.deployments
+    .filter(
+      (one) => ![stable.name, survey.canaryDeployment].includes(one.name) && one.replicas > 0 && isWorker(survey, one),
+    )
+    .flatMap((one) => {
+      const released = images.flatMap(({ container, image }) => {
+        const old = stable.containers.find(({ name }) => name === container)?.image;
+        const same = one.containers.filter((its) => isSameImage(its.image, old) && !isSameImage(its.image, image));
+        return same.map(({ name }) => `${name}=${imageOfStable(namespace, stable, container)}`);
+      });
+      const command = `kubectl -n ${namespace} set image deployment/${one.name} ${[...new Set(released)].join(' ')}`;
+      return released.length === 0 ? [] : [{ name: one.name, command }];
+    });
+  const then = "After a promotion, copy stable's image:";
+  if (left.length <= MOST_APART)
+    return left.map(({ name, command }) =>
+      finding(
+        'image-worker-left-behind',
+        'image',
+        `Deployment ${namespace}/${name} runs the image that stable has now, and keeps it.`,
+        `${then}\n${command}`,
+      ),
+    );
+  const commands = left.slice(0, MOST_COMMANDS).map(({ command }) => command);
+  const more = left.length > MOST_COMMANDS ? [`# and ${left.length - MOST_COMMANDS} more`] : [];
+  return [
+    finding(
+      'image-worker-left-behind',
+      'image',
+      `${left.length} Deployments of ${namespace} run the image that stable has now, and keep it: ${someOf(left.map(({ name }) => name))}.`,
+      [then, ...commands, ...more].join('\n'),
+    ),
+  ];
+};
+
+/** More share one warning: a report has room for few. */
+const MOST_APART = 3;
+const MOST_COMMANDS = 10;
+
+const moving = (images: readonly ContainerImage[]): readonly Finding[] =>
+  images
+    .filter(({ image }) => isMoving(image))
+    .map(({ image }) =>
+      finding(
+        'image-mutable-tag',
+        'image',
+        `${image} goes by a tag that usually moves: pods that start later may run another build than the one that was judged, and a build that is pushed to it again is not released. Give each build a tag of its own, such as the commit, or name its digest.`,
+      ),
+    );
+
+/**
+ * The name that a build has on the runner, before it is tagged for the registry: a cluster looks for it at Docker Hub, where
+ * it is nobody's or somebody else's.
+ */
+const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
+  images.flatMap(({ container, image }) => {
+    const old = stable.containers.find(({ name }) => name === container)?.image;
+    const name = image.replace(/[:@].*/, '');
+    if (old === undefined || !repositoryOf(image).startsWith('docker.io/')) return [];
+    const running = repositoryOf(old);
+    if (running === repositoryOf(image) || !running.endsWith(`/${name}`)) return [];
+    return [
+      finding(
+        'image-without-registry',
+        'image',
+        `${image} names no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}; container "${container}" runs ${old} now.`,
+        `If that is the name of the build before it was pushed, write ${running} in place of ${name}`,
+      ),
+    ];
+  });
+
+/** What is released as it was asked for, and may not be what was meant. */
+export const doubtful = (
+  survey: Discovery,
+  stable: Deployment,
+  images: readonly ContainerImage[],
+): readonly Finding[] => [
+  ...leftBehind(stable, withImages(stable, images)),
+  ...workers(survey, stable, images),
+  ...unpushed(stable, images),
+  ...moving(images),
+];

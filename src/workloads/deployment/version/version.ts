@@ -13,9 +13,8 @@ import { type Discovery, ownedBy } from '../read/discovery.ts';
 import { matches, selects } from '../read/selectors.ts';
 import { type Deployment, toJson } from '../read/shape.ts';
 import { isSameVersion, templateOf, withTemplate } from '../read/template.ts';
-import { chooseImages } from './images.ts';
+import { chooseImages, doubtful, leftBehind } from './images.ts';
 import { type ManifestVersion, templateOfManifest } from './manifest.ts';
-import { doubtful, leftBehind } from './warnings.ts';
 
 /** What is released: images into stable's template, or a whole template. */
 export interface Version {

@@ -1,8 +1,8 @@
 // Requests and progress results that the stages of a workload share.
 
-import { type Guard, markPath } from '../../../kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
-import { deleteRequest, isHeld } from '../../../kube/objects/managed.ts';
+import { type Guard, markPath } from '../kube/objects/fencing-tokens.ts';
+import { addAt, jsonPatch, type Operation, testOf } from '../kube/objects/json-patch.ts';
+import { deleteRequest, isHeld } from '../kube/objects/managed.ts';
 import {
   type KubeObject,
   type ObjectCache,
@@ -10,10 +10,10 @@ import {
   objectIn,
   type Request,
   refText,
-} from '../../../kube/objects/objects.ts';
-import type { Progress } from '../../../rollout/model/rollout.ts';
-import { ok, problem, type Result } from '../../../util/units.ts';
-import type { Container, Deployment } from '../read/shape.ts';
+} from '../kube/objects/objects.ts';
+import type { Progress } from '../rollout/model/rollout.ts';
+import { ok, problem, type Result } from '../util/units.ts';
+import type { Container, Deployment } from './deployment/read/shape.ts';
 
 export type Requests = Result<readonly Request[], string>;
 

@@ -1,3 +1,4 @@
+// Creates and removes the copied resources that the plan lists.
 import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
 import { isHeld, makeRequest } from '../../../kube/objects/managed.ts';
 import {
@@ -14,9 +15,9 @@ import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
 import type { Progress } from '../../../rollout/model/rollout.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
+import { allOf, DONE, notOurs, pending, planRemoval, type Requests } from '../../requests.ts';
 import { texts, toJson, without } from '../read/shape.ts';
 import { innerSpec } from './copy.ts';
-import { allOf, DONE, notOurs, pending, planRemoval, type Requests } from './ours.ts';
 
 /** All bodies together: they are saved in the rollout's state. */
 export const LARGEST_COMPANIONS_BYTES = 128 * 1024;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { deploymentOf } from '../../../../src/workloads/deployment/read/shape.ts';
-import { leftBehind } from '../../../../src/workloads/deployment/version/warnings.ts';
+import { leftBehind } from '../../../../src/workloads/deployment/version/images.ts';
 import { deployment, resolveIn, service } from '../world.ts';
 
 const HTTP = service('checkout', { app: 'checkout' });

@@ -1,3 +1,4 @@
+// The image digests that the pods of an arm are running.
 import { asKind, type ContainerStatus } from '../../kube/objects/built-in.ts';
 import { isSameId, pinnedId } from '../../kube/objects/image-id.ts';
 import { type KubeObject, listIn, listRef, NODE, type ObjectCache } from '../../kube/objects/objects.ts';

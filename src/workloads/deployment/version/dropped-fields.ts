@@ -1,3 +1,4 @@
+// Finds ports and fields that a new pod template drops.
 import { type Finding, finding } from '../../../findings/finding.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { someOf } from '../../../util/nearest.ts';
