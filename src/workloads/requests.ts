@@ -22,12 +22,12 @@ export const notOurs = (ref: ObjectRef): Requests =>
 
 /** With preconditions from the read that showed our mark. */
 export const planRemoval = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   ref: ObjectRef,
   guard: Guard,
   propagationPolicy: 'Foreground' | 'Background',
 ): Requests => {
-  const object = objectIn(seen, ref);
+  const object = objectIn(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   return isHeld(object, guard) ? ok([deleteRequest(ref, object, propagationPolicy)]) : notOurs(ref);
 };

@@ -71,10 +71,10 @@ export const findAround = (check: ClusterRule, around: Around = {}): readonly Fi
   const target = { ...targetIn(objects, changes), router: around.router ?? 'gateway-api', routes: around.routes ?? [] };
   const { replicas } = stable['spec'] as { replicas: number };
   const plan = aPlan({ target, stableReplicas: replicas, ...around.plan });
-  const seen = seeFor(target, objects);
-  const { ref, body } = deploymentWorkload.samplePod(seen, target);
+  const cache = seeFor(target, objects);
+  const { ref, body } = deploymentWorkload.samplePod(cache, target);
   const admitted = admit === null ? null : admit(JSON.parse(JSON.stringify(body)) as KubeObject);
-  const known = mergeCaches(seen, { objects: new Map([[refKey(ref), admitted]]), lists: new Map() });
+  const known = mergeCaches(cache, { objects: new Map([[refKey(ref), admitted]]), lists: new Map() });
   const situation = { spec: aSpec(around.spec), target, plan, fields: {}, paths: pathsIn(routers, null) };
   const refs = [...check.reads(situation, known), ...(check.optional?.(situation, known) ?? [])];
   return check.find(situation, mergeCaches(known, listed(refs, objects, unread)));

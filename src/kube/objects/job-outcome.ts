@@ -11,7 +11,7 @@ const STARTING: readonly unknown[] = ['ContainerCreating', 'PodInitializing'];
 /** Those that no waiting mends. */
 const HOPELESS: readonly unknown[] = ['InvalidImageName', 'ErrImageNeverPull'];
 
-const told = (state: JobOutcome['state'], why: string | null = null): JobOutcome => ({
+const outcome = (state: JobOutcome['state'], why: string | null = null): JobOutcome => ({
   kind: 'job',
   state,
   why: why?.replace(/[\s\p{C}]+/gu, ' ').slice(0, LONGEST) ?? null,
@@ -35,15 +35,16 @@ const ownStatuses = (job: KubeObject, pods: readonly KubeObject[]): readonly Con
   pods.flatMap(containerStatusesOf).filter(({ name }) => namesIn(templateOf(job)).includes(name));
 
 /** The proxy that a mesh puts beside a test never ends, and so the Job neither: the test's own containers tell. */
-const besideProxy = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome | null => {
+const withMeshProxy = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome | null => {
   const { completions = 1, parallelism = 1 } = asKind('Job', job).spec ?? {};
   const { length } = namesIn(templateOf(job));
   const pod = pods.find((one) => one.metadata.deletionTimestamp === undefined && phaseOf(one) === 'Running');
   if (pod === undefined || completions !== 1 || parallelism !== 1 || namesIn(pod).length <= length) return null;
   const own = ownStatuses(job, [pod]);
   const exit = exitOf(own);
-  if (exit !== null && podSpecOf(templateOf(job)).restartPolicy === 'Never') return told('failed', `failed: ${exit}`);
-  return own.length === length && own.every((one) => one.state?.terminated?.exitCode === 0) ? told('passed') : null;
+  if (exit !== null && podSpecOf(templateOf(job)).restartPolicy === 'Never')
+    return outcome('failed', `failed: ${exit}`);
+  return own.length === length && own.every((one) => one.state?.terminated?.exitCode === 0) ? outcome('passed') : null;
 };
 
 const waitingOf = (pods: readonly KubeObject[]): { readonly reason?: string } | undefined =>
@@ -64,10 +65,10 @@ export const podTrouble = (pods: readonly KubeObject[]): string | null => {
 /** A test that has not begun says nothing about the canary. */
 const underWay = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
   const waiting = waitingOf(pods);
-  if (waiting !== undefined && HOPELESS.includes(waiting.reason)) return told('unasked', reasonAndMessage(waiting));
+  if (waiting !== undefined && HOPELESS.includes(waiting.reason)) return outcome('unasked', reasonAndMessage(waiting));
   const why = asKind('Job', job).spec?.suspend === true ? 'it is suspended' : podTrouble(pods);
   const hasBegun = pods.some((pod) => phaseOf(pod) !== 'Pending');
-  return told(hasBegun ? 'started' : 'asked', why);
+  return outcome(hasBegun ? 'started' : 'asked', why);
 };
 
 /** How a Job in `checks` is. Its conditions: k8s.io/api v0.36.3, batch/v1/types.go. */
@@ -76,10 +77,10 @@ export const jobOutcome = (job: KubeObject, pods: readonly KubeObject[]): JobOut
     types.map((type) => conditionOf(job['status'], type)).find((one) => one !== null && isTrue(one)) ?? null;
   const failure = holding('Failed', 'FailureTarget');
   if (failure === null)
-    return holding('Complete') === null ? (besideProxy(job, pods) ?? underWay(job, pods)) : told('passed');
+    return holding('Complete') === null ? (withMeshProxy(job, pods) ?? underWay(job, pods)) : outcome('passed');
   const exit =
     failure['reason'] === 'DeadlineExceeded'
       ? null
       : exitOf([...ownStatuses(job, pods), ...pods.flatMap(containerStatusesOf)]);
-  return told('failed', `failed: ${exit ?? reasonAndMessage(failure)}`);
+  return outcome('failed', `failed: ${exit ?? reasonAndMessage(failure)}`);
 };

@@ -48,12 +48,12 @@ export const pinned = ({ fields }: Entry, revisionName: string, percent: number)
 export const templateOf = (object: KubeObject): Fields => fieldsOf(fieldsOf(object['spec'])['template']);
 
 /** Some API servers write `creationTimestamp: null` into a template. */
-const told = (template: unknown): string => {
+const fingerprint = (template: unknown): string => {
   const { creationTimestamp: _none, ...metadata } = fieldsOf(fieldsOf(template)['metadata']);
   return canonical({ ...fieldsOf(template), metadata });
 };
 
-export const isSameTemplate = (one: unknown, other: unknown): boolean => told(one) === told(other);
+export const isSameTemplate = (one: unknown, other: unknown): boolean => fingerprint(one) === fingerprint(other);
 
 /** The condition of a Service or Revision, of its generation as it is now. null: its controller has still to look at it. */
 export const conditionNow = (object: KubeObject, type: string): Fields | null => {

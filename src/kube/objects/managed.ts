@@ -58,8 +58,8 @@ export const deleteRequest = (
 });
 
 /** Deletes an object that a router made; null when it is gone, going, or not held by this run. */
-export const unmakeRequest = (seen: ObjectCache, ref: ObjectRef, guard: Guard): Request | null => {
-  const object = objectIn(seen, ref);
+export const unmakeRequest = (cache: ObjectCache, ref: ObjectRef, guard: Guard): Request | null => {
+  const object = objectIn(cache, ref);
   const isLeft = object === null || object.metadata.deletionTimestamp !== undefined || !isHeld(object, guard);
   return isLeft ? null : deleteRequest(ref, object, 'Background');
 };

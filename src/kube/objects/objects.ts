@@ -134,8 +134,9 @@ export const refKey = (ref: ReadRef): string =>
 /** `Deployment shop/checkout`: how messages name an object. */
 export const refText = (ref: ObjectRef): string => `${ref.kind} ${ref.namespace}/${ref.name}`;
 
-export const objectIn = (seen: ObjectCache, ref: ObjectRef): KubeObject | null => seen.objects.get(refKey(ref)) ?? null;
-export const listIn = (seen: ObjectCache, ref: ListRef): readonly KubeObject[] => seen.lists.get(refKey(ref)) ?? [];
+export const objectIn = (cache: ObjectCache, ref: ObjectRef): KubeObject | null =>
+  cache.objects.get(refKey(ref)) ?? null;
+export const listIn = (cache: ObjectCache, ref: ListRef): readonly KubeObject[] => cache.lists.get(refKey(ref)) ?? [];
 export const objectRef = (type: ResourceKind, namespace: string, name: string): ObjectRef => ({
   ...type,
   namespace,

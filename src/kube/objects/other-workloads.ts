@@ -14,7 +14,7 @@ export interface OtherWorkload extends ResourceKind {
   readonly workload?: string;
 }
 
-const OWN_MEANS = 'Name a Deployment, or release it by its own means';
+const USE_OWN_TOOLING = 'Name a Deployment, or release it by its own means';
 
 export const KNATIVE_SERVICE: OtherWorkload = {
   apiVersion: 'serving.knative.dev/v1',
@@ -35,7 +35,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     title: 'StatefulSet',
     words: ['statefulset', 'statefulsets', 'sts'],
     why: 'its pods have identities and volumes of their own, which a second copy would not share',
-    advice: OWN_MEANS,
+    advice: USE_OWN_TOOLING,
   },
   {
     apiVersion: 'apps/v1',
@@ -44,7 +44,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     title: 'DaemonSet',
     words: ['daemonset', 'daemonsets', 'ds'],
     why: 'it runs one pod on each node, so the size of a canary cannot be chosen',
-    advice: `${OWN_MEANS}: \`kubectl set image daemonset/NAME\` updates it node by node`,
+    advice: `${USE_OWN_TOOLING}: \`kubectl set image daemonset/NAME\` updates it node by node`,
   },
   {
     apiVersion: 'argoproj.io/v1alpha1',
@@ -53,7 +53,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     title: 'Rollout',
     words: ['rollout', 'rollouts', 'ro'],
     why: 'Argo Rollouts releases it step by step already',
-    advice: OWN_MEANS,
+    advice: USE_OWN_TOOLING,
   },
   {
     apiVersion: 'apps.openshift.io/v1',
@@ -70,9 +70,9 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
 /** By what stands before a name, as kubectl takes it: `ksvc`, `services.serving.knative.dev`. */
 export const otherWorkload = (word: string): OtherWorkload | null => {
   const lower = word.toLowerCase();
-  const isMeant = (one: OtherWorkload): boolean =>
+  const isNamed = (one: OtherWorkload): boolean =>
     [...one.words, ...[one.kind.toLowerCase(), one.plural].map((name) => `${name}.${groupOf(one)}`)].includes(lower);
-  return OTHER_WORKLOADS.find(isMeant) ?? null;
+  return OTHER_WORKLOADS.find(isNamed) ?? null;
 };
 
 export const onlyDeployments = (name: string, { title, why, workload }: OtherWorkload): string =>

@@ -57,12 +57,12 @@ export const ownerOf = (object: KubeObject, paths: readonly FieldPath[]): Owner 
 
 /** The routes that somebody owns; `fields` as the router writes them, by `refKey`. */
 export const routeOwners = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   routes: readonly ObjectRef[],
   fields: Readonly<Record<string, readonly string[]>>,
 ): readonly { readonly route: ObjectRef; readonly owner: Owner }[] =>
   routes.flatMap((route) => {
-    const object = objectIn(seen, route);
+    const object = objectIn(cache, route);
     const owner = object === null ? null : ownerOf(object, (fields[refKey(route)] ?? []).map(pathOf));
     return owner === null ? [] : [{ route, owner }];
   });

@@ -47,8 +47,8 @@ export const readAll = async (
 };
 
 /** The first of the routes that was not read: its version is served no more. */
-export const lostRoute = (seen: ObjectCache, routes: readonly ObjectRef[]): ObjectRef | null =>
-  routes.find((ref) => !seen.objects.has(refKey(ref))) ?? null;
+export const lostRoute = (cache: ObjectCache, routes: readonly ObjectRef[]): ObjectRef | null =>
+  routes.find((ref) => !cache.objects.has(refKey(ref))) ?? null;
 
 export const describeRef = (ref: ReadRef): string =>
   isListRef(ref) ? `${ref.plural} in ${ref.namespace}` : refText(ref);

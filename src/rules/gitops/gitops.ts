@@ -34,8 +34,8 @@ const templatePaths = ({ images, template }: Target): readonly FieldPath[] =>
         'f:image',
       ]);
 
-const ownerIn = (seen: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[]): Owner | null => {
-  const object = objectIn(seen, ref);
+const ownerIn = (cache: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[]): Owner | null => {
+  const object = objectIn(cache, ref);
   return object === null ? null : ownerOf(object, paths);
 };
 
@@ -56,8 +56,8 @@ const OF_FIRST_FLUX = ['fluxcd.io/sync-checksum', 'flux.weave.works/antecedent',
  * Flux 1 applies all of git at each sync, but for what has `fluxcd.io/ignore` (github.com/fluxcd/flux,
  * pkg/cluster/kubernetes/sync.go). Only a warning: its mark stays where it was removed long ago.
  */
-const firstFlux = (seen: ObjectCache, ref: ObjectRef): readonly Finding[] => {
-  const annotations = objectIn(seen, ref)?.metadata.annotations ?? {};
+const firstFlux = (cache: ObjectCache, ref: ObjectRef): readonly Finding[] => {
+  const annotations = objectIn(cache, ref)?.metadata.annotations ?? {};
   const mark = OF_FIRST_FLUX.find((key) => annotations[key] !== undefined);
   if (mark === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
   const text = 'Flux 1 has applied it: if that still runs, its next sync brings the old version back';
@@ -85,9 +85,9 @@ const findingFor = (ref: ObjectRef, owner: OwnerReference, effect: string, refus
  * `controller: true` is optional, and operators leave it out. Such an owner may also be there for garbage collection only, so
  * the refusal can be overridden. An owner with `controller: true` has been refused before the checks run.
  */
-const findOwnerReferences = ({ spec, target }: Situation, seen: ObjectCache): readonly Finding[] => {
+const findOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): readonly Finding[] => {
   const of = (ref: ObjectRef, effect: string, refusal: string | null): readonly Finding[] =>
-    (objectIn(seen, ref)?.metadata.ownerReferences ?? [])
+    (objectIn(cache, ref)?.metadata.ownerReferences ?? [])
       .filter(({ controller }) => controller !== true)
       .map((owner) => findingFor(ref, owner, effect, refusal));
   const [own] = target.succeeds === undefined ? [] : target.routes;
@@ -118,11 +118,11 @@ const OWNER_REFERENCE_ROW: CheckRow = row(
   '`until: promotion`, `allow: drift`',
 );
 
-const stableFindings = ({ spec, target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
+const stableFindings = ({ spec, target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
   const [own] = target.succeeds === undefined ? [] : target.routes;
   const ref = own ?? deploymentRef(target, 'stable');
-  const owner = ownerIn(seen, ref, templatePaths(target));
-  if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : firstFlux(seen, ref);
+  const owner = ownerIn(cache, ref, templatePaths(target));
+  if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : firstFlux(cache, ref);
   if (owner.tool === 'helm')
     return [finding('helm-managed', refText(ref), `${refText(ref)}: ${helmText(owner)}`, HELM_ADVICE)];
   // Then the owner itself updates stable.
@@ -154,10 +154,10 @@ const HELM_ADVICE =
 
 // --- what else is written ---------------------------------------------------------
 
-const canaryFindings = ({ target }: Situation, seen: ObjectCache): readonly Finding[] => {
+const canaryFindings = ({ target }: Situation, cache: ObjectCache): readonly Finding[] => {
   if (target.pair === null) return [];
   const ref = deploymentRef(target, 'canary');
-  const owner = ownerIn(seen, ref, [...templatePaths(target), ['f:spec', 'f:replicas']]);
+  const owner = ownerIn(cache, ref, [...templatePaths(target), ['f:spec', 'f:replicas']]);
   if (owner === null || owner.tool === 'helm') return [];
   const text = `${ownerText(owner)} owns the canary, whose image and replicas the rollout sets: it may put them back while it has traffic`;
   return [
@@ -167,15 +167,15 @@ const canaryFindings = ({ target }: Situation, seen: ObjectCache): readonly Find
   ];
 };
 
-const routeFindings = ({ target, plan, fields }: Situation, seen: ObjectCache): readonly Finding[] =>
-  routeOwners(seen, target.routes, fields).flatMap(({ route, owner }) => {
+const routeFindings = ({ target, plan, fields }: Situation, cache: ObjectCache): readonly Finding[] =>
+  routeOwners(cache, target.routes, fields).flatMap(({ route, owner }) => {
     const snippet = snippetFor(owner, route, fields[refKey(route)] ?? []);
     if (snippet === null) return [];
-    const stands = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
+    const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
     const early =
       plan?.abilities.unit === 'requests' && !plan.abilities.zeroWeightEntry
         ? 'The canary has an entry from the first weight on, so that this is found no earlier'
-        : `Before any traffic moves, the new entry has to stand${stands}`;
+        : `Before any traffic moves, the new entry has to stand${settleTime}`;
     const when =
       owner.tool === 'argo-cd' || owner.tool === 'config-sync'
         ? `${early}; whenever it is put back, the traffic returns to stable.`
@@ -187,10 +187,10 @@ const routeFindings = ({ target, plan, fields }: Situation, seen: ObjectCache): 
 /** `/spec/minReplicas` → `f:spec`, `f:minReplicas` */
 const pathOfPointer = (pointer: string): FieldPath => pointerParts(pointer).map((part) => `f:${part}`);
 
-const autoscalerFindings = ({ target: { autoscaler } }: Situation, seen: ObjectCache): readonly Finding[] => {
+const autoscalerFindings = ({ target: { autoscaler } }: Situation, cache: ObjectCache): readonly Finding[] => {
   if (autoscaler === null) return [];
   const pointers = autoscaler.fields.map(({ path }) => path);
-  const owner = ownerIn(seen, autoscaler.ref, pointers.map(pathOfPointer));
+  const owner = ownerIn(cache, autoscaler.ref, pointers.map(pathOfPointer));
   const snippet = owner === null ? null : snippetFor(owner, autoscaler.ref, pointers);
   if (owner === null || snippet === null) return [];
   const text = `${ownerText(owner)} owns what the rollout holds stable's size with, and may put it back: stable could then shrink while it is the way back. To have it left alone, add:`;
@@ -222,13 +222,13 @@ export const gitops: ClusterRule = {
   ofAll: true,
   reads: () => [],
   permissions: [],
-  find: (situation, seen) => [
-    ...stableFindings(situation, seen),
-    ...findOwnerReferences(situation, seen),
-    ...findTriggers(seen, situation.target),
-    ...findKeel(seen, situation.target),
-    ...canaryFindings(situation, seen),
-    ...routeFindings(situation, seen),
-    ...autoscalerFindings(situation, seen),
+  find: (situation, cache) => [
+    ...stableFindings(situation, cache),
+    ...findOwnerReferences(situation, cache),
+    ...findTriggers(cache, situation.target),
+    ...findKeel(cache, situation.target),
+    ...canaryFindings(situation, cache),
+    ...routeFindings(situation, cache),
+    ...autoscalerFindings(situation, cache),
   ],
 };

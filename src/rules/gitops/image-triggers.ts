@@ -26,9 +26,9 @@ const KEEL = 'keel.sh/policy';
 const UPDATING = /^(all|major|minor|patch|force)$|^(glob|regexp):/;
 
 /** Only a warning: whether Keel runs, and whether the next tag fits its policy, is not written on the Deployment. */
-export const findKeel = (seen: ObjectCache, target: Target): readonly Finding[] => {
+export const findKeel = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const ref = deploymentRef(target, 'stable');
-  const metadata = objectIn(seen, ref)?.metadata;
+  const metadata = objectIn(cache, ref)?.metadata;
   const policy = metadata?.annotations?.[KEEL] ?? metadata?.labels?.[KEEL];
   if (policy === undefined || !UPDATING.test(policy)) return [];
   return [
@@ -72,9 +72,9 @@ const isOfRelease = ({ field }: Trigger, { images, template }: Target): boolean 
  * The controller writes the stream's image whenever the Deployment changes, so that `kubectl set image` and a promotion are
  * undone at once: https://github.com/openshift/origin/issues/25662.
  */
-export const findTriggers = (seen: ObjectCache, target: Target): readonly Finding[] => {
+export const findTriggers = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const ref = deploymentRef(target, 'stable');
-  const text = objectIn(seen, ref)?.metadata.annotations?.[TRIGGERS];
+  const text = objectIn(cache, ref)?.metadata.annotations?.[TRIGGERS];
   const trigger = text === undefined ? undefined : activeIn(text).find((one) => isOfRelease(one, target));
   if (trigger === undefined) return [];
   return [

@@ -7,7 +7,7 @@ import { MAX_REPLICAS } from '../../workloads/deployment/scaling/autoscaler.ts';
 import { row } from '../row.ts';
 
 /** Whoever holds more than the minimum takes from stable what it would get under load. */
-const standsStill = ({ target }: Situation): readonly Finding[] => {
+const frozenFindings = ({ target }: Situation): readonly Finding[] => {
   const { autoscaler, deployment, namespace } = target;
   if (autoscaler === null) return [];
   const { ref, fields } = autoscaler;
@@ -54,5 +54,5 @@ export const autoscaling: ClusterRule = {
   ],
   reads: () => [],
   permissions: [],
-  find: (situation) => [...standsStill(situation), ...sharedSignals(situation)],
+  find: (situation) => [...frozenFindings(situation), ...sharedSignals(situation)],
 };

@@ -38,12 +38,12 @@ const placesOf = (object: KubeObject): readonly { readonly place: string; readon
  * The controller joins a canary to a rule by host and path, whatever their namespaces are
  * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself sees those of the rollout's.
  */
-export const canariesElsewhere = (target: Target, seen: ObjectCache): readonly Finding[] => {
+export const canariesElsewhere = (target: Target, cache: ObjectCache): readonly Finding[] => {
   const canaries = ingressesEverywhere(target)
-    .flatMap((ref) => listIn(seen, ref))
+    .flatMap((ref) => listIn(cache, ref))
     .filter((one) => isCanary(one) && one.metadata.namespace !== target.namespace);
   return target.routes.flatMap((ref) => {
-    const own = objectIn(seen, ref);
+    const own = objectIn(cache, ref);
     if (own === null) return [];
     const ours = placesOf(own).flatMap(({ place, service }) => (service === target.service ? [place] : []));
     return canaries.flatMap((rival): readonly Finding[] => {

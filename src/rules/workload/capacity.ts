@@ -93,19 +93,19 @@ const quotaFindings = (quota: KubeObject, target: Target, demand: Demand): reado
 /** A list of all pods is long: only `plan` reads it. In a rollout, pods that find no node end it before they get traffic. */
 const nodeLists = ({ spec }: Situation): readonly ListRef[] => (spec.command === 'plan' ? [NODES, PODS_OF_ALL] : []);
 
-const nodeFindings = (situation: Situation, plan: Plan, seen: ObjectCache, demand: Demand): readonly Finding[] => {
-  const stable = deploymentIn(seen, plan.target, 'stable');
+const nodeFindings = (situation: Situation, plan: Plan, cache: ObjectCache, demand: Demand): readonly Finding[] => {
+  const stable = deploymentIn(cache, plan.target, 'stable');
   const lists = nodeLists(situation);
   if (stable === null || lists.length === 0) return [];
-  if (lists.some((list) => !seen.lists.has(refKey(list)))) {
+  if (lists.some((list) => !cache.lists.has(refKey(list)))) {
     const message = 'free node capacity was not checked: nodes, or the pods of all namespaces, cannot be read';
     return [finding('node-capacity-unchecked', 'nodes', message, 'a ClusterRole that may list both lets `plan` look')];
   }
   // Stable runs somewhere: a cluster that lists no nodes does not show them, and nothing can be said of their room.
-  if (listIn(seen, NODES).length === 0) return [];
+  if (listIn(cache, NODES).length === 0) return [];
   const { pods, requests } = { pods: demand.added.pods, requests: demand.pod.requests };
-  const nodes = usableNodes(listIn(seen, NODES), newPodSpec(seen, plan.target, stable));
-  const room = roomFor(requests, pods, nodes, listIn(seen, PODS_OF_ALL));
+  const nodes = usableNodes(listIn(cache, NODES), newPodSpec(cache, plan.target, stable));
+  const room = roomFor(requests, pods, nodes, listIn(cache, PODS_OF_ALL));
   if (room >= pods) return [];
   const each = [...requests].map(([name, amount]) => formatAmount(name, amount)).join(', ');
   const message = `the plan starts up to ${pods} more pods${each === '' ? '' : ` of ${each} each`}, and the ${nodes.length} nodes that can take them now have room for ${room}`;
@@ -141,13 +141,13 @@ export const capacity: ClusterRule = {
       why: 'tell whether the quota has room for the canary',
     },
   ],
-  find: (situation, seen) => {
+  find: (situation, cache) => {
     const { plan } = situation;
-    const demand = plan === null ? null : demandOf(seen, plan);
+    const demand = plan === null ? null : demandOf(cache, plan);
     if (plan === null || demand === null) return [];
     return [
-      ...listIn(seen, quotas(plan.target)).flatMap((quota) => quotaFindings(quota, plan.target, demand)),
-      ...nodeFindings(situation, plan, seen, demand),
+      ...listIn(cache, quotas(plan.target)).flatMap((quota) => quotaFindings(quota, plan.target, demand)),
+      ...nodeFindings(situation, plan, cache, demand),
     ];
   },
 };

@@ -21,27 +21,27 @@ const portsOf = (pod: Partial<PodSpec>): readonly number[] =>
     .filter((port): port is number => typeof port === 'number' && port > 0);
 
 /** The ports that the new version's pods take of their nodes. */
-const takenPorts = (seen: ObjectCache, target: Target): readonly number[] => {
-  const stable = deploymentIn(seen, target, 'stable');
-  return stable === null ? [] : [...new Set(portsOf(newPodSpec(seen, target, stable)))].sort((a, b) => a - b);
+const takenPorts = (cache: ObjectCache, target: Target): readonly number[] => {
+  const stable = deploymentIn(cache, target, 'stable');
+  return stable === null ? [] : [...new Set(portsOf(newPodSpec(cache, target, stable)))].sort((a, b) => a - b);
 };
 
-const portFindings = ({ target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
-  const stable = deploymentIn(seen, target, 'stable');
-  const ports = takenPorts(seen, target);
-  const demand = plan === null ? null : demandOf(seen, plan);
+const portFindings = ({ target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
+  const stable = deploymentIn(cache, target, 'stable');
+  const ports = takenPorts(cache, target);
+  const demand = plan === null ? null : demandOf(cache, plan);
   if (stable === null || demand === null || ports.length === 0) return [];
-  const pod = newPodSpec(seen, target, stable);
+  const pod = newPodSpec(cache, target, stable);
   // Where pods may be missing, the update of stable needs no node more.
   const { unavailable, surge } = fenceposts(stable);
   const needed = demand.pods - (unavailable > 0 ? surge : 0);
   const where = refText(deploymentRef(target, 'stable'));
   const what = `${where} takes ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} of its nodes (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so no two pods can share one: the plan needs ${needed}`;
-  if (!seen.lists.has(refKey(NODES))) {
+  if (!cache.lists.has(refKey(NODES))) {
     const advice = `See that the cluster has ${needed} nodes for it.`;
     return [finding('host-port', where, `${what}. Nodes cannot be read.`, advice, { severity: 'warning' })];
   }
-  const nodes = usableNodes(listIn(seen, NODES), pod).length;
+  const nodes = usableNodes(listIn(cache, NODES), pod).length;
   const advice = 'Reach the pods through a Service and leave the host port out, or add nodes';
   if (nodes >= needed) return [];
   return [finding('host-port', where, `${what}, and ${nodes} can take it.`, advice, { allow: 'hostPort' })];
@@ -61,24 +61,25 @@ const keepsFrom = (pod: Partial<PodSpec>, labels: Readonly<Record<string, string
   );
 
 /** The labels that keep stable's pods from each other may be ones that the canary's have too; null: none keeps them. */
-const apart = (seen: ObjectCache, target: Target): 'all' | 'from stable' | null => {
-  const stable = deploymentIn(seen, target, 'stable');
+const apart = (cache: ObjectCache, target: Target): 'all' | 'from stable' | null => {
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return null;
-  const pod = newPodSpec(seen, target, stable);
+  const pod = newPodSpec(cache, target, stable);
   if (!keepsFrom(pod, stable.labels)) return null;
   return keepsFrom(pod, canaryLabels(stable.labels, target.relabel)) ? 'all' : 'from stable';
 };
 
 /** Only a warning: clusters that keep pods apart often add nodes for them. Nothing is said where nodes cannot be read. */
-const affinityFindings = ({ target, plan }: Situation, seen: ObjectCache): readonly Finding[] => {
-  const stable = deploymentIn(seen, target, 'stable');
-  const demand = plan === null ? null : demandOf(seen, plan);
-  const kept = apart(seen, target);
-  if (stable === null || plan === null || demand === null || kept === null || !seen.lists.has(refKey(NODES))) return [];
+const affinityFindings = ({ target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
+  const stable = deploymentIn(cache, target, 'stable');
+  const demand = plan === null ? null : demandOf(cache, plan);
+  const kept = apart(cache, target);
+  if (stable === null || plan === null || demand === null || kept === null || !cache.lists.has(refKey(NODES)))
+    return [];
   const { unavailable, surge } = fenceposts(stable);
   const updating = unavailable > 0 ? 0 : surge;
   const needed = kept === 'all' ? demand.pods - surge + updating : plan.stableReplicas + updating + 1;
-  const nodes = usableNodes(listIn(seen, NODES), newPodSpec(seen, target, stable)).length;
+  const nodes = usableNodes(listIn(cache, NODES), newPodSpec(cache, target, stable)).length;
   if (nodes >= needed) return [];
   const where = refText(deploymentRef(target, 'stable'));
   const message = `${where} lets none of its pods share a node (podAntiAffinity): the plan needs ${needed} nodes, and ${nodes} can take them.`;
@@ -100,7 +101,8 @@ export const hostPorts: ClusterRule = {
     row('a required `podAntiAffinity` by node, and fewer nodes than the plan needs', 'warns, if nodes can be read'),
   ],
   reads: () => [],
-  optional: ({ target }, seen) => (takenPorts(seen, target).length > 0 || apart(seen, target) !== null ? [NODES] : []),
+  optional: ({ target }, cache) =>
+    takenPorts(cache, target).length > 0 || apart(cache, target) !== null ? [NODES] : [],
   permissions: [],
-  find: (situation, seen) => [...portFindings(situation, seen), ...affinityFindings(situation, seen)],
+  find: (situation, cache) => [...portFindings(situation, cache), ...affinityFindings(situation, cache)],
 };

@@ -64,9 +64,9 @@ export const roomFor = (
   );
   const room = nodes.reduce((sum, node) => {
     const free = freeOn(node, byNode.get(node.metadata.name) ?? []);
-    const asked = [...requests, ['pods', 1] as const].filter(([, amount]) => amount > 0);
+    const requested = [...requests, ['pods', 1] as const].filter(([, amount]) => amount > 0);
     // Sums of thousandths are not exact.
-    const fits = asked.map(([name, amount]) => Math.floor(((free.get(name) ?? 0) + 1e-6) / amount));
+    const fits = requested.map(([name, amount]) => Math.floor(((free.get(name) ?? 0) + 1e-6) / amount));
     return sum + Math.max(0, Math.min(...fits));
   }, 0);
   return Math.min(room, wanted);

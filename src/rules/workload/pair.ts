@@ -34,11 +34,11 @@ const capacityFindings = ({ target, plan }: Situation): readonly Finding[] => {
 };
 
 /** Services of the user's that select the pair's pods and not stable's. */
-const ownServices = (target: Target, seen: ObjectCache): readonly string[] => {
-  const stable = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.deployment));
-  const pair = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+const ownServices = (target: Target, cache: ObjectCache): readonly string[] => {
+  const stable = objectIn(cache, objectRef(DEPLOYMENT, target.namespace, target.deployment));
+  const pair = objectIn(cache, objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
   if (stable === null || pair === null) return [];
-  return listIn(seen, listRef(SERVICE, target.namespace))
+  return listIn(cache, listRef(SERVICE, target.namespace))
     .filter((one) => selects(one, deploymentOf(pair).labels) && !selects(one, deploymentOf(stable).labels))
     .map(({ metadata }) => metadata.name)
     .filter((name) => name !== target.canaryService);
@@ -96,11 +96,11 @@ export const pair: ClusterRule = {
   ],
   reads: ({ target }) => (target.pair === null ? [] : [listRef(SERVICE, target.namespace)]),
   permissions: [],
-  find: (situation, seen) => {
+  find: (situation, cache) => {
     const { target } = situation;
     if (target.pair === null) return [];
-    const services = ownServices(target, seen);
-    const routes = target.routes.map((ref) => objectIn(seen, ref)).filter((one) => one !== null);
+    const services = ownServices(target, cache);
+    const routes = target.routes.map((ref) => objectIn(cache, ref)).filter((one) => one !== null);
     return [...capacityFindings(situation), ...routes.flatMap((route) => splitFindings(route, target, services))];
   },
 };

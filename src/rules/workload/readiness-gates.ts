@@ -31,12 +31,12 @@ const gatesOf = (spec: Partial<PodSpec>): readonly string[] =>
  * In a namespace with the label the controller takes its old gates out of each new pod (aws-load-balancer-controller,
  * docs/deploy/pod_readiness_gate.md): only a gate that stable's pods have too is waited for.
  */
-export const gateFindings = (seen: ObjectCache, target: Target, stable: Deployment): readonly Finding[] => {
+export const gateFindings = (cache: ObjectCache, target: Target, stable: Deployment): readonly Finding[] => {
   if (target.canaryService === null || target.pair !== null) return [];
   const { namespace } = target;
-  const pods = podsOf(stable, listIn(seen, listRef(REPLICA_SET, namespace)), listIn(seen, listRef(POD, namespace)));
+  const pods = podsOf(stable, listIn(cache, listRef(REPLICA_SET, namespace)), listIn(cache, listRef(POD, namespace)));
   const kept = new Set(pods.flatMap((pod) => gatesOf(podSpecOf(pod))));
-  const gate = gatesOf(newPodSpec(seen, target, stable)).find((one) => OF_TARGET_GROUP.test(one) && kept.has(one));
+  const gate = gatesOf(newPodSpec(cache, target, stable)).find((one) => OF_TARGET_GROUP.test(one) && kept.has(one));
   if (gate === undefined) return [];
   const where = refText(deploymentRef(target, 'stable'));
   return [

@@ -27,9 +27,9 @@ const servingContainers = (containers: readonly Container[], service: KubeObject
 };
 
 /** Reads the pod as it is sent, not as admitted: the probe of an injected mesh proxy says nothing about the app. */
-const findings = (target: Target, seen: ObjectCache): readonly Finding[] => {
-  const stable = deploymentIn(seen, target, 'stable');
-  const service = target.service === null ? null : objectIn(seen, serviceRef(target, target.service));
+const findings = (target: Target, cache: ObjectCache): readonly Finding[] => {
+  const stable = deploymentIn(cache, target, 'stable');
+  const service = target.service === null ? null : objectIn(cache, serviceRef(target, target.service));
   if (stable === null || service === null) return [];
   const { containers } = podSpecOf(createSamplePod(stable, target).body);
   const serving = servingContainers(entriesOf(containers), service);
@@ -56,5 +56,5 @@ export const readinessProbe: ClusterRule = {
   ],
   reads: () => [],
   permissions: [],
-  find: ({ target }, seen) => findings(target, seen),
+  find: ({ target }, cache) => findings(target, cache),
 };

@@ -81,14 +81,14 @@ interface Compared {
   readonly pod: KubeObject | null;
 }
 
-const compared = ({ target }: Situation, seen: ObjectCache): Compared | null => {
-  const stable = deploymentIn(seen, target, 'stable');
+const compared = ({ target }: Situation, cache: ObjectCache): Compared | null => {
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return null;
   const sample = createSamplePod(stable, target);
-  const admitted = objectIn(seen, sample.ref);
+  const admitted = objectIn(cache, sample.ref);
   if (admitted === null) return null;
-  const current = currentReplicaSet(replicaSetsIn(seen, target, 'stable'))?.metadata.uid ?? null;
-  const pod = podsIn(seen, target, 'stable').find((one) => current !== null && controllerUid(one) === current) ?? null;
+  const current = currentReplicaSet(replicaSetsIn(cache, target, 'stable'))?.metadata.uid ?? null;
+  const pod = podsIn(cache, target, 'stable').find((one) => current !== null && controllerUid(one) === current) ?? null;
   return { where: refText(sample.ref), sent: fieldsOf(sample.body), admitted, stable, pod };
 };
 
@@ -168,8 +168,8 @@ export const sidecars: ClusterRule = {
   ],
   reads: () => [],
   permissions: [],
-  find: (situation, seen) => {
-    const pair = compared(situation, seen);
+  find: (situation, cache) => {
+    const pair = compared(situation, cache);
     return pair === null ? [] : [...injected(situation, pair), ...uneven(pair), ...rewritten(pair)];
   },
 };

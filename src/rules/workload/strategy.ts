@@ -10,7 +10,7 @@ import { type Deployment, fenceposts, isRecreate } from '../../workloads/deploym
 import { row } from '../row.ts';
 import { GATES_ROW, gateFindings } from './readiness-gates.ts';
 
-type Asked = Situation & { readonly stable: Deployment; readonly where: string };
+type Context = Situation & { readonly stable: Deployment; readonly where: string };
 
 /** Stable is updated while the canary has all traffic: then only those are hurt who reach stable past the route. */
 const isAside = ({ plan }: Situation): boolean =>
@@ -18,8 +18,9 @@ const isAside = ({ plan }: Situation): boolean =>
 
 const REST = 'who calls stable past the route, or over a connection that is still open, would be answered by nobody';
 
-const allowable = (asked: Asked, allow: string): Pick<Finding, 'allow'> => (isAside(asked) ? { allow } : {});
-const consequence = (asked: Asked): string => (isAside(asked) ? ` The canary has all traffic then, but ${REST}.` : '');
+const allowable = (context: Context, allow: string): Pick<Finding, 'allow'> => (isAside(context) ? { allow } : {});
+const consequence = (context: Context): string =>
+  isAside(context) ? ` The canary has all traffic then, but ${REST}.` : '';
 
 /** What gives the Deployment a strategy that leaves no gap. */
 const command = ({ target }: Situation): string => {
@@ -28,18 +29,18 @@ const command = ({ target }: Situation): string => {
 };
 
 /** Whether it may be allowed depends on the plan. */
-const mayBeAllowed = ({ plan, spec }: Asked): boolean =>
+const mayBeAllowed = ({ plan, spec }: Context): boolean =>
   plan === null && spec.surroundings.allow.some((one) => one.toLowerCase() === 'recreate');
 
-const recreate = (asked: Asked): readonly Finding[] =>
-  isRecreate(asked.stable) && !mayBeAllowed(asked)
+const recreate = (context: Context): readonly Finding[] =>
+  isRecreate(context.stable) && !mayBeAllowed(context)
     ? [
         finding(
           'strategy-recreate',
-          asked.where,
-          `${asked.where} has the strategy Recreate: promotion would stop every stable pod before a new one starts.${consequence(asked)}`,
-          `Use RollingUpdate: ${command(asked)}.`,
-          allowable(asked, 'Recreate'),
+          context.where,
+          `${context.where} has the strategy Recreate: promotion would stop every stable pod before a new one starts.${consequence(context)}`,
+          `Use RollingUpdate: ${command(context)}.`,
+          allowable(context, 'Recreate'),
         ),
       ]
     : [];
@@ -48,38 +49,38 @@ const recreate = (asked: Asked): readonly Finding[] =>
 const isCovered = ({ abilities, steps }: Plan): boolean =>
   abilities.unit === 'pods' && (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2;
 
-const unavailable = (asked: Asked): readonly Finding[] => {
-  const { stable, plan } = asked;
+const unavailable = (context: Context): readonly Finding[] => {
+  const { stable, plan } = context;
   const { unavailable: missing, surge } = fenceposts(stable);
   if (plan === null || isRecreate(stable) || stable.replicas === 0 || missing < stable.replicas) return [];
   const pods = stable.replicas === 1 ? 'its only pod' : `all ${stable.replicas} pods`;
   const allows = `allows ${pods} to be unavailable during an update (maxUnavailable and maxSurge)`;
-  const advice = `Set maxUnavailable: 0 and maxSurge: 1: ${command(asked)}.`;
+  const advice = `Set maxUnavailable: 0 and maxSurge: 1: ${command(context)}.`;
   // Without a surge it says what Recreate says: two versions must not run together.
   if (surge > 0 && isCovered(plan))
     return [
       finding(
         'strategy-canary-serves-alone',
-        asked.where,
-        `${asked.where} ${allows}: the canary's pods may serve alone for that time.`,
+        context.where,
+        `${context.where} ${allows}: the canary's pods may serve alone for that time.`,
         advice,
       ),
     ];
   return [
     finding(
       'strategy-max-unavailable',
-      asked.where,
-      `${asked.where} ${allows}, so promotion could leave none.${consequence(asked)}`,
+      context.where,
+      `${context.where} ${allows}, so promotion could leave none.${consequence(context)}`,
       advice,
-      allowable(asked, 'maxUnavailable'),
+      allowable(context, 'maxUnavailable'),
     ),
   ];
 };
 
 /** Pods count once they are available, and `ready-timeout` ends the wait for that. */
-const minReady = (asked: Asked): readonly Finding[] => {
-  const ms = 1_000 * (asKind('Deployment', asked.stable.object).spec?.minReadySeconds ?? 0);
-  const limit = asked.spec.readyTimeoutMs;
+const minReady = (context: Context): readonly Finding[] => {
+  const ms = 1_000 * (asKind('Deployment', context.stable.object).spec?.minReadySeconds ?? 0);
+  const limit = context.spec.readyTimeoutMs;
   if (ms === 0 || 2 * ms <= limit) return [];
   const numbers = `minReadySeconds is ${formatDuration(ms)}, and \`ready-timeout\` is ${formatDuration(limit)}`;
   const advice = `Give \`ready-timeout\` ${formatDuration(ms)} more than pods take to start.`;
@@ -87,16 +88,16 @@ const minReady = (asked: Asked): readonly Finding[] => {
     ? [
         finding(
           'min-ready-exceeds-timeout',
-          asked.where,
-          `${asked.where} could never have new pods in time: ${numbers}.`,
+          context.where,
+          `${context.where} could never have new pods in time: ${numbers}.`,
           advice,
         ),
       ]
     : [
         finding(
           'min-ready-near-timeout',
-          asked.where,
-          `${asked.where} leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`,
+          context.where,
+          `${context.where} leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`,
           advice,
         ),
       ];
@@ -105,30 +106,30 @@ const minReady = (asked: Asked): readonly Finding[] => {
 /** https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#progress-deadline-seconds */
 const USUAL_DEADLINE_MS = 600_000;
 
-const progressDeadline = (asked: Asked): readonly Finding[] => {
-  const ms = 1_000 * (asKind('Deployment', asked.stable.object).spec?.progressDeadlineSeconds ?? 0);
-  const limit = asked.spec.readyTimeoutMs;
+const progressDeadline = (context: Context): readonly Finding[] => {
+  const ms = 1_000 * (asKind('Deployment', context.stable.object).spec?.progressDeadlineSeconds ?? 0);
+  const limit = context.spec.readyTimeoutMs;
   // With `until: promotion` a long one is for whoever updates stable, and no wish for pods that start slowly.
-  const isForOthers = asked.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
+  const isForOthers = context.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
   if (ms === 0 || ms >= limit || isForOthers) return [];
   const message = `gives up on new pods after ${formatDuration(ms)} (progressDeadlineSeconds), before \`ready-timeout\` (${formatDuration(limit)}) does: pods have the shorter of the two.`;
   return [
     finding(
       'progress-deadline-short',
-      asked.where,
-      `${asked.where} ${message}`,
+      context.where,
+      `${context.where} ${message}`,
       'Raise progressDeadlineSeconds, or lower `ready-timeout` to it.',
     ),
   ];
 };
 
-const history = (asked: Asked): readonly Finding[] =>
-  asKind('Deployment', asked.stable.object).spec?.revisionHistoryLimit === 0
+const history = (context: Context): readonly Finding[] =>
+  asKind('Deployment', context.stable.object).spec?.revisionHistoryLimit === 0
     ? [
         finding(
           'revision-history-zero',
-          asked.where,
-          `${asked.where} keeps no earlier version (revisionHistoryLimit: 0): \`command: rollback\` will find none after this release.`,
+          context.where,
+          `${context.where} keeps no earlier version (revisionHistoryLimit: 0): \`command: rollback\` will find none after this release.`,
           'Set revisionHistoryLimit to 1 or more.',
         ),
       ]
@@ -159,13 +160,13 @@ export const strategy: ClusterRule = {
   rows,
   reads: () => [],
   permissions: [],
-  find: (situation: Situation, seen: ObjectCache) => {
-    const stable = deploymentIn(seen, situation.target, 'stable');
+  find: (situation: Situation, cache: ObjectCache) => {
+    const stable = deploymentIn(cache, situation.target, 'stable');
     if (stable === null) return [];
-    const asked: Asked = { ...situation, stable, where: refText(deploymentRef(situation.target, 'stable')) };
+    const context: Context = { ...situation, stable, where: refText(deploymentRef(situation.target, 'stable')) };
     return [
-      ...[recreate, unavailable, minReady, progressDeadline, history].flatMap((check) => check(asked)),
-      ...gateFindings(seen, situation.target, stable),
+      ...[recreate, unavailable, minReady, progressDeadline, history].flatMap((check) => check(context)),
+      ...gateFindings(cache, situation.target, stable),
     ];
   },
 };

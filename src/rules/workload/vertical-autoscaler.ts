@@ -33,8 +33,8 @@ export const verticalAutoscaler: ClusterRule = {
       why: 'warn of one that restarts pods of stable',
     },
   ],
-  find: (situation, seen) =>
-    listIn(seen, autoscalers(situation)).flatMap((object) => {
+  find: (situation, cache) =>
+    listIn(cache, autoscalers(situation)).flatMap((object) => {
       const { targetRef, updatePolicy } = fieldsOf(object['spec']);
       const { kind, name } = fieldsOf(targetRef);
       if (kind !== 'Deployment' || name !== situation.target.deployment) return [];

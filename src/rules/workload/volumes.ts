@@ -23,8 +23,8 @@ const CLAIM: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', p
 const claims = ({ namespace }: Target): ListRef => listRef(CLAIM, namespace);
 
 /** Claims that the new version's pods mount by name; generic ephemeral volumes have one of their own for each pod. */
-const claimNames = (seen: ObjectCache, target: Target): readonly string[] => {
-  const stable = deploymentIn(seen, target, 'stable');
+const claimNames = (cache: ObjectCache, target: Target): readonly string[] => {
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return [];
   const { template } = withNewTemplate(stable, target);
   const volumes = entriesOf(podSpecOf(template).volumes);
@@ -43,10 +43,10 @@ const modeOf = (claim: KubeObject): Mode => {
 
 const SHARE = 'Use a volume that can be mounted ReadWriteMany, or keep that state outside the pods.';
 
-const find = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  const listed = listIn(seen, claims(target));
-  if (!seen.lists.has(refKey(claims(target)))) return [];
-  return claimNames(seen, target).flatMap((name) => {
+const find = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const listed = listIn(cache, claims(target));
+  if (!cache.lists.has(refKey(claims(target)))) return [];
+  return claimNames(cache, target).flatMap((name) => {
     const claim = listed.find(({ metadata }) => metadata.name === name);
     const where = `PersistentVolumeClaim ${target.namespace}/${plain(name)}`;
     const allow = `PersistentVolumeClaim/${plain(name)}`;
@@ -83,7 +83,7 @@ export const volumes: ClusterRule = {
       '`allow: PersistentVolumeClaim/NAME`, if something creates it in time',
     ),
   ],
-  reads: ({ target }, seen) => (claimNames(seen, target).length > 0 ? [claims(target)] : []),
+  reads: ({ target }, cache) => (claimNames(cache, target).length > 0 ? [claims(target)] : []),
   permissions: [
     {
       group: '',
@@ -93,5 +93,5 @@ export const volumes: ClusterRule = {
       why: "tell whether two versions can mount stable's volumes",
     },
   ],
-  find: ({ target }, seen) => find(seen, target),
+  find: ({ target }, cache) => find(cache, target),
 };

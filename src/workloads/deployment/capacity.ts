@@ -19,9 +19,9 @@ export interface Demand {
 }
 
 /** The new version's pod, as the API server admitted it where that is known: defaults and injected containers count. */
-export const newPodSpec = (seen: ObjectCache, target: Target, stable: Deployment): Partial<PodSpec> => {
+export const newPodSpec = (cache: ObjectCache, target: Target, stable: Deployment): Partial<PodSpec> => {
   const sample = createSamplePod(stable, target);
-  return podSpecOf(objectIn(seen, sample.ref) ?? sample.body);
+  return podSpecOf(objectIn(cache, sample.ref) ?? sample.body);
 };
 
 /** The largest canary: enough for all traffic where it takes all before stable is updated. */
@@ -35,14 +35,14 @@ const positive = (amounts: Amounts): Amounts =>
   new Map([...amounts].map(([name, amount]) => [name, Math.max(0, amount)]));
 
 /** Stable as at the start, the largest canary beside it, and what a rolling update of stable adds; null without stable. */
-export const demandOf = (seen: ObjectCache, plan: Plan): Demand | null => {
-  const stable = deploymentIn(seen, plan.target, 'stable');
+export const demandOf = (cache: ObjectCache, plan: Plan): Demand | null => {
+  const stable = deploymentIn(cache, plan.target, 'stable');
   if (stable === null) return null;
   const { surge } = fenceposts({ ...stable, replicas: plan.stableReplicas });
   const before = podResources(
-    podSpecOf({ spec: podsIn(seen, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
+    podSpecOf({ spec: podsIn(cache, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
   );
-  const pod = podResources(newPodSpec(seen, plan.target, stable));
+  const pod = podResources(newPodSpec(cache, plan.target, stable));
   const canary = Math.max(0, largestCanary(plan) - (plan.target.pair?.replicas ?? 0));
   const preview = plan.target.preview?.own == null ? 0 : 1;
   const extra = canary + preview + surge;
@@ -62,8 +62,8 @@ export const demandOf = (seen: ObjectCache, plan: Plan): Demand | null => {
 };
 
 /** As people ask for it: pods, cores and bytes. */
-export const peakOf = (seen: ObjectCache, plan: Plan): Peak => {
-  const demand = demandOf(seen, plan);
+export const peakOf = (cache: ObjectCache, plan: Plan): Peak => {
+  const demand = demandOf(cache, plan);
   return {
     pods: demand?.pods ?? 0,
     cpu: demand?.requests.get('cpu') ?? null,

@@ -47,38 +47,38 @@ export const labelText = (labels: ReturnType<typeof lacking>): string =>
  * One that would select them but for labels of which they have none at all, as another tool leaves them in a selector:
  * Argo Rollouts its `rollouts-pod-template-hash`. Where only values differ, the Service is another app's.
  */
-const nearlyTheirs = (survey: Discovery, stable: Deployment): string | null => {
-  const near = survey.services.find((service) => {
+const nearlyTheirs = (discovery: Discovery, stable: Deployment): string | null => {
+  const near = discovery.services.find((service) => {
     const labels = lacking(service, stable);
-    const asked = Object.keys(serviceSelector(service)?.matchLabels ?? {}).length;
-    return labels.length > 0 && labels.length < asked && labels.every(([key]) => !(key in stable.labels));
+    const required = Object.keys(serviceSelector(service)?.matchLabels ?? {}).length;
+    return labels.length > 0 && labels.length < required && labels.every(([key]) => !(key in stable.labels));
   });
   return near === undefined
-    ? ofTheSameName(survey, stable)
+    ? ofTheSameName(discovery, stable)
     : `Service ${near.metadata.name} would, but it asks for ${labelText(lacking(near, stable))} too, which the pods lack: take it out of the selector.`;
 };
 
-const ofTheSameName = (survey: Discovery, stable: Deployment): string | null => {
-  const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
+const ofTheSameName = (discovery: Discovery, stable: Deployment): string | null => {
+  const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined) return null;
-  const asked = lacking(service, stable);
-  if (asked.length === 0)
+  const required = lacking(service, stable);
+  if (required.length === 0)
     return `Service ${stable.name} has no selector: give it the labels of the pods (${labelText(Object.entries(stable.labels))}).`;
-  const had = Object.entries(stable.labels).filter(([key]) => asked.some(([other]) => other === key));
+  const had = Object.entries(stable.labels).filter(([key]) => required.some(([other]) => other === key));
   const instead = had.length === 0 ? 'lack it' : `have ${labelText(had)}`;
-  return `Service ${stable.name} asks for ${labelText(asked)}, and the pods ${instead}: correct its selector, or name the Deployment that it leads to.`;
+  return `Service ${stable.name} asks for ${labelText(required)}, and the pods ${instead}: correct its selector, or name the Deployment that it leads to.`;
 };
 
 const findNamed = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   name: string,
   selecting: readonly KubeObject[],
 ): ServiceChoice => {
-  const where = `Service ${survey.request.namespace}/${name}`;
-  const service = survey.services.find(({ metadata }) => metadata.name === name);
+  const where = `Service ${discovery.request.namespace}/${name}`;
+  const service = discovery.services.find(({ metadata }) => metadata.name === name);
   if (service === undefined) {
-    const known = survey.services.map(({ metadata }) => metadata.name);
+    const known = discovery.services.map(({ metadata }) => metadata.name);
     const advice = suggestion(name, known, 'The namespace', 'The namespace has no Service.');
     return refused('service-missing', where, `${where} does not exist.`, advice);
   }
@@ -94,12 +94,12 @@ const findNamed = (
   return refused('service-selector-mismatch', where, message, others);
 };
 
-const selectingOf = (survey: Discovery, stable: Deployment): readonly KubeObject[] =>
-  survey.services.filter((service) => !isOfRollout(service, survey.request) && selects(service, stable.labels));
+const selectingOf = (discovery: Discovery, stable: Deployment): readonly KubeObject[] =>
+  discovery.services.filter((service) => !isOfRollout(service, discovery.request) && selects(service, stable.labels));
 
-export const services: Workload['services'] = (seen, request) => {
-  const survey = discoveryOf(seen, request);
-  return survey.stable === null ? [] : selectingOf(survey, survey.stable).map(({ metadata }) => metadata.name);
+export const services: Workload['services'] = (cache, request) => {
+  const discovery = discoveryOf(cache, request);
+  return discovery.stable === null ? [] : selectingOf(discovery, discovery.stable).map(({ metadata }) => metadata.name);
 };
 
 /** A headless Service names pods for each other or for a scraper: it is meant where there is no other. */
@@ -109,11 +109,15 @@ const isHeadless = (service: KubeObject): boolean => asKind('Service', service).
  * The one that can only be meant, where no route has told (`preflight/meant-service.ts`). Where pods are the weight, all with the
  * same selector are split alike.
  */
-const likeliest = (survey: Discovery, stable: Deployment, selecting: readonly KubeObject[]): readonly KubeObject[] => {
+const likeliest = (
+  discovery: Discovery,
+  stable: Deployment,
+  selecting: readonly KubeObject[],
+): readonly KubeObject[] => {
   const serving = selecting.filter((service) => !isHeadless(service));
   const rest = serving.length === 0 ? selecting : serving;
   const selectors = new Set(rest.map((service) => canonical(serviceSelector(service))));
-  if (survey.request.unit === 'requests' || selectors.size > 1) return rest;
+  if (discovery.request.unit === 'requests' || selectors.size > 1) return rest;
   const [first] = [...rest].sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1));
   const [chosen = first] = rest.filter(({ metadata }) => metadata.name === stable.name);
   return chosen === undefined ? [] : [chosen];
@@ -126,9 +130,9 @@ const FOR_WORKERS = 'Without a Service there is nothing to route: use `route: re
 const MOST_IDLE = 3;
 
 /** A Service that selects nobody may have been meant for these pods, whatever it is called. */
-const ofIdleServices = (survey: Discovery, stable: Deployment): string => {
-  const idle = survey.services
-    .filter((service) => lacking(service, stable).length > 0 && !selectsAny(survey, service))
+const ofIdleServices = (discovery: Discovery, stable: Deployment): string => {
+  const idle = discovery.services
+    .filter((service) => lacking(service, stable).length > 0 && !selectsAny(discovery, service))
     .slice(0, MOST_IDLE)
     .map(
       (service) =>
@@ -140,23 +144,23 @@ const ofIdleServices = (survey: Discovery, stable: Deployment): string => {
 };
 
 /** Without a Service the pods are taken for workers. One of their name that selects nobody was meant for them. */
-const leadsNowhere = (survey: Discovery, stable: Deployment): readonly Finding[] => {
-  const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
+const leadsNowhere = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
+  const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined || lacking(service, stable).length === 0) return [];
-  if (selectsAny(survey, service)) return [];
-  const where = `Service ${survey.request.namespace}/${stable.name}`;
+  if (selectsAny(discovery, service)) return [];
+  const where = `Service ${discovery.request.namespace}/${stable.name}`;
   const message = `${where} selects no pods, so neither version gets requests through it.`;
-  return [finding('service-selects-no-pods', where, message, ofTheSameName(survey, stable))];
+  return [finding('service-selects-no-pods', where, message, ofTheSameName(discovery, stable))];
 };
 
-const findByLabels = (survey: Discovery, stable: Deployment, selecting: readonly KubeObject[]): ServiceChoice => {
-  const where = `Deployment ${survey.request.namespace}/${stable.name}`;
-  const [only, ...others] = likeliest(survey, stable, selecting);
+const findByLabels = (discovery: Discovery, stable: Deployment, selecting: readonly KubeObject[]): ServiceChoice => {
+  const where = `Deployment ${discovery.request.namespace}/${stable.name}`;
+  const [only, ...others] = likeliest(discovery, stable, selecting);
   if (only !== undefined && others.length === 0) return { service: only, findings: [] };
   if (only !== undefined) {
     const message = `${selecting.length} Services select the pods of ${where}: ${names(selecting)}.`;
     const without =
-      survey.request.unit === 'pods' ? '' : ' Without a route, split by the number of pods: `route: replicas`.';
+      discovery.request.unit === 'pods' ? '' : ' Without a route, split by the number of pods: `route: replicas`.';
     return refused(
       'service-ambiguous',
       where,
@@ -164,20 +168,20 @@ const findByLabels = (survey: Discovery, stable: Deployment, selecting: readonly
       `Name the one that the route leads to with \`service\`.${without}`,
     );
   }
-  if (survey.request.unit === 'pods') return { service: null, findings: leadsNowhere(survey, stable) };
+  if (discovery.request.unit === 'pods') return { service: null, findings: leadsNowhere(discovery, stable) };
   return refused(
     'service-none-found',
     where,
-    `No Service of namespace ${survey.request.namespace} selects the pods of ${where}.`,
-    nearlyTheirs(survey, stable) ?? ofIdleServices(survey, stable),
+    `No Service of namespace ${discovery.request.namespace} selects the pods of ${where}.`,
+    nearlyTheirs(discovery, stable) ?? ofIdleServices(discovery, stable),
   );
 };
 
 /** The Service whose traffic is stable's; found by its selector unless it is named. */
-export const findService = (survey: Discovery, stable: Deployment): ServiceChoice => {
-  const selecting = selectingOf(survey, stable);
-  const { service: name } = survey.request;
-  return name === null ? findByLabels(survey, stable, selecting) : findNamed(survey, stable, name, selecting);
+export const findService = (discovery: Discovery, stable: Deployment): ServiceChoice => {
+  const selecting = selectingOf(discovery, stable);
+  const { service: name } = discovery.request;
+  return name === null ? findByLabels(discovery, stable, selecting) : findNamed(discovery, stable, name, selecting);
 };
 
 const isOfJob = (pod: KubeObject): boolean => controllerOf(pod)?.kind === 'Job';
@@ -208,14 +212,14 @@ const OF_JOBS =
 
 /** Whom else the Service sends requests: Deployments with replicas, and pods of none of them. */
 const othersBehind = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   service: KubeObject,
 ): { readonly others: readonly Deployment[]; readonly strays: readonly KubeObject[] } => {
-  const ours = survey.deployments.filter(
-    ({ name, object }) => isOfRollout(object, survey.request) || name === survey.request.canaryDeployment,
+  const ours = discovery.deployments.filter(
+    ({ name, object }) => isOfRollout(object, discovery.request) || name === discovery.request.canaryDeployment,
   );
-  const others = survey.deployments.filter(
+  const others = discovery.deployments.filter(
     (one) =>
       one.name !== stable.name &&
       !ours.includes(one) &&
@@ -224,9 +228,9 @@ const othersBehind = (
       getsTraffic(service, one.template['spec']),
   );
   const explained = new Set(
-    [stable, ...ours, ...others].flatMap((one) => podsOf(one, survey.replicaSets, survey.pods)),
+    [stable, ...ours, ...others].flatMap((one) => podsOf(one, discovery.replicaSets, discovery.pods)),
   );
-  const strays = survey.pods.filter(
+  const strays = discovery.pods.filter(
     (pod) =>
       !explained.has(pod) &&
       pod.metadata.deletionTimestamp === undefined &&
@@ -241,20 +245,20 @@ const othersBehind = (
  * A Service that also selects pods of others: its traffic is not stable's alone, so neither a share of it nor a
  * comparison with stable would mean anything.
  */
-const sharedServiceFindings = (survey: Discovery, stable: Deployment, service: KubeObject): readonly Finding[] => {
-  const { others, strays } = othersBehind(survey, stable, service);
+const sharedServiceFindings = (discovery: Discovery, stable: Deployment, service: KubeObject): readonly Finding[] => {
+  const { others, strays } = othersBehind(discovery, stable, service);
   const found = [
     ...others.map(({ name }) => `Deployment ${name}`),
     ...strays.slice(0, 3).map((pod) => `pod ${pod.metadata.name}`),
   ];
   if (found.length === 0) return [];
-  const where = `Service ${survey.request.namespace}/${service.metadata.name}`;
+  const where = `Service ${discovery.request.namespace}/${service.metadata.name}`;
   return [
     finding(
       'service-shared',
       where,
       `${where} selects not only the pods of Deployment ${stable.name} but also those of ${found.join(', ')}, so its traffic is not stable's alone.`,
-      others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(survey, stable, others),
+      others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(discovery, stable, others),
     ),
   ];
 };
@@ -279,30 +283,35 @@ const withSubset = (refusal: Finding, { request }: Discovery, { own }: Subsets):
 
 /** A Service with the pods of others is served where the router sends by subsets, and one of these is stable's alone. */
 export const sharingOf = (
-  seen: ObjectCache,
-  survey: Discovery,
+  cache: ObjectCache,
+  discovery: Discovery,
   stable: Deployment,
   service: KubeObject | null,
 ): Sharing => {
   if (service === null) return { findings: [] };
-  const refusals = sharedServiceFindings(survey, stable, service);
-  const { bySubsets, canaryDeployment, namespace } = survey.request;
+  const refusals = sharedServiceFindings(discovery, stable, service);
+  const { bySubsets, canaryDeployment, namespace } = discovery.request;
   const mayServe = refusals.length > 0 && canaryDeployment === null;
-  const subsets = mayServe ? subsetsOf(seen, survey, stable, service) : null;
+  const subsets = mayServe ? subsetsOf(cache, discovery, stable, service) : null;
   if (subsets === null) return { findings: refusals };
-  if (bySubsets !== true) return { findings: refusals.map((one) => withSubset(one, survey, subsets)) };
+  if (bySubsets !== true) return { findings: refusals.map((one) => withSubset(one, discovery, subsets)) };
   const where = `Service ${namespace}/${service.metadata.name}`;
   const message = `${where} has the pods of others too: only what is sent to the subset ${plain(subsets.own.join(', '))} is split.`;
-  const advice = survey.request.metricsByService === true ? BY_PODS : null;
+  const advice = discovery.request.metricsByService === true ? BY_PODS : null;
   return { subsets, findings: [finding('service-split-by-subset', where, message, advice)] };
 };
 
 /** https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset */
-const subsetsOf = (seen: ObjectCache, survey: Discovery, stable: Deployment, service: KubeObject): Subsets | null => {
-  const { namespace } = survey.request;
-  const { others, strays } = othersBehind(survey, stable, service);
+const subsetsOf = (
+  cache: ObjectCache,
+  discovery: Discovery,
+  stable: Deployment,
+  service: KubeObject,
+): Subsets | null => {
+  const { namespace } = discovery.request;
+  const { others, strays } = othersBehind(discovery, stable, service);
   const strangers = [...others.map(({ labels }) => labels), ...strays.map(({ metadata }) => metadata.labels ?? {})];
-  const all = listIn(seen, listRef(COPIED.DestinationRule, namespace))
+  const all = listIn(cache, listRef(COPIED.DestinationRule, namespace))
     .filter((rule) => hasService(rule, service.metadata.name, namespace))
     .flatMap((rule) => items(fieldsOf(rule['spec'])['subsets']))
     .map(({ name, labels }) => ({ name: textOf(name) ?? '', labels: texts(labels) }));

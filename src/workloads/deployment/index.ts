@@ -75,21 +75,21 @@ export const deploymentWorkload: Workload = {
   isUnchanged,
   reads,
   plan,
-  samplePod: (seen, target) =>
+  samplePod: (cache, target) =>
     createSamplePod(
-      deploymentIn(seen, target, target.pair === null ? 'stable' : 'canary') ??
+      deploymentIn(cache, target, target.pair === null ? 'stable' : 'canary') ??
         nothing(target.namespace, target.deployment),
       target,
     ),
-  notes: (seen, target, stage) => (stage.kind === 'release-autoscaler' ? releaseNotes(seen, target) : []),
+  notes: (cache, target, stage) => (stage.kind === 'release-autoscaler' ? releaseNotes(cache, target) : []),
   peak: peakOf,
   progress,
   observe,
   podsExpression,
   podsOf,
   cannotUpdate,
-  revisionsOfRelease: (seen, target) =>
-    replicaSetsIn(seen, target, 'stable')
+  revisionsOfRelease: (cache, target) =>
+    replicaSetsIn(cache, target, 'stable')
       .filter((one) => isNewVersion(withTemplate(deploymentOf(one), templateOf(one)), target))
       .map(({ metadata }) => metadata.name),
   stable: (namespace, name) => objectRef(DEPLOYMENT, namespace, name),

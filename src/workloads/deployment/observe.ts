@@ -37,19 +37,19 @@ const endpointsOf = (slices: readonly KubeObject[]): readonly Endpoint[] =>
  * Pods in the arm's EndpointSlices that take traffic; null without a Service, or when the slices were not read. Those of a
  * Service that was deleted stay until the collector comes, and lead nobody anywhere.
  */
-const countEndpoints = (seen: ObjectCache, target: Target, arm: Arm): number | null => {
+const countEndpoints = (cache: ObjectCache, target: Target, arm: Arm): number | null => {
   const service = serviceOf(target, arm);
-  if (service !== null && seen.objects.get(refKey(serviceRef(target, service))) === null) return 0;
-  const slices = service === null ? null : slicesIn(seen, target, service);
+  if (service !== null && cache.objects.get(refKey(serviceRef(target, service))) === null) return 0;
+  const slices = service === null ? null : slicesIn(cache, target, service);
   if (slices === null) return null;
   const all = endpointsOf(slices);
   const isShared = target.canaryService === null || (arm === 'stable' && target.subsets !== undefined);
   if (!isShared) return new Set(all.map(({ id }) => id)).size;
-  const known = new Set(podsIn(seen, target, arm).map(({ metadata }) => metadata.uid ?? '-'));
+  const known = new Set(podsIn(cache, target, arm).map(({ metadata }) => metadata.uid ?? '-'));
   const others = new Set(
-    podsIn(seen, target, arm === 'stable' ? 'canary' : 'stable').map(({ metadata }) => metadata.uid ?? '-'),
+    podsIn(cache, target, arm === 'stable' ? 'canary' : 'stable').map(({ metadata }) => metadata.uid ?? '-'),
   );
-  const bases = podNameBases(seen, target, arm);
+  const bases = podNameBases(cache, target, arm);
   const own = all.filter(
     ({ pod }) => known.has(pod.uid) || (!others.has(pod.uid) && bases.some((base) => hasBase(pod.name, base))),
   );
@@ -94,8 +94,8 @@ const isOther = (deployment: Deployment, target: Target, arm: Arm): boolean =>
   arm === 'canary' && target.pair !== null && !isNewVersion(deployment, target);
 
 /** One arm as it is now; null when its Deployment does not exist. `imageIds`, `lives` and the words about pods need the pods. */
-export const observeArm = (seen: ObjectCache, target: Target, arm: Arm): ArmStatus | null => {
-  const deployment = deploymentIn(seen, target, arm);
+export const observeArm = (cache: ObjectCache, target: Target, arm: Arm): ArmStatus | null => {
+  const deployment = deploymentIn(cache, target, arm);
   if (deployment === null) return null;
   const [template, version] = [templateHash(deployment.template), restartlessHash(deployment.template)];
   return {
@@ -103,19 +103,19 @@ export const observeArm = (seen: ObjectCache, target: Target, arm: Arm): ArmStat
     replicas: deployment.replicas,
     // Not held back while the controller catches up with a new generation: scaling takes no ready pod away.
     ready: isOther(deployment, target, arm) ? 0 : deployment.status.ready,
-    endpoints: countEndpoints(seen, target, arm),
+    endpoints: countEndpoints(cache, target, arm),
     rolledOut: isRolledOut(deployment),
     template,
     ...(version !== template && { version }),
     ...(arm === 'stable' && isNewVersion(deployment, target) && { isReleased: true }),
     images: imagesOf(deployment),
-    ...imagesRun(seen, target, arm),
-    problem: problemOf(deployment, podsIn(seen, target, arm)),
-    lives: podsWereRead(seen, target) ? livesOf(podsIn(seen, target, arm)) : null,
+    ...imagesRun(cache, target, arm),
+    problem: problemOf(deployment, podsIn(cache, target, arm)),
+    lives: podsWereRead(cache, target) ? livesOf(podsIn(cache, target, arm)) : null,
   };
 };
 
-export const observe = (seen: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
-  stable: observeArm(seen, target, 'stable'),
-  canary: observeArm(seen, target, 'canary'),
+export const observe = (cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
+  stable: observeArm(cache, target, 'stable'),
+  canary: observeArm(cache, target, 'canary'),
 });

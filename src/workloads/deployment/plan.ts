@@ -24,41 +24,41 @@ const missing = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not 
 
 /** Of the canary's Service; null: the user's own canary Deployment is gone. */
 const selectorFor = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   stable: KubeObject,
 ): Readonly<Record<string, string>> | null => {
   if (target.pair === null) return canaryServiceSelector(stable, target.relabel);
-  const pair = deploymentIn(seen, target, 'canary');
+  const pair = deploymentIn(cache, target, 'canary');
   return pair === null ? null : pairServiceSelector(pair, target.relabel);
 };
 
 /** A watchdog has pointed the canary's Service at stable's pods: who went on so would judge stable in the canary's place. */
-const pointBack = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
+const pointBack = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = serviceRef(target, target.canaryService);
-  const [own, stable] = [objectIn(seen, ref), objectIn(seen, serviceRef(target, target.service))];
+  const [own, stable] = [objectIn(cache, ref), objectIn(cache, serviceRef(target, target.service))];
   if (own === null || stable === null || canonical(serviceSelector(own)) !== canonical(serviceSelector(stable)))
     return ok([]);
-  const selector = selectorFor(seen, target, stable);
-  return selector === null || (observeArm(seen, target, 'canary')?.ready ?? 0) === 0
+  const selector = selectorFor(cache, target, stable);
+  return selector === null || (observeArm(cache, target, 'canary')?.ready ?? 0) === 0
     ? problem(`${refText(ref)} leads to stable, and the canary has no ready pod to take its users again.`)
     : ok([guarded(own, ref, guard, [addAt('/spec/selector', selector)])]);
 };
 
-const planService = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
+const planService = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = serviceRef(target, target.canaryService);
-  const existing = objectIn(seen, ref);
+  const existing = objectIn(cache, ref);
   if (existing !== null) {
     if (existing.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is still being deleted.`);
     return isHeld(existing, guard) ? ok([]) : notOurs(ref);
   }
   const stableRef = serviceRef(target, target.service);
-  const stable = objectIn(seen, stableRef);
+  const stable = objectIn(cache, stableRef);
   if (stable === null) return missing(stableRef);
   if (serviceSelector(stable) === null) return problem(`${refText(stableRef)} selects no pods any more.`);
-  const selector = selectorFor(seen, target, stable);
+  const selector = selectorFor(cache, target, stable);
   if (selector === null) return missing(deploymentRef(target, 'canary'));
   return ok([createCanaryService(stable, { name: target.canaryService, selector }, target, guard)]);
 };
@@ -71,28 +71,28 @@ const growCanary = (canary: Deployment, ref: ObjectRef, replicas: number, guard:
 };
 
 /** Its own autoscaler first: it would scale the canary back down to its minimum. */
-const planCanary = (seen: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
-  const sized = planSize(seen, target, replicas, guard);
+const planCanary = (cache: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
+  const sized = planSize(cache, target, replicas, guard);
   if (!sized.ok) return sized;
-  const pointed = pointBack(seen, target, guard);
+  const pointed = pointBack(cache, target, guard);
   return pointed.ok
-    ? ok([...raiseCanaryMinimum(seen, target, replicas, guard), ...sized.value, ...pointed.value])
+    ? ok([...raiseCanaryMinimum(cache, target, replicas, guard), ...sized.value, ...pointed.value])
     : pointed;
 };
 
-const planSize = (seen: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
-  if (target.pair !== null) return adoptPair(seen, target, target.pair, replicas, guard);
+const planSize = (cache: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
+  if (target.pair !== null) return adoptPair(cache, target, target.pair, replicas, guard);
   const ref = deploymentRef(target, 'canary');
-  const canary = deploymentIn(seen, target, 'canary');
+  const canary = deploymentIn(cache, target, 'canary');
   if (canary !== null) return growCanary(canary, ref, replicas, guard);
-  const stable = deploymentIn(seen, target, 'stable');
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return missing(deploymentRef(target, 'stable'));
   return ok([createCanaryDeployment(stable, target, replicas, guard)]);
 };
 
-const planUpdate = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
+const planUpdate = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
   const ref = deploymentRef(target, 'stable');
-  const stable = deploymentIn(seen, target, 'stable');
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return missing(ref);
   if (target.template === null) return planImages(stable, ref, target, guard);
   if (isNewVersion(stable, target)) return ok([]);
@@ -107,7 +107,7 @@ const hasHash = (replicaSet: KubeObject, hash: string): boolean =>
 
 /** The old version, in the form in which the new one was released; null when its ReplicaSet is gone. */
 const oldVersion = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   { images, template }: Revert,
 ): { readonly images: readonly ContainerImage[]; readonly template: Json | null } | null => {
@@ -115,32 +115,32 @@ const oldVersion = (
     const released = new Set(target.images.map(({ container }) => container));
     return { images: images.filter(({ container }) => released.has(container)), template: null };
   }
-  const replicaSet = replicaSetsIn(seen, target, 'stable').find((one) => hasHash(one, template));
+  const replicaSet = replicaSetsIn(cache, target, 'stable').find((one) => hasHash(one, template));
   return replicaSet === undefined ? null : { images, template: toJson(templateOf(replicaSet)) };
 };
 
 /** Only a stable that has the new version is written: a hotfix stays. */
 const planRevert = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   stage: Extract<WorkloadStage, { kind: 'revert-stable' }>,
   guard: Guard,
 ): Requests => {
-  const stable = deploymentIn(seen, target, 'stable');
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return missing(deploymentRef(target, 'stable'));
   if (!isNewVersion(stable, target)) return ok([]);
-  const old = oldVersion(seen, target, stage);
+  const old = oldVersion(cache, target, stage);
   return old === null
     ? problem(
         'The ReplicaSet of the old version is gone. Deploy the old version or a fix to stable, then run `command: abort` again.',
       )
-    : planUpdate(seen, { ...target, ...old }, guard);
+    : planUpdate(cache, { ...target, ...old }, guard);
 };
 
 /** What keeps the Deployment controller, or our guarded patch, from rolling out the new version. */
-export const cannotUpdate = (seen: ObjectCache, target: Target, { holder }: Guard): string | null => {
+export const cannotUpdate = (cache: ObjectCache, target: Target, { holder }: Guard): string | null => {
   const name = refText(deploymentRef(target, 'stable'));
-  const stable = deploymentIn(seen, target, 'stable');
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null || stable.object.metadata.deletionTimestamp !== undefined) return `${name} was deleted`;
   if (stable.paused) return `${name} is paused`;
   return markOn(stable.object, holder) === null ? `${name} was replaced, or lost the labels of this rollout` : null;
@@ -160,49 +160,49 @@ const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: G
 };
 
 /** Requests that bring the stage about, from this read; [] when it is so, or under way. Only objects with our mark are changed or removed. */
-export const plan = (seen: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+export const plan = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
   switch (stage.kind) {
     case 'canary-service':
-      return planService(seen, target, guard);
+      return planService(cache, target, guard);
     case 'canary':
-      return planCanary(seen, target, stage.replicas, guard);
+      return planCanary(cache, target, stage.replicas, guard);
     case 'update-stable':
-      return planUpdate(seen, target, guard);
+      return planUpdate(cache, target, guard);
     case 'revert-stable':
-      return planRevert(seen, target, stage, guard);
+      return planRevert(cache, target, stage, guard);
     case 'remove-canary':
       // Its pods have no users any more, and what is left of their grace period is the cluster's to wait for. Only what was
       // made for them, such as a NetworkPolicy, has to outlive them; a Service does not.
       return planRemoval(
-        seen,
+        cache,
         deploymentRef(target, 'canary'),
         guard,
         copiedResourcesOf(target, false).length === 0 ? 'Background' : 'Foreground',
       );
     case 'give-back':
-      return giveBack(seen, target, stage.images, guard);
+      return giveBack(cache, target, stage.images, guard);
     case 'companions':
       return planCopiedResources(
-        seen,
+        cache,
         stage.services === undefined ? target : { ...target, companions: copiedResourcesOf(target, stage.services) },
         guard,
       );
     case 'remove-companions':
-      return removeCopiedResources(seen, target, guard);
+      return removeCopiedResources(cache, target, guard);
     case 'preview':
-      return planPreview(seen, target, guard);
+      return planPreview(cache, target, guard);
     case 'remove-preview':
-      return removePreview(seen, target, guard);
+      return removePreview(cache, target, guard);
     case 'hold-autoscaler':
-      return holdAutoscaler(seen, target, guard);
+      return holdAutoscaler(cache, target, guard);
     case 'raise-autoscaler':
-      return raiseAutoscaler(seen, target, guard);
+      return raiseAutoscaler(cache, target, guard);
     case 'release-autoscaler':
-      return releaseAutoscaler(seen, target, guard);
+      return releaseAutoscaler(cache, target, guard);
     case 'remove-service':
       return target.canaryService === null
         ? ok([])
-        : planRemoval(seen, serviceRef(target, target.canaryService), guard, 'Background');
+        : planRemoval(cache, serviceRef(target, target.canaryService), guard, 'Background');
     case 'pin':
     case 'withdraw':
       return ok([]);

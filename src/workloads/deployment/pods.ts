@@ -27,9 +27,9 @@ const literal = (name: string): string => name.replace(/[^a-z0-9-]/g, (character
 const oneOf = (parts: readonly string[]): string => (parts.length === 1 ? (parts[0] ?? '') : `(${parts.join('|')})`);
 
 /** ReplicaSets of an arm that have pods, or had when the pods were read. */
-const inUse = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
-  const owners = new Set(podsIn(seen, target, arm).map(controllerUid));
-  return replicaSetsIn(seen, target, arm).filter(
+const inUse = (cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
+  const owners = new Set(podsIn(cache, target, arm).map(controllerUid));
+  return replicaSetsIn(cache, target, arm).filter(
     (replicaSet) => isInUse(replicaSet) || owners.has(replicaSet.metadata.uid ?? '-'),
   );
 };
@@ -39,8 +39,8 @@ const basesOf = (replicaSets: readonly KubeObject[]): readonly string[] => [
 ];
 
 /** Beginnings of the names of an arm's pods, sorted. */
-export const podNameBases = (seen: ObjectCache, target: Target, arm: Arm): readonly string[] =>
-  basesOf(inUse(seen, target, arm));
+export const podNameBases = (cache: ObjectCache, target: Target, arm: Arm): readonly string[] =>
+  basesOf(inUse(cache, target, arm));
 
 const exactly = (pods: readonly KubeObject[]): string | null =>
   pods.length === 0 ? null : oneOf(pods.map(({ metadata }) => literal(metadata.name)).sort());
@@ -48,26 +48,26 @@ const exactly = (pods: readonly KubeObject[]): string | null =>
 /** For these pods and those that their ReplicaSets will make. A name that was cut has lost what tells its ReplicaSet. */
 export const namesOf = (pods: readonly KubeObject[]): string | null => {
   const bases = [...new Set(pods.map(({ metadata }) => metadata.name.slice(0, -5)))].sort();
-  const isTold = bases.length > 0 && bases.every(({ length }) => length < NAME_BASE_LIMIT);
-  return isTold ? `${oneOf(bases.map(literal))}${RANDOM}` : exactly(pods);
+  const areWhole = bases.length > 0 && bases.every(({ length }) => length < NAME_BASE_LIMIT);
+  return areWhole ? `${oneOf(bases.map(literal))}${RANDOM}` : exactly(pods);
 };
 
 /** Those that the updated stable has left behind. Their pods take a while to end, and their failures fill a query's range. */
-const replaced = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
-  const deployment = arm === 'stable' ? deploymentIn(seen, target, arm) : null;
+const replaced = (cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
+  const deployment = arm === 'stable' ? deploymentIn(cache, target, arm) : null;
   if (deployment === null || !isNewVersion(deployment, target)) return [];
-  return replicaSetsIn(seen, target, arm).filter((replicaSet) => !isInUse(replicaSet));
+  return replicaSetsIn(cache, target, arm).filter((replicaSet) => !isInUse(replicaSet));
 };
 
-const expression = (seen: ObjectCache, target: Target, arm: Arm): string | null => {
-  const old = replaced(seen, target, arm);
-  const bases = basesOf(inUse(seen, target, arm).filter((replicaSet) => !old.includes(replicaSet)));
+const expression = (cache: ObjectCache, target: Target, arm: Arm): string | null => {
+  const old = replaced(cache, target, arm);
+  const bases = basesOf(inUse(cache, target, arm).filter((replicaSet) => !old.includes(replicaSet)));
   if (bases.length === 0) return null;
-  const other = new Set(podNameBases(seen, target, arm === 'stable' ? 'canary' : 'stable'));
-  const own = podsIn(seen, target, arm).filter(
+  const other = new Set(podNameBases(cache, target, arm === 'stable' ? 'canary' : 'stable'));
+  const own = podsIn(cache, target, arm).filter(
     (pod) => !old.some(({ metadata }) => metadata.uid === controllerUid(pod)),
   );
-  const strangers = allPods(seen, target).filter((pod) => !own.includes(pod));
+  const strangers = allPods(cache, target).filter((pod) => !own.includes(pod));
   const isAmbiguous =
     bases.some((base) => other.has(base)) ||
     strangers.some(({ metadata }) => bases.some((base) => hasBase(metadata.name, base)));
@@ -78,16 +78,16 @@ const expression = (seen: ObjectCache, target: Target, arm: Arm): string | null 
  * RE2 (fully anchored, as `=~` is) for the names of each arm's pods, safe between the double quotes of a PromQL string. An
  * exact list where a name could be the other arm's or a neighbour's; null when the arm has no pods that can be told.
  */
-export const podsExpression = (seen: ObjectCache, target: Target): Readonly<Record<Arm, string | null>> => ({
-  stable: expression(seen, target, 'stable'),
-  canary: expression(seen, target, 'canary'),
+export const podsExpression = (cache: ObjectCache, target: Target): Readonly<Record<Arm, string | null>> => ({
+  stable: expression(cache, target, 'stable'),
+  canary: expression(cache, target, 'canary'),
 });
 
 const isPair = ({ pair }: Target, arm: Arm): boolean => arm === 'canary' && pair !== null;
 
 /** Its ReplicaSet's hash tells pods of the new version from those it had before; nobody's, before there is one. */
-const newPodsOf = (seen: ObjectCache, target: Target, selector: LabelSelector): LabelSelector | null => {
-  const [newest] = replicaSetsIn(seen, target, 'canary');
+const newPodsOf = (cache: ObjectCache, target: Target, selector: LabelSelector): LabelSelector | null => {
+  const [newest] = replicaSetsIn(cache, target, 'canary');
   const hash = newest?.metadata.labels?.['pod-template-hash'];
   if (newest === undefined) return null;
   return hash === undefined
@@ -96,11 +96,12 @@ const newPodsOf = (seen: ObjectCache, target: Target, selector: LabelSelector): 
 };
 
 /** What stable selects by may match the canary's pods too: one of the labels that tell them apart leaves those out. */
-const withoutCanary = (seen: ObjectCache, target: Target, { selector, labels }: Deployment): LabelSelector => {
-  const canary = podLabels(seen, target)?.canary ?? {};
-  const [told] = Object.entries(target.relabel).filter(([key, value]) => labels[key] !== value);
-  if (told === undefined || selectorKeys(selector).length === 0 || !matches(selector, canary)) return selector;
-  const [key, value] = told;
+const withoutCanary = (cache: ObjectCache, target: Target, { selector, labels }: Deployment): LabelSelector => {
+  const canary = podLabels(cache, target)?.canary ?? {};
+  const [distinguishing] = Object.entries(target.relabel).filter(([key, value]) => labels[key] !== value);
+  if (distinguishing === undefined || selectorKeys(selector).length === 0 || !matches(selector, canary))
+    return selector;
+  const [key, value] = distinguishing;
   return {
     ...selector,
     matchExpressions: [...selector.matchExpressions, { key, operator: 'NotIn', values: [value] }],
@@ -108,16 +109,16 @@ const withoutCanary = (seen: ObjectCache, target: Target, { selector, labels }: 
 };
 
 /** Of the arm's Deployment as it is, or as it will be created. */
-const selectorOf = (seen: ObjectCache, target: Target, arm: Arm): LabelSelector | null => {
-  const own = deploymentIn(seen, target, arm);
-  if (own !== null && arm === 'stable') return withoutCanary(seen, target, own);
-  if (own !== null) return isPair(target, arm) ? newPodsOf(seen, target, own.selector) : own.selector;
-  const stable = arm === 'canary' ? deploymentIn(seen, target, 'stable') : null;
+const selectorOf = (cache: ObjectCache, target: Target, arm: Arm): LabelSelector | null => {
+  const own = deploymentIn(cache, target, arm);
+  if (own !== null && arm === 'stable') return withoutCanary(cache, target, own);
+  if (own !== null) return isPair(target, arm) ? newPodsOf(cache, target, own.selector) : own.selector;
+  const stable = arm === 'canary' ? deploymentIn(cache, target, 'stable') : null;
   return stable === null ? null : canaryDeploymentSelector(withNewTemplate(stable, target), target.relabel);
 };
 
 /** Where an arm's pods are listed, and none of the other's: what its Deployment selects. Nobody's, where no Deployment was read. */
-export const podsOf = (seen: ObjectCache, target: Target, arm: Arm): ListRef => {
-  const selector = selectorOf(seen, target, arm);
+export const podsOf = (cache: ObjectCache, target: Target, arm: Arm): ListRef => {
+  const selector = selectorOf(cache, target, arm);
   return listRef(POD, target.namespace, selector === null ? NO_PODS : selectorText(selector));
 };

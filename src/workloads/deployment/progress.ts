@@ -14,13 +14,13 @@ import { isNewVersion } from './read/template.ts';
 import { autoscalerProgress } from './scaling/autoscaler.ts';
 
 /** Whether an object exists; null when nobody looked. */
-const exists = (seen: ObjectCache, ref: ObjectRef): boolean | null => {
-  const object = seen.objects.get(refKey(ref));
+const exists = (cache: ObjectCache, ref: ObjectRef): boolean | null => {
+  const object = cache.objects.get(refKey(ref));
   return object === undefined ? null : object !== null;
 };
 
-const gone = (seen: ObjectCache, ref: ObjectRef, detail: string): Progress =>
-  exists(seen, ref) === false ? DONE : pending(`${refText(ref)} to be removed${detail}`);
+const gone = (cache: ObjectCache, ref: ObjectRef, detail: string): Progress =>
+  exists(cache, ref) === false ? DONE : pending(`${refText(ref)} to be removed${detail}`);
 
 const because = (arm: ArmStatus): string => (arm.problem === null ? '' : `: ${arm.problem}`);
 
@@ -60,15 +60,15 @@ const notAdopted = (deployment: Deployment, target: Target, replicas: number): s
     : oldPods(deployment);
 };
 
-const canaryProgress = (seen: ObjectCache, target: Target, replicas: number): Progress => {
-  const deployment = deploymentIn(seen, target, 'canary');
-  const arm = observeArm(seen, target, 'canary');
+const canaryProgress = (cache: ObjectCache, target: Target, replicas: number): Progress => {
+  const deployment = deploymentIn(cache, target, 'canary');
+  const arm = observeArm(cache, target, 'canary');
   if (deployment === null || arm === null) return pending(`${refText(deploymentRef(target, 'canary'))} to be created`);
   const missing =
     (target.pair === null ? null : notAdopted(deployment, target, replicas)) ??
     missingPods(target, 'canary', arm, deployment, replicas);
   if (missing === null && deployment.replicas >= replicas) return DONE;
-  const lost = cannotStart(podsIn(seen, target, 'canary'));
+  const lost = cannotStart(podsIn(cache, target, 'canary'));
   if (lost !== null)
     return { kind: 'failed', code: 'canary-not-ready', reason: `The canary cannot start: ${plain(lost)}` };
   const exceeded = deadlineExceeded(deployment, arm);
@@ -83,10 +83,10 @@ const oldPods = ({ status }: Deployment): string | null =>
   status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to go` : null;
 
 /** `wanted`: the released version, or any other one. */
-const updateProgress = (seen: ObjectCache, target: Target, wanted: 'released' | 'other'): Progress => {
+const updateProgress = (cache: ObjectCache, target: Target, wanted: 'released' | 'other'): Progress => {
   const ref = deploymentRef(target, 'stable');
-  const deployment = deploymentIn(seen, target, 'stable');
-  const arm = observeArm(seen, target, 'stable');
+  const deployment = deploymentIn(cache, target, 'stable');
+  const arm = observeArm(cache, target, 'stable');
   if (deployment === null || arm === null) {
     return { kind: 'failed', code: 'promote-failed', reason: `${refText(ref)} does not exist any more.` };
   }
@@ -110,35 +110,35 @@ const updateProgress = (seen: ObjectCache, target: Target, wanted: 'released' | 
 };
 
 /** How far the stage is, from this read. Waiting says for what, with counts and the worst pod's reason. */
-export const progress = (seen: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
+export const progress = (cache: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
   switch (stage.kind) {
     case 'canary-service': {
       if (target.canaryService === null) return DONE;
       const ref = serviceRef(target, target.canaryService);
-      return exists(seen, ref) === true ? DONE : pending(`${refText(ref)} to be created`);
+      return exists(cache, ref) === true ? DONE : pending(`${refText(ref)} to be created`);
     }
     case 'canary':
-      return canaryProgress(seen, target, stage.replicas);
+      return canaryProgress(cache, target, stage.replicas);
     case 'update-stable':
-      return updateProgress(seen, target, 'released');
+      return updateProgress(cache, target, 'released');
     case 'revert-stable':
-      return updateProgress(seen, target, 'other');
+      return updateProgress(cache, target, 'other');
     case 'remove-canary': {
-      const left = deploymentIn(seen, target, 'canary')?.status.replicas ?? 0;
-      return gone(seen, deploymentRef(target, 'canary'), left === 0 ? '' : ` (${left} pods left)`);
+      const left = deploymentIn(cache, target, 'canary')?.status.replicas ?? 0;
+      return gone(cache, deploymentRef(target, 'canary'), left === 0 ? '' : ` (${left} pods left)`);
     }
     case 'give-back':
-      return giveBackProgress(seen, target, stage.images);
+      return giveBackProgress(cache, target, stage.images);
     case 'companions':
     case 'remove-companions':
-      return copiedResourcesProgress(seen, target, stage.kind);
+      return copiedResourcesProgress(cache, target, stage.kind);
     case 'preview':
-      return previewProgress(seen, target);
+      return previewProgress(cache, target);
     case 'hold-autoscaler':
     case 'release-autoscaler':
-      return autoscalerProgress(seen, target, stage.kind);
+      return autoscalerProgress(cache, target, stage.kind);
     case 'remove-service':
-      return target.canaryService === null ? DONE : gone(seen, serviceRef(target, target.canaryService), '');
+      return target.canaryService === null ? DONE : gone(cache, serviceRef(target, target.canaryService), '');
     case 'raise-autoscaler':
     case 'remove-preview':
     case 'pin':

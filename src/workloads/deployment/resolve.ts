@@ -27,8 +27,8 @@ type Resolved = ReturnType<Workload['resolve']>;
 /** What a Deployment of this name is for where two versions are kept side by side. */
 const PAIRED = ' To have it as the canary, name it with `canary-deployment`.';
 
-const occupied = (survey: Discovery, kind: string, object: KubeObject): Finding => {
-  const { namespace } = survey.request;
+const occupied = (discovery: Discovery, kind: string, object: KubeObject): Finding => {
+  const { namespace } = discovery.request;
   const where = `${kind} ${namespace}/${object.metadata.name}`;
   const remove = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
   if (object.metadata.deletionTimestamp !== undefined) {
@@ -51,64 +51,64 @@ const occupied = (survey: Discovery, kind: string, object: KubeObject): Finding 
       );
 };
 
-const existingFindings = (survey: Discovery, canaryService: string | null): readonly Finding[] => {
-  const isForeign = (object: KubeObject): boolean => !isOfRollout(object, survey.request);
+const existingFindings = (discovery: Discovery, canaryService: string | null): readonly Finding[] => {
+  const isForeign = (object: KubeObject): boolean => !isOfRollout(object, discovery.request);
   return [
-    ...survey.deployments
-      .filter(({ name, object }) => name === survey.canaryDeployment && isForeign(object))
-      .filter(({ name }) => name !== survey.request.canaryDeployment)
-      .map(({ object }) => occupied(survey, 'Deployment', object)),
-    ...survey.services
+    ...discovery.deployments
+      .filter(({ name, object }) => name === discovery.canaryDeployment && isForeign(object))
+      .filter(({ name }) => name !== discovery.request.canaryDeployment)
+      .map(({ object }) => occupied(discovery, 'Deployment', object)),
+    ...discovery.services
       .filter((service) => service.metadata.name === canaryService && isForeign(service))
-      .map((service) => occupied(survey, 'Service', service)),
+      .map((service) => occupied(discovery, 'Service', service)),
   ];
 };
 
 /** The target with the copies that were asked for. */
 const withCopies = (
-  seen: ObjectCache,
-  survey: Discovery,
+  cache: ObjectCache,
+  discovery: Discovery,
   stable: Deployment,
   service: KubeObject | null,
   target: NonNullable<Resolved['target']>,
 ): Resolved => {
-  const { request } = survey;
+  const { request } = discovery;
   const canary =
-    target.pair === null ? null : (survey.deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
-  const { companions, findings } = copiesFor({ seen, request, target, stable, canary, service });
-  const taken = namesTaken({ seen, request }, companions).map((object) => occupied(survey, object.kind, object));
+    target.pair === null ? null : (discovery.deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
+  const { companions, findings } = copiesFor({ cache, request, target, stable, canary, service });
+  const taken = namesTaken({ cache, request }, companions).map((object) => occupied(discovery, object.kind, object));
   return {
     target: { ...target, companions: [...target.companions, ...companions] },
     findings: [...findings, ...taken],
   };
 };
 
-const resolveFor = (seen: ObjectCache, survey: Discovery, stable: Deployment): Resolved => {
-  const { request } = survey;
-  const { version, findings: versionFindings } = chooseVersion(survey, stable);
+const resolveFor = (cache: ObjectCache, discovery: Discovery, stable: Deployment): Resolved => {
+  const { request } = discovery;
+  const { version, findings: versionFindings } = chooseVersion(discovery, stable);
   const next = version?.next ?? stable;
-  const { service, findings: serviceFindings } = findService(survey, stable);
-  const { findings: ofSharing, ...shared } = sharingOf(seen, survey, stable, service);
-  const adoption = adoptPair(survey, stable, version, service);
+  const { service, findings: serviceFindings } = findService(discovery, stable);
+  const { findings: ofSharing, ...shared } = sharingOf(cache, discovery, stable, service);
+  const adoption = adoptPair(discovery, stable, version, service);
   const adopted = adoption?.adopted ?? null;
   const made = service === null || request.unit === 'pods' ? null : canaryServiceName(service.metadata.name);
   const canaryService = adopted === null ? made : adopted.canaryService;
-  const scaling = scalingOf(survey, stable);
-  const labels = adoption === null ? relabelling(survey, next, service) : null;
+  const scaling = scalingOf(discovery, stable);
+  const labels = adoption === null ? relabelling(discovery, next, service) : null;
   const relabel = adopted?.relabel ?? (labels?.kind === 'found' ? labels.relabel : null);
   const findings = [
-    ...healthFindings(survey, stable),
-    ...ownerFindings(survey, stable),
-    ...countedTogether(survey, stable, relabel, scaling.findings),
+    ...healthFindings(discovery, stable),
+    ...ownerFindings(discovery, stable),
+    ...countedTogether(discovery, stable, relabel, scaling.findings),
     ...versionFindings,
     ...serviceFindings,
     ...ofSharing,
-    ...lostFindings(survey, stable, next, service),
+    ...lostFindings(discovery, stable, next, service),
     ...(adoption?.findings ?? []),
-    ...existingFindings(survey, canaryService),
-    ...(labels?.kind === 'impossible' ? [noLabels(survey, stable, labels.what)] : []),
-    ...(labels?.kind === 'found' ? strangerFindings(survey, next, service, labels.relabel) : []),
-    ...(labels?.kind === 'found' ? movingLabels(survey, stable, next, labels.relabel) : []),
+    ...existingFindings(discovery, canaryService),
+    ...(labels?.kind === 'impossible' ? [noLabels(discovery, stable, labels.what)] : []),
+    ...(labels?.kind === 'found' ? strangerFindings(discovery, next, service, labels.relabel) : []),
+    ...(labels?.kind === 'found' ? movingLabels(discovery, stable, next, labels.relabel) : []),
   ];
   if (relabel === null || version === null) return { target: null, findings };
   const own =
@@ -120,7 +120,7 @@ const resolveFor = (seen: ObjectCache, survey: Discovery, stable: Deployment): R
     rolloutId: request.rolloutId,
     namespace: request.namespace,
     deployment: stable.name,
-    canaryDeployment: survey.canaryDeployment,
+    canaryDeployment: discovery.canaryDeployment,
     service: service?.metadata.name ?? null,
     canaryService,
     ...shared,
@@ -136,22 +136,22 @@ const resolveFor = (seen: ObjectCache, survey: Discovery, stable: Deployment): R
     ...(preview === null ? {} : { preview }),
     annotations: request.annotations,
   };
-  const copies = withCopies(seen, survey, stable, service, target);
-  const ofPreview = own === null ? [] : previewFindings(survey, next, own);
+  const copies = withCopies(cache, discovery, stable, service, target);
+  const ofPreview = own === null ? [] : previewFindings(discovery, next, own);
   return { target: copies.target, findings: [...findings, ...copies.findings, ...ofPreview] };
 };
 
 /** Every reason not to start, at once. A target is given whenever one can be made: checks of others need it too. */
-export const resolve = (seen: ObjectCache, request: WorkloadRequest): Resolved => {
-  const survey = discoveryOf(seen, request);
-  return survey.stable === null
-    ? { target: null, findings: [missingDeployment(seen, survey)] }
-    : resolveFor(seen, survey, survey.stable);
+export const resolve = (cache: ObjectCache, request: WorkloadRequest): Resolved => {
+  const discovery = discoveryOf(cache, request);
+  return discovery.stable === null
+    ? { target: null, findings: [missingDeployment(cache, discovery)] }
+    : resolveFor(cache, discovery, discovery.stable);
 };
 
 /** Whether all of stable runs this version already and is ready. The version before is never the one that runs. */
-export const isUnchanged = (seen: ObjectCache, request: WorkloadRequest): boolean => {
-  const { stable } = discoveryOf(seen, request);
+export const isUnchanged = (cache: ObjectCache, request: WorkloadRequest): boolean => {
+  const { stable } = discoveryOf(cache, request);
   if (request.version.kind === 'previous') return false;
   if (stable === null || stable.paused || stable.replicas === 0 || !isRolledOut(stable)) return false;
   if (request.version.kind === 'manifest') return isSameTemplate(stable.template, templateOfManifest(request.version));

@@ -18,12 +18,12 @@ interface RunningImage {
 
 const ARCH = 'kubernetes.io/arch';
 
-const nodesIn = (seen: ObjectCache): readonly KubeObject[] => listIn(seen, listRef(NODE, ''));
+const nodesIn = (cache: ObjectCache): readonly KubeObject[] => listIn(cache, listRef(NODE, ''));
 
 /** What the pod asks for, or what its node says of itself, where nodes were read. */
-const platformOf = (seen: ObjectCache, pod: KubeObject): string | null => {
+const platformOf = (cache: ObjectCache, pod: KubeObject): string | null => {
   const { nodeSelector, nodeName } = podSpecOf(pod);
-  const node = nodesIn(seen).find(({ metadata }) => metadata.name === nodeName);
+  const node = nodesIn(cache).find(({ metadata }) => metadata.name === nodeName);
   return nodeSelector?.[ARCH] ?? node?.metadata.labels?.[ARCH] ?? null;
 };
 
@@ -41,27 +41,27 @@ const idOf = (pod: KubeObject, status: ContainerStatus): string => {
  * one image to a runtime, which then answers with the digest of either (`names` of `status.images`: kubelet v1.37.3,
  * pkg/kubelet/nodestatus/setters.go).
  */
-const digestsOnNodes = (seen: ObjectCache, id: string): readonly (readonly string[])[] =>
-  nodesIn(seen)
+const digestsOnNodes = (cache: ObjectCache, id: string): readonly (readonly string[])[] =>
+  nodesIn(cache)
     .flatMap((node) => asKind('Node', node).status?.images ?? [])
     .map(({ names }) => (names ?? []).filter((name) => name.includes('@')))
     .filter((names) => names.some((name) => isSameId(name, id)));
 
-const otherDigests = (seen: ObjectCache, { id, platform }: RunningImage): readonly RunningImage[] =>
-  digestsOnNodes(seen, id)
+const otherDigests = (cache: ObjectCache, { id, platform }: RunningImage): readonly RunningImage[] =>
+  digestsOnNodes(cache, id)
     .flatMap((names) => names.filter((name) => !isSameId(name, id)))
     .map((name) => ({ id: name, platform }));
 
 /** Of the containers that the rollout changes, from pods of the current template: others (sidecars that something injects) may differ between the arms for reasons of their own. */
-const seenOf = (seen: ObjectCache, target: Target, arm: Arm): readonly RunningImage[] => {
-  const current = currentReplicaSet(replicaSetsIn(seen, target, arm))?.metadata.uid ?? null;
-  const judged = new Set(target.images.map(({ container }) => container));
-  return podsIn(seen, target, arm)
+const imagesOf = (cache: ObjectCache, target: Target, arm: Arm): readonly RunningImage[] => {
+  const current = currentReplicaSet(replicaSetsIn(cache, target, arm))?.metadata.uid ?? null;
+  const released = new Set(target.images.map(({ container }) => container));
+  return podsIn(cache, target, arm)
     .filter((pod) => pod.metadata.deletionTimestamp === undefined && controllerUid(pod) === current)
     .flatMap((pod) => {
-      const platform = platformOf(seen, pod);
+      const platform = platformOf(cache, pod);
       return containerStatusesOf(pod)
-        .filter((one) => judged.has(one.name))
+        .filter((one) => released.has(one.name))
         .map((one) => ({ id: idOf(pod, one), platform }));
     })
     .filter(({ id }) => id !== '');
@@ -69,17 +69,17 @@ const seenOf = (seen: ObjectCache, target: Target, arm: Arm): readonly RunningIm
 
 /** The ids of an arm's images, and where they run. The canary's are what stable's are compared with: by all their digests. */
 export const imagesRun = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   arm: Arm,
 ): Pick<ArmStatus, 'imageIds' | 'platforms' | 'aliases'> => {
-  const own = seenOf(seen, target, arm);
-  const run = arm === 'stable' ? own : [...own, ...own.flatMap((one) => otherDigests(seen, one))];
+  const own = imagesOf(cache, target, arm);
+  const run = arm === 'stable' ? own : [...own, ...own.flatMap((one) => otherDigests(cache, one))];
   const known = run.flatMap(({ id, platform }) => (platform === null ? [] : [{ id, platform }]));
   const platforms = [...new Map(known.map((one) => [canonical(one), one])).entries()].sort(([a], [b]) =>
     a < b ? -1 : 1,
   );
-  const groups = [...new Set(own.map(({ id }) => id))].flatMap((id) => digestsOnNodes(seen, id));
+  const groups = [...new Set(own.map(({ id }) => id))].flatMap((id) => digestsOnNodes(cache, id));
   const aliases = [...new Map(groups.filter((ids) => ids.length > 1).map((ids) => [ids.join(), ids])).values()];
   return {
     ...(aliases.length > 0 && { aliases }),

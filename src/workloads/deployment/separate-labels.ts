@@ -16,14 +16,14 @@ interface Others {
   readonly pods: readonly KubeObject[];
 }
 
-const othersOf = (survey: Discovery, service: KubeObject | null): Others => {
+const othersOf = (discovery: Discovery, service: KubeObject | null): Others => {
   const canaryService = service === null ? null : canaryServiceName(service.metadata.name);
-  const canaries = survey.deployments.filter(({ name }) => name === survey.canaryDeployment);
-  const canaryPods = new Set(canaries.flatMap((one) => podsOf(one, survey.replicaSets, survey.pods)));
+  const canaries = discovery.deployments.filter(({ name }) => name === discovery.canaryDeployment);
+  const canaryPods = new Set(canaries.flatMap((one) => podsOf(one, discovery.replicaSets, discovery.pods)));
   return {
-    deployments: survey.deployments.filter((one) => !canaries.includes(one)),
-    services: survey.services.filter(({ metadata }) => metadata.name !== canaryService),
-    pods: survey.pods.filter((pod) => !canaryPods.has(pod) && !isLeaving(pod, survey)),
+    deployments: discovery.deployments.filter((one) => !canaries.includes(one)),
+    services: discovery.services.filter(({ metadata }) => metadata.name !== canaryService),
+    pods: discovery.pods.filter((pod) => !canaryPods.has(pod) && !isLeaving(pod, discovery)),
   };
 };
 
@@ -45,9 +45,9 @@ const demanded = (stable: Deployment, shared: KubeObject | null): Labels => {
  * ReplicaSets without a controller, and a ReplicaSet only pods without one (kubernetes,
  * pkg/controller/controller_ref_manager.go). `stable` has the new version's template here and in `strangerFindings`.
  */
-export const relabelling = (survey: Discovery, stable: Deployment, service: KubeObject | null): Relabelling => {
-  const others = othersOf(survey, service);
-  const shared = survey.request.unit === 'pods' ? service : null;
+export const relabelling = (discovery: Discovery, stable: Deployment, service: KubeObject | null): Relabelling => {
+  const others = othersOf(discovery, service);
+  const shared = discovery.request.unit === 'pods' ? service : null;
   const services = others.services.flatMap((one) => {
     const selector = serviceSelector(one);
     return selector === null ? [] : [{ one, what: `Service ${one.metadata.name}`, selector }];
@@ -85,12 +85,12 @@ export const armsOf = (next: Deployment, relabel: Labels): { readonly arms?: str
  * by a metric such as memory up to the maximum: there its bounds have to be held.
  */
 export const countedTogether = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   relabel: Labels | null,
   scaling: readonly Finding[],
 ): readonly Finding[] =>
-  survey.request.unit === 'pods' && relabel !== null && matches(stable.selector, { ...stable.labels, ...relabel })
+  discovery.request.unit === 'pods' && relabel !== null && matches(stable.selector, { ...stable.labels, ...relabel })
     ? scaling.map(({ allow: _allow, ...rest }) => rest)
     : scaling;
 
@@ -104,27 +104,27 @@ const adviceFor = ({ services, request }: Discovery, what: string): string => {
 };
 
 /** Says why no labels do. `what` is the selector that nothing gets around. */
-export const noLabels = (survey: Discovery, stable: Deployment, what: string): Finding =>
+export const noLabels = (discovery: Discovery, stable: Deployment, what: string): Finding =>
   finding(
     'labels-inseparable',
-    `Deployment ${survey.request.namespace}/${stable.name}`,
+    `Deployment ${discovery.request.namespace}/${stable.name}`,
     `No change of label values keeps the canary's pods apart from ${what}.`,
-    adviceFor(survey, what),
+    adviceFor(discovery, what),
   );
 
 /** Existing pods and Deployments that the canary's selectors would take for the canary's. */
 export const strangerFindings = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   service: KubeObject | null,
   relabel: Labels,
 ): readonly Finding[] => {
-  const isCopied = service !== null && survey.request.unit === 'requests';
+  const isCopied = service !== null && discovery.request.unit === 'requests';
   const selectors: readonly LabelSelector[] = [
     canaryDeploymentSelector(stable, relabel),
     ...(isCopied ? [{ matchLabels: canaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
   ];
-  const { deployments, pods } = othersOf(survey, service);
+  const { deployments, pods } = othersOf(discovery, service);
   const found = [
     ...deployments.map(({ name, labels }) => ({ what: `Deployment ${name}`, labels })),
     ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
@@ -133,7 +133,7 @@ export const strangerFindings = (
   return [
     finding(
       'canary-selector-overlap',
-      `Deployment ${survey.request.namespace}/${survey.canaryDeployment}`,
+      `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
       `The canary's selector would also select ${found.what}, which is not the canary's.`,
       'Remove it, or give it other labels.',
     ),

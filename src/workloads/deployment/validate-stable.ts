@@ -14,7 +14,7 @@ import { type Deployment, isRolledOut, plain } from './read/shape.ts';
 import { scalersOf } from './scaling/scaling.ts';
 import { chooseImages } from './version/images.ts';
 
-type Words = readonly [rule: RuleId, message: string, advice: string];
+type Problem = readonly [rule: RuleId, message: string, advice: string];
 
 /** Where stable serves nobody, steps protect nobody. null: no short command gives it the new version. */
 const atOnce = ({ request }: Discovery, stable: Deployment): string | null => {
@@ -29,10 +29,10 @@ const atOnce = ({ request }: Discovery, stable: Deployment): string | null => {
  * The one that the Service of stable's name leads to: Flagger keeps the user's Deployment at zero and serves by a copy
  * (https://fluxcd.io/flagger/usage/how-it-works).
  */
-const servesInstead = (survey: Discovery, stable: Deployment): string | null => {
-  const service = survey.services.find(({ metadata }) => metadata.name === stable.name);
+const servesInstead = (discovery: Discovery, stable: Deployment): string | null => {
+  const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined || selects(service, stable.labels)) return null;
-  const other = survey.deployments.find((one) => one.replicas > 0 && selects(service, one.labels));
+  const other = discovery.deployments.find((one) => one.replicas > 0 && selects(service, one.labels));
   if (other === undefined) return null;
   const owner = controllerOf(other.object);
   const serves = `Service ${stable.name} leads to Deployment ${other.name}`;
@@ -60,8 +60,8 @@ const rolloutInstead = ({ replicaSets }: Discovery, stable: Deployment): string 
 const isDownscaled = ({ object }: Deployment): boolean =>
   Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith('downscaler/'));
 
-const howToScaleUp = (survey: Discovery, stable: Deployment): string => {
-  const keda = scalersOf(survey, stable.name).find(({ kind }) => kind === 'ScaledObject');
+const howToScaleUp = (discovery: Discovery, stable: Deployment): string => {
+  const keda = scalersOf(discovery, stable.name).find(({ kind }) => kind === 'ScaledObject');
   if (keda !== undefined)
     return `ScaledObject ${keda.object.metadata.name} scales it to 0 while there is nothing to do: set its minReplicaCount to 1 or more for the time of the release.`;
   return isDownscaled(stable)
@@ -69,31 +69,31 @@ const howToScaleUp = (survey: Discovery, stable: Deployment): string => {
     : 'Scale it up first: a canary is compared with stable under traffic.';
 };
 
-const withoutPods = (survey: Discovery, stable: Deployment): string => {
-  const other = servesInstead(survey, stable) ?? rolloutInstead(survey, stable);
+const withoutPods = (discovery: Discovery, stable: Deployment): string => {
+  const other = servesInstead(discovery, stable) ?? rolloutInstead(discovery, stable);
   if (other !== null) return other;
-  const first = howToScaleUp(survey, stable);
-  const command = atOnce(survey, stable);
+  const first = howToScaleUp(discovery, stable);
+  const command = atOnce(discovery, stable);
   return command === null ? first : `${first} Or release it without steps, as nobody uses it now: ${command}.`;
 };
 
 /** A rollback with steps compares with stable too. */
-const repair = (survey: Discovery, stable: Deployment): string => {
-  const { version, namespace, deployment } = survey.request;
+const repair = (discovery: Discovery, stable: Deployment): string => {
+  const { version, namespace, deployment } = discovery.request;
   if (version.kind === 'previous')
     return `Steps need a stable that serves. To bring the version before back at once: \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
-  const command = atOnce(survey, stable);
+  const command = atOnce(discovery, stable);
   const first = 'Repair stable first.';
   return command === null ? first : `${first} If the new version is the repair, give it to all at once: ${command}.`;
 };
 
-const unhealthy = (survey: Discovery, stable: Deployment): Words | null => {
+const unhealthy = (discovery: Discovery, stable: Deployment): Problem | null => {
   const { status, replicas } = stable;
   if (stable.object.metadata.deletionTimestamp !== undefined)
     return ['stable-terminating', 'is being deleted', 'Create it again first.'];
   if (stable.paused)
     return ['stable-paused', 'is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
-  if (replicas === 0) return ['stable-zero-replicas', 'has 0 replicas', withoutPods(survey, stable)];
+  if (replicas === 0) return ['stable-zero-replicas', 'has 0 replicas', withoutPods(discovery, stable)];
   if (isRolledOut(stable)) return null;
   const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
   const numbers = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} in all`;
@@ -101,10 +101,10 @@ const unhealthy = (survey: Discovery, stable: Deployment): Words | null => {
     return [
       'stable-not-ready',
       `has ${status.ready} of ${replicas} pods ready, ${status.available} available`,
-      repair(survey, stable),
+      repair(discovery, stable),
     ];
   const wait =
-    survey.request.version.kind === 'previous' ? repair(survey, stable) : 'Wait for it to finish, or undo it.';
+    discovery.request.version.kind === 'previous' ? repair(discovery, stable) : 'Wait for it to finish, or undo it.';
   return ['stable-rolling-out', `is in the middle of a rollout: ${numbers}`, wait];
 };
 
@@ -113,19 +113,20 @@ const isOnItsWay = ({ request }: Discovery, { object, paused, replicas }: Deploy
   request.version.kind !== 'previous' && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 
 /** Stable as a rollout needs it: running, ready, and not in the middle of something. */
-export const healthFindings = (survey: Discovery, stable: Deployment): readonly Finding[] => {
-  const found = unhealthy(survey, stable);
+export const healthFindings = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
+  const found = unhealthy(discovery, stable);
   if (found === null) return [];
   const [rule, message, advice] = found;
-  const where = whereOf(survey);
-  const pods = podsOf(stable, survey.replicaSets, survey.pods);
+  const where = whereOf(discovery);
+  const pods = podsOf(stable, discovery.replicaSets, discovery.pods);
   const pod = worstPod(pods);
   const why = pod === null ? '' : ` (${pod})`;
-  const more = isOnItsWay(survey, stable) && areStarting(pods) ? ({ passes: 'perhaps' } as const) : {};
+  const more = isOnItsWay(discovery, stable) && areStarting(pods) ? ({ passes: 'perhaps' } as const) : {};
   return [finding(rule, where, `${where} ${message}${why}.`, advice, more)];
 };
 
-const whereOf = (survey: Discovery): string => `Deployment ${survey.request.namespace}/${survey.request.deployment}`;
+const whereOf = (discovery: Discovery): string =>
+  `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
 
 export const namesakes = ({ namespace, deployment }: WorkloadRequest): readonly ObjectRef[] =>
   OTHER_WORKLOADS.map(({ apiVersion, kind, plural }) => objectRef({ apiVersion, kind, plural }, namespace, deployment));
@@ -138,10 +139,10 @@ const knativeService = ({ object }: Deployment): string | null =>
   object.metadata.labels?.['serving.knative.dev/service'] ?? null;
 
 /** Few accounts may read a Knative Service, and its Deployments tell of it too. */
-const otherKind = (seen: ObjectCache, { request, deployments }: Discovery): Finding | null => {
+const otherKind = (cache: ObjectCache, { request, deployments }: Discovery): Finding | null => {
   const { namespace, deployment } = request;
   const found =
-    OTHER_WORKLOADS.find((kind) => objectIn(seen, objectRef(kind, namespace, deployment)) !== null) ??
+    OTHER_WORKLOADS.find((kind) => objectIn(cache, objectRef(kind, namespace, deployment)) !== null) ??
     (deployments.some((one) => knativeService(one) === deployment) ? KNATIVE_SERVICE : null);
   if (found === null) return null;
   return finding(
@@ -152,15 +153,15 @@ const otherKind = (seen: ObjectCache, { request, deployments }: Discovery): Find
   );
 };
 
-export const missingDeployment = (seen: ObjectCache, survey: Discovery): Finding => {
-  const other = otherKind(seen, survey);
+export const missingDeployment = (cache: ObjectCache, discovery: Discovery): Finding => {
+  const other = otherKind(cache, discovery);
   if (other !== null) return other;
-  const { namespace, deployment } = survey.request;
-  const names = survey.deployments.map(({ name }) => name);
+  const { namespace, deployment } = discovery.request;
+  const names = discovery.deployments.map(({ name }) => name);
   return finding(
     'deployment-missing',
-    whereOf(survey),
-    `${whereOf(survey)} does not exist.`,
+    whereOf(discovery),
+    `${whereOf(discovery)} does not exist.`,
     suggestion(
       deployment,
       names,
@@ -175,14 +176,14 @@ export const missingDeployment = (seen: ObjectCache, survey: Discovery): Finding
 /** Owners that would put back what the rollout writes, also where they are not marked as the controller. */
 const FOREIGN_OWNERS = new Set(['Rollout', 'Canary', 'Revision', 'Configuration']);
 
-export const ownerFindings = (survey: Discovery, stable: Deployment): readonly Finding[] =>
+export const ownerFindings = (discovery: Discovery, stable: Deployment): readonly Finding[] =>
   (stable.object.metadata.ownerReferences ?? [])
     .filter(({ controller, kind }) => controller === true || FOREIGN_OWNERS.has(kind))
     .map(({ kind, name, apiVersion }) =>
       finding(
         'controller-owns-stable',
-        whereOf(survey),
-        `${whereOf(survey)} is owned by ${kind} ${name} (${apiVersion}), which would undo what the rollout writes.`,
+        whereOf(discovery),
+        `${whereOf(discovery)} is owned by ${kind} ${name} (${apiVersion}), which would undo what the rollout writes.`,
         insteadOf(knativeService(stable)),
       ),
     );

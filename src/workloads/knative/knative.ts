@@ -73,7 +73,7 @@ export const knativeWorkload: Workload = {
   isUnchanged,
   reads,
   plan,
-  samplePod: (_seen, target) => samplePod(target),
+  samplePod: (_cache, target) => samplePod(target),
   // How many pods a revision has follows its requests.
   peak: () => null,
   progress,

@@ -23,8 +23,8 @@ import { complaintOf, isPinned, isPinnedByStatus, podsIn, podsOf, revisionRef } 
  * Of the Service: the old template, or the new one, is what this rollout has deployed; another is a change by somebody else.
  * Where only the revision was read, that never changes.
  */
-const stableTemplate = (seen: ObjectCache, target: Target): string => {
-  const service = objectIn(seen, knativeRef(target));
+const stableTemplate = (cache: ObjectCache, target: Target): string => {
+  const service = objectIn(cache, knativeRef(target));
   const now = service === null ? null : templateOf(service);
   const isOurs = now === null || isSameTemplate(now, target.succeeds?.released);
   return templateHash(isOurs ? fieldsOf(target.succeeds?.before) : now);
@@ -37,12 +37,12 @@ const problemOf = (revision: KubeObject, pods: readonly KubeObject[]): string | 
 };
 
 /** As one pod that is ready while the revision is: how many there are, and that there may be none, is Knative's to say. */
-const observeArm = (seen: ObjectCache, target: Target, arm: Arm): ArmStatus | null => {
-  const revision = objectIn(seen, revisionRef(target, arm));
-  if (revision === null || seen.objects.get(refKey(knativeRef(target))) === null) return null;
+const observeArm = (cache: ObjectCache, target: Target, arm: Arm): ArmStatus | null => {
+  const revision = objectIn(cache, revisionRef(target, arm));
+  if (revision === null || cache.objects.get(refKey(knativeRef(target))) === null) return null;
   const isReady = isTrue(conditionNow(revision, 'Ready'));
-  const pods = podsIn(seen, target, arm);
-  const wereRead = seen.lists.has(refKey(podsOf(seen, target, arm)));
+  const pods = podsIn(cache, target, arm);
+  const wereRead = cache.lists.has(refKey(podsOf(cache, target, arm)));
   const digests = items(fieldsOf(revision['status'])['containerStatuses']).map(({ imageDigest }) =>
     textOf(imageDigest),
   );
@@ -53,7 +53,7 @@ const observeArm = (seen: ObjectCache, target: Target, arm: Arm): ArmStatus | nu
     ready: isReady ? 1 : 0,
     endpoints: null,
     rolledOut: isReady,
-    template: arm === 'stable' ? stableTemplate(seen, target) : templateHash({ spec }),
+    template: arm === 'stable' ? stableTemplate(cache, target) : templateHash({ spec }),
     images: containersOf(spec).map(({ name, image }) => ({ container: name, image })),
     imageIds: digests.filter((digest) => digest !== null && digest !== '').sort() as readonly string[],
     problem: problemOf(revision, pods),
@@ -61,9 +61,9 @@ const observeArm = (seen: ObjectCache, target: Target, arm: Arm): ArmStatus | nu
   };
 };
 
-export const observe = (seen: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
-  stable: observeArm(seen, target, 'stable'),
-  canary: observeArm(seen, target, 'canary'),
+export const observe = (cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
+  stable: observeArm(cache, target, 'stable'),
+  canary: observeArm(cache, target, 'canary'),
 });
 
 const pinProgress = (service: KubeObject, target: Target): Progress =>
@@ -84,8 +84,8 @@ const madeOf = (service: KubeObject, target: Target): string | null => {
   return isNew && configured !== null && configured['reason'] !== 'OutOfDate' ? latestCreated(service) : null;
 };
 
-const canaryProgress = (seen: ObjectCache, service: KubeObject, target: Target): Progress => {
-  const revision = objectIn(seen, revisionRef(target, 'canary'));
+const canaryProgress = (cache: ObjectCache, service: KubeObject, target: Target): Progress => {
+  const revision = objectIn(cache, revisionRef(target, 'canary'));
   const name = target.canaryDeployment;
   if (revision === null) {
     const made = madeOf(service, target);
@@ -95,7 +95,7 @@ const canaryProgress = (seen: ObjectCache, service: KubeObject, target: Target):
   }
   const ready = conditionNow(revision, 'Ready');
   if (isTrue(ready)) return DONE;
-  const why = problemOf(revision, podsIn(seen, target, 'canary')) ?? 'it is starting';
+  const why = problemOf(revision, podsIn(cache, target, 'canary')) ?? 'it is starting';
   return ready?.['status'] === 'False' && FINAL.has(textOf(ready['reason']) ?? '')
     ? { kind: 'failed', code: 'canary-not-ready', reason: `The revision ${name} cannot start: ${why}` }
     : pending(`the revision ${name} to be ready: ${why}`);
@@ -111,14 +111,14 @@ const withdrawProgress = (service: KubeObject, target: Target): Progress => {
   return pending(`a revision of the old version to be ready${why === null ? '' : `: ${plain(why)}`}`);
 };
 
-export const progress = (seen: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
-  const service = objectIn(seen, knativeRef(target));
+export const progress = (cache: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
+  const service = objectIn(cache, knativeRef(target));
   if (service === null) return pending(`${refText(knativeRef(target))} to exist`);
   switch (stage.kind) {
     case 'pin':
       return pinProgress(service, target);
     case 'canary':
-      return canaryProgress(seen, service, target);
+      return canaryProgress(cache, service, target);
     case 'withdraw':
       return withdrawProgress(service, target);
     default:

@@ -61,8 +61,8 @@ const planWithdrawal = (service: KubeObject, target: Target, guard: Guard): Requ
     : ok([]);
 
 /** Requests that bring the stage about. Knative makes, scales and removes everything but the Service itself. */
-export const plan = (seen: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
-  const service = objectIn(seen, knativeRef(target));
+export const plan = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+  const service = objectIn(cache, knativeRef(target));
   if (service === null) return problem(`${refText(knativeRef(target))} does not exist.`);
   switch (stage.kind) {
     case 'pin':

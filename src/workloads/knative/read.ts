@@ -27,7 +27,7 @@ const versionOf = ({ succeeds, canaryDeployment }: Target, arm: Arm): string =>
 export const revisionRef = (target: Target, arm: Arm): ObjectRef =>
   objectRef(REVISION, target.namespace, versionOf(target, arm));
 
-export const podsOf = (_seen: ObjectCache, target: Target, arm: Arm): ListRef =>
+export const podsOf = (_cache: ObjectCache, target: Target, arm: Arm): ListRef =>
   listRef(POD, target.namespace, `${REVISION_LABEL}=${versionOf(target, arm)}`);
 
 const ARMS: readonly Arm[] = ['stable', 'canary'];
@@ -38,8 +38,8 @@ export const reads = (target: Target, pods: boolean): readonly ReadRef[] => [
   ...(pods ? ARMS.map((arm) => podsOf({ objects: new Map(), lists: new Map() }, target, arm)) : []),
 ];
 
-export const podsIn = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] =>
-  [...listIn(seen, podsOf(seen, target, arm))].sort((a, b) =>
+export const podsIn = (cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] =>
+  [...listIn(cache, podsOf(cache, target, arm))].sort((a, b) =>
     (a.metadata.creationTimestamp ?? '') > (b.metadata.creationTimestamp ?? '') ? -1 : 1,
   );
 
@@ -47,14 +47,14 @@ export const podsIn = (seen: ObjectCache, target: Target, arm: Arm): readonly Ku
 const NAME_BASE_LIMIT = 58;
 
 /** RE2 for the pods of a revision: its Deployment is `NAME-deployment` (pkg/reconciler/revision/resources/names/names.go). */
-export const podsExpression = (_seen: ObjectCache, target: Target): Readonly<Record<Arm, string>> => {
+export const podsExpression = (_cache: ObjectCache, target: Target): Readonly<Record<Arm, string>> => {
   const expression = (arm: Arm): string => `${`${versionOf(target, arm)}-deployment-`.slice(0, NAME_BASE_LIMIT)}.*`;
   return { stable: expression('stable'), canary: expression('canary') };
 };
 
 /** It has no pods, and needs none while nobody asks for it (pkg/apis/serving/v1/revision_lifecycle.go: inactive and ready). */
-export const isAsleep = (seen: ObjectCache, target: Target, arm: Arm): boolean => {
-  const revision = objectIn(seen, revisionRef(target, arm));
+export const isAsleep = (cache: ObjectCache, target: Target, arm: Arm): boolean => {
+  const revision = objectIn(cache, revisionRef(target, arm));
   if (revision === null || !isTrue(conditionNow(revision, 'Ready'))) return false;
   return conditionNow(revision, 'Active')?.['status'] === 'False';
 };

@@ -26,8 +26,8 @@ export const surveys = ({ namespace, deployment }: WorkloadRequest): readonly Re
   listRef(REVISION, namespace, `${SERVICE_LABEL}=${deployment}`),
 ];
 
-const serviceIn = (seen: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
-  objectIn(seen, objectRef(KNATIVE, namespace, deployment));
+const serviceIn = (cache: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
+  objectIn(cache, objectRef(KNATIVE, namespace, deployment));
 
 const refusalOf =
   ({ namespace, deployment }: WorkloadRequest) =>
@@ -143,8 +143,8 @@ const targetOf = (
   };
 };
 
-export const resolve: Workload['resolve'] = (seen, request) => {
-  const service = serviceIn(seen, request);
+export const resolve: Workload['resolve'] = (cache, request) => {
+  const service = serviceIn(cache, request);
   if (service === null) {
     const advice = `See \`kubectl -n ${request.namespace} get ksvc\`. A Deployment is named without \`ksvc/\`.`;
     return { target: null, findings: [refusalOf(request)('deployment-missing', 'does not exist', advice)] };
@@ -157,8 +157,8 @@ export const resolve: Workload['resolve'] = (seen, request) => {
 };
 
 /** Its latest revision has these images, is ready, and has the traffic. */
-export const isUnchanged: Workload['isUnchanged'] = (seen, request) => {
-  const service = serviceIn(seen, request);
+export const isUnchanged: Workload['isUnchanged'] = (cache, request) => {
+  const service = serviceIn(cache, request);
   if (service === null || !isTrue(conditionNow(service, 'Ready'))) return false;
   const [serving, ready] = [servingRevision(service), latestReady(service)];
   if (serving !== latestCreated(service) || serving !== ready) return false;

@@ -14,7 +14,7 @@ const hpa = (metrics: readonly object[] = []) =>
     spec: { scaleTargetRef, minReplicas: 1, maxReplicas: 10, metrics },
   });
 
-const beside = (scaler: KubeObject, changes: Changes = {}) => {
+const findWith = (scaler: KubeObject, changes: Changes = {}) => {
   const labels = { app: 'checkout', ...(changes.unit === 'pods' ? { component: 'server' } : {}) };
   const target = targetIn([deployment({ labels }), service('checkout', { app: 'checkout' }), scaler], changes);
   const situation: Situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
@@ -23,7 +23,7 @@ const beside = (scaler: KubeObject, changes: Changes = {}) => {
 
 describe('an autoscaler on stable', () => {
   test('that can still scale stable up needs no words', () => {
-    expect(beside(hpa([{ type: 'Resource' }]))).toEqual([]);
+    expect(findWith(hpa([{ type: 'Resource' }]))).toEqual([]);
   });
 
   test.each([
@@ -40,14 +40,14 @@ describe('an autoscaler on stable', () => {
       /ScaledObject shop\/k is paused/,
     ],
   ])('that stands still is told: %s', (_, scaler, changes, message) => {
-    expect(beside(scaler, changes)).toMatchObject([
+    expect(findWith(scaler, changes)).toMatchObject([
       { severity: 'warning', code: 'autoscaler', message: expect.stringMatching(message) },
     ]);
-    expect(beside(scaler, changes)[0]?.message).toContain('Deployment shop/checkout does not scale until the end');
+    expect(findWith(scaler, changes)[0]?.message).toContain('Deployment shop/checkout does not scale until the end');
   });
 
   test('that scales by a signal of both versions is told', () => {
-    expect(beside(hpa([{ type: 'External' }, { type: 'Resource' }, { type: 'Object' }]))).toMatchObject([
+    expect(findWith(hpa([{ type: 'External' }, { type: 'Resource' }, { type: 'Object' }]))).toMatchObject([
       { severity: 'warning', message: expect.stringContaining('External and Object metrics') },
     ]);
   });

@@ -27,13 +27,13 @@ const find = (
   const found = targetIn(objects, { canaryDeployment: 'checkout-b', unit });
   const target = unit === 'pods' ? found : { ...found, routes: [objectRef(ROUTE, 'shop', 'checkout')] };
   const route = object(ROUTE, 'checkout', { spec: { rules: [{ backendRefs: backends }] } });
-  const seen = seeFor(target, objects);
+  const cache = seeFor(target, objects);
   const all = {
-    objects: new Map([...seen.objects, [refKey(objectRef(ROUTE, 'shop', 'checkout')), route]]),
+    objects: new Map([...cache.objects, [refKey(objectRef(ROUTE, 'shop', 'checkout')), route]]),
     lists: new Map([
-      ...seen.lists,
+      ...cache.lists,
       ...check
-        .reads({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, seen)
+        .reads({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, cache)
         .map((ref) => [refKey(ref), objects.filter(({ kind }) => kind === SERVICE.kind)] as const),
     ]),
   };

@@ -24,8 +24,8 @@ const found = (gate: string, kept = true) => {
     [refKey(listRef(REPLICA_SET, target.namespace)), [owner]],
     [refKey(listRef(POD, target.namespace)), [running]],
   ]);
-  const seen = mergeCaches(seeFor(target, objects), { objects: new Map(), lists });
-  return marksOf(gateFindings(seen, target, deploymentOf(stable)));
+  const cache = mergeCaches(seeFor(target, objects), { objects: new Map(), lists });
+  return marksOf(gateFindings(cache, target, deploymentOf(stable)));
 };
 
 const OLD = 'target-health.alb.ingress.k8s.aws/shop_checkout_80';

@@ -108,20 +108,20 @@ describe.each(['requests', 'pods'] as const)('canary and stable with %s as the u
     const { target, findings } = resolveIn(objects, { unit, service: 's0' });
     fc.pre(target !== null && findings.length === 0);
     const whole = targetIn(objects, { unit, service: 's0' });
-    const seen = seeFor(whole, objects);
+    const cache = seeFor(whole, objects);
     return {
       target: whole,
-      seen,
+      cache,
       stableLabels: labelsOf(stable),
-      canary: created(seen, whole, 'canary'),
-      canaryService: unit === 'requests' ? created(seen, whole, 'canary-service') : null,
+      canary: created(cache, whole, 'canary'),
+      canaryService: unit === 'requests' ? created(cache, whole, 'canary-service') : null,
     };
   };
 
   test('are never selected by the same Service where requests are split, and each Deployment has its own pods', () => {
     fc.assert(
       fc.property(world, (generated) => {
-        const { canary, stableLabels, seen, target } = copies(generated);
+        const { canary, stableLabels, cache, target } = copies(generated);
         const canaryLabels = labelsOf(canary);
 
         for (const one of generated.services) {
@@ -129,7 +129,7 @@ describe.each(['requests', 'pods'] as const)('canary and stable with %s as the u
           else if (unit === 'requests' || shared(one.metadata.name))
             expect(selects(one, canaryLabels)).toBe(shared(one.metadata.name));
         }
-        const { labelSelector = '' } = deploymentWorkload.podsOf(seen, target, 'stable');
+        const { labelSelector = '' } = deploymentWorkload.podsOf(cache, target, 'stable');
         expect(parseLabelSelector(labelSelector)(stableLabels)).toBe(true);
         expect(parseLabelSelector(labelSelector)(canaryLabels)).toBe(false);
         expect(matches(deploymentOf(canary).selector, stableLabels)).toBe(false);

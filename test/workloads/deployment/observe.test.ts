@@ -188,7 +188,7 @@ describe('the digests that nodes have for one image', () => {
     pod(set, 'aaaaa', { status: { containerStatuses: [{ name: 'app', imageID: `mirror/app@sha256:${digest}` }] } });
 
   test('are all the canary’s, so that stable on any of them runs what was judged', () => {
-    const seen = seeFor(TARGET, [
+    const cache = seeFor(TARGET, [
       STABLE,
       STABLE_SET,
       running(STABLE_SET, '1'),
@@ -197,7 +197,7 @@ describe('the digests that nodes have for one image', () => {
       running(CANARY_SET, '2'),
     ]);
     const lists = new Map([[refKey(listRef(NODE, '')), nodes]]);
-    const { stable, canary } = deploymentWorkload.observe(mergeCaches(seen, { objects: new Map(), lists }), TARGET);
+    const { stable, canary } = deploymentWorkload.observe(mergeCaches(cache, { objects: new Map(), lists }), TARGET);
 
     expect(stable?.imageIds).toEqual(['mirror/app@sha256:1']);
     expect(canary?.imageIds).toEqual(['ghcr.io/acme/app@sha256:1', 'mirror/app@sha256:2']);
@@ -216,9 +216,9 @@ describe('the platform of an image', () => {
   });
   const nodes = [node('node-1', { 'kubernetes.io/arch': 'arm64' }), node('node-2', {})];
   const platforms = (objects: readonly KubeObject[], seenNodes: readonly KubeObject[] | null) => {
-    const seen = seeFor(TARGET, [STABLE, STABLE_SET, ...objects, ...SERVICES]);
+    const cache = seeFor(TARGET, [STABLE, STABLE_SET, ...objects, ...SERVICES]);
     const lists = new Map(seenNodes === null ? [] : [[refKey(listRef(NODE, '')), seenNodes]]);
-    return deploymentWorkload.observe(mergeCaches(seen, { objects: new Map(), lists }), TARGET).stable?.platforms;
+    return deploymentWorkload.observe(mergeCaches(cache, { objects: new Map(), lists }), TARGET).stable?.platforms;
   };
   const pods = [
     running('app@sha256:2', { nodeName: 'node-1' }, 'aaaaa'),

@@ -236,8 +236,8 @@ describe('releasing the version before', () => {
   });
 
   test('gives stable another template hash, so that nobody takes it for the old one', () => {
-    const seen = (stable: KubeObject) => deploymentWorkload.observe(seeFor(target, [stable, SERVICE]), target).stable;
+    const cache = (stable: KubeObject) => deploymentWorkload.observe(seeFor(target, [stable, SERVICE]), target).stable;
 
-    expect(seen(apply(STABLE))?.template).not.toBe(seen(STABLE)?.template);
+    expect(cache(apply(STABLE))?.template).not.toBe(cache(STABLE)?.template);
   });
 });

@@ -130,10 +130,10 @@ describe('updating stable', () => {
       'Deployment shop/checkout to be resumed: it is paused',
     ],
   ] as const)('waits for %s', (_, objects, text) => {
-    const seen = progress(objects, stage);
+    const progressed = progress(objects, stage);
 
-    expect(seen.kind).toBe('pending');
-    expect(seen.kind === 'pending' ? seen.waitingFor.startsWith(text) : seen).toBe(true);
+    expect(progressed.kind).toBe('pending');
+    expect(progressed.kind === 'pending' ? progressed.waitingFor.startsWith(text) : progressed).toBe(true);
   });
 
   test('has failed when the progress deadline is over, or stable is gone', () => {

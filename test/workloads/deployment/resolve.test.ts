@@ -165,7 +165,7 @@ describe('something else of the same name', () => {
   const kind = (apiVersion: string, name: string) => ({ apiVersion, kind: name, plural: `${name.toLowerCase()}s` });
   const named = (found: readonly KubeObject[]) => {
     const asked = request();
-    const seen = see(deploymentWorkload.surveys(asked), []);
+    const cache = see(deploymentWorkload.surveys(asked), []);
     const objects = deploymentWorkload
       .namesakes(asked)
       .map(
@@ -175,7 +175,7 @@ describe('something else of the same name', () => {
             found.find(({ apiVersion, kind: is }) => apiVersion === ref.apiVersion && is === ref.kind) ?? null,
           ] as const,
       );
-    return deploymentWorkload.resolve(mergeCaches(seen, { objects: new Map(objects), lists: new Map() }), asked)
+    return deploymentWorkload.resolve(mergeCaches(cache, { objects: new Map(objects), lists: new Map() }), asked)
       .findings;
   };
 

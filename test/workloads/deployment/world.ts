@@ -246,13 +246,13 @@ export const seeFor = (target: Target, objects: readonly KubeObject[], pods = tr
 
 /** The object that a create request makes, as the API server would send it back. */
 export const created = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   kind: 'canary' | 'canary-service',
   replicas = 1,
 ): KubeObject => {
   const stage = kind === 'canary' ? { kind, replicas } : { kind };
-  const planned = deploymentWorkload.plan(seen, target, stage, guard);
+  const planned = deploymentWorkload.plan(cache, target, stage, guard);
   if (!planned.ok) throw new Error(planned.problem);
   const [only, ...others] = planned.value;
   if (only === undefined || others.length > 0 || only.verb !== 'create') throw new Error('expected one create');

@@ -37,7 +37,7 @@ const request: WorkloadRequest = {
   annotations: {},
 };
 
-const seenOf = (service: KubeObject | null, ...revisions: readonly KubeObject[]): ObjectCache => ({
+const cacheOf = (service: KubeObject | null, ...revisions: readonly KubeObject[]): ObjectCache => ({
   objects: new Map([
     [refKey(ref), service],
     ...revisions.map((one) => [refKey(revisionRef(one.metadata.name)), one] as const),
@@ -46,7 +46,7 @@ const seenOf = (service: KubeObject | null, ...revisions: readonly KubeObject[])
 });
 
 const resolved = (service: KubeObject | null, version: WorkloadRequest['version'] = request.version) =>
-  knativeWorkload.resolve(seenOf(service), { ...request, version });
+  knativeWorkload.resolve(cacheOf(service), { ...request, version });
 
 describe('what is released of a Service of Knative', () => {
   test('is its template with the new image, as the revision that comes next', () => {
@@ -113,7 +113,7 @@ describe('what is released of a Service of Knative', () => {
   });
 
   test('is nothing where the latest revision has the image, and the traffic', () => {
-    const isUnchanged = (service: KubeObject): boolean => knativeWorkload.isUnchanged(seenOf(service), request);
+    const isUnchanged = (service: KubeObject): boolean => knativeWorkload.isUnchanged(cacheOf(service), request);
 
     expect(isUnchanged(serviceOf([LATEST], { template: NEW }))).toBe(true);
     expect(isUnchanged(serviceOf([LATEST]))).toBe(false);
@@ -123,7 +123,7 @@ describe('what is released of a Service of Knative', () => {
 
 describe('a stage of a release to Knative', () => {
   const carriedOut = (service: KubeObject, stage: WorkloadStage): KubeObject => {
-    const planned = knativeWorkload.plan(seenOf(service), target, stage, guard);
+    const planned = knativeWorkload.plan(cacheOf(service), target, stage, guard);
     if (!planned.ok) throw new Error(planned.problem);
     return objectAt(sendAll(worldOf([{ ref, object: service }]), planned.value), ref);
   };
@@ -142,12 +142,12 @@ describe('a stage of a release to Knative', () => {
     const isPinned = serviceOf([pin(STABLE, 100)], { metadata: MARKS });
 
     expect(carriedOut(isPinned, canary)['spec']).toMatchObject({ template: NEW });
-    expect(knativeWorkload.plan(seenOf(serviceOf([LATEST], { metadata: MARKS })), target, canary, guard)).toMatchObject(
-      {
-        ok: false,
-        problem: /would give a new revision all traffic/,
-      },
-    );
+    expect(
+      knativeWorkload.plan(cacheOf(serviceOf([LATEST], { metadata: MARKS })), target, canary, guard),
+    ).toMatchObject({
+      ok: false,
+      problem: /would give a new revision all traffic/,
+    });
   });
 
   test('deploys the old template again, and leaves what somebody else has deployed', () => {
@@ -161,7 +161,7 @@ describe('a stage of a release to Knative', () => {
 
   test('is over when the status of its own generation says so', () => {
     const progress = (service: KubeObject, kind: 'pin' | 'withdraw') =>
-      knativeWorkload.progress(seenOf(service), target, { kind }).kind;
+      knativeWorkload.progress(cacheOf(service), target, { kind }).kind;
     const isBehind = { metadata: { generation: 4 }, conditions: [condition('RoutesReady')] };
     const { metadata, ...pinned } = serviceOf([pin(STABLE, 100)]);
 
@@ -179,11 +179,11 @@ describe('a stage of a release to Knative', () => {
     const missing = condition('Ready', 'False', 'ContainerMissing', 'Unable to fetch image "app:2"');
     const service = serviceOf([pin(STABLE, 100)], { template: NEW, created: 'checkout-00009' });
 
-    expect(knativeWorkload.progress(seenOf(service, revisionOf(CANARY, [missing])), target, canary)).toMatchObject({
+    expect(knativeWorkload.progress(cacheOf(service, revisionOf(CANARY, [missing])), target, canary)).toMatchObject({
       kind: 'failed',
       reason: expect.stringContaining('Unable to fetch image'),
     });
-    expect(knativeWorkload.progress(seenOf(service), target, canary)).toMatchObject({
+    expect(knativeWorkload.progress(cacheOf(service), target, canary)).toMatchObject({
       kind: 'failed',
       reason: 'Knative made the revision checkout-00009, and not checkout-00008',
     });
@@ -194,23 +194,23 @@ describe('a revision', () => {
   const asleep = [condition('Ready'), condition('Active', 'False', 'NoTraffic')];
 
   test('counts as one pod that is ready, without any while nobody asks it', () => {
-    const seen = seenOf(
+    const cache = cacheOf(
       serviceOf([LATEST]),
       revisionOf(STABLE, asleep),
       revisionOf(CANARY, [condition('Ready', 'Unknown')]),
     );
 
-    expect(knativeWorkload.observe(seen, target)).toMatchObject({
+    expect(knativeWorkload.observe(cache, target)).toMatchObject({
       stable: { replicas: 1, ready: 1, problem: null },
       canary: { replicas: 1, ready: 0 },
     });
-    expect(knativeWorkload.isAsleep?.(seen, target, 'stable')).toBe(true);
-    expect(knativeWorkload.isAsleep?.(seen, target, 'canary')).toBe(false);
+    expect(knativeWorkload.isAsleep?.(cache, target, 'stable')).toBe(true);
+    expect(knativeWorkload.isAsleep?.(cache, target, 'canary')).toBe(false);
   });
 
   test('is stable as it was, whichever of the two templates is deployed, and not with a third', () => {
     const template = (deployed: object) =>
-      knativeWorkload.observe(seenOf(serviceOf([LATEST], { template: deployed }), revisionOf(STABLE)), target).stable
+      knativeWorkload.observe(cacheOf(serviceOf([LATEST], { template: deployed }), revisionOf(STABLE)), target).stable
         ?.template;
 
     expect(template(NEW)).toBe(template(OLD));
@@ -218,18 +218,18 @@ describe('a revision', () => {
   });
 
   test('has pods that no other revision has', () => {
-    const { stable, canary } = knativeWorkload.podsExpression(seenOf(null), target);
+    const { stable, canary } = knativeWorkload.podsExpression(cacheOf(null), target);
     const isOf = (expression: string | null, pod: string): boolean => new RegExp(`^(?:${expression})$`).test(pod);
 
     expect(isOf(canary, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(true);
     expect(isOf(stable, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(false);
-    expect(knativeWorkload.podsOf(seenOf(null), target, 'canary')).toEqual(
+    expect(knativeWorkload.podsOf(cacheOf(null), target, 'canary')).toEqual(
       listRef({ apiVersion: 'v1', kind: 'Pod', plural: 'pods' }, 'shop', `serving.knative.dev/revision=${CANARY}`),
     );
   });
 
   test('is sent as a pod without the fields that only Knative knows', () => {
-    const { body } = knativeWorkload.samplePod(seenOf(null), target);
+    const { body } = knativeWorkload.samplePod(cacheOf(null), target);
 
     expect(body).toMatchObject({ kind: 'Pod', spec: { containers: [{ image: 'app:2' }] } });
     expect(body).not.toHaveProperty('spec.containerConcurrency');

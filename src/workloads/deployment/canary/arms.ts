@@ -83,21 +83,21 @@ export const reads = (target: Target, pods: boolean): readonly ReadRef[] => [
   ...(pods || podNamesMayBeCut(target) ? [podList(target)] : []),
 ];
 
-export const deploymentIn = (seen: ObjectCache, target: Target, arm: Arm): Deployment | null => {
-  const object = objectIn(seen, deploymentRef(target, arm));
+export const deploymentIn = (cache: ObjectCache, target: Target, arm: Arm): Deployment | null => {
+  const object = objectIn(cache, deploymentRef(target, arm));
   return object === null ? null : deploymentOf(object);
 };
 
 /** EndpointSlices of a Service; null when they were not read. */
-export const slicesIn = (seen: ObjectCache, target: Target, service: string): readonly KubeObject[] | null => {
-  const list = seen.lists.get(refKey(sliceList(target)));
+export const slicesIn = (cache: ObjectCache, target: Target, service: string): readonly KubeObject[] | null => {
+  const list = cache.lists.get(refKey(sliceList(target)));
   return list === undefined ? null : list.filter(({ metadata }) => metadata.labels?.[SERVICE_NAME] === service);
 };
 
 /** Of the user's own canary Deployment those of the new version: what it ran before is neither arm's. */
-export const replicaSetsIn = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
-  const deployment = deploymentIn(seen, target, arm);
-  const all = deployment === null ? [] : ownedBy(deployment, listIn(seen, replicaSetList(target)));
+export const replicaSetsIn = (cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
+  const deployment = deploymentIn(cache, target, arm);
+  const all = deployment === null ? [] : ownedBy(deployment, listIn(cache, replicaSetList(target)));
   if (deployment === null || arm === 'stable' || target.pair === null) return all;
   return isNewVersion(deployment, target)
     ? all.filter((replicaSet) => isSameTemplate(templateOf(replicaSet), deployment.template))
@@ -105,16 +105,16 @@ export const replicaSetsIn = (seen: ObjectCache, target: Target, arm: Arm): read
 };
 
 /** All pods that were read, of whomever. */
-export const allPods = (seen: ObjectCache, target: Target): readonly KubeObject[] => listIn(seen, podList(target));
+export const allPods = (cache: ObjectCache, target: Target): readonly KubeObject[] => listIn(cache, podList(target));
 
 /** Whether this look read pods: without them nothing is known of any. */
-export const podsWereRead = (seen: ObjectCache, target: Target): boolean => seen.lists.has(refKey(podList(target)));
+export const podsWereRead = (cache: ObjectCache, target: Target): boolean => cache.lists.has(refKey(podList(target)));
 
 /** Pods of an arm that were read, newest first. */
-export const podsIn = (seen: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
-  const deployment = deploymentIn(seen, target, arm);
+export const podsIn = (cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[] => {
+  const deployment = deploymentIn(cache, target, arm);
   if (deployment === null) return [];
-  return [...podsOf(deployment, replicaSetsIn(seen, target, arm), allPods(seen, target))].sort(
+  return [...podsOf(deployment, replicaSetsIn(cache, target, arm), allPods(cache, target))].sort(
     (one, other) => compare(born(other), born(one)) || compare(one.metadata.name, other.metadata.name),
   );
 };

@@ -37,7 +37,7 @@ export const peersRef = (of: KubeObject, namespace: string): ObjectRef =>
   objectRef(COPIED.NetworkPolicy, namespace, fitName(`${of.metadata.name}-canary-peers`, NAME_LIMIT));
 
 /** A monitor looks into its own namespace unless it names others. */
-const looksInto = (monitor: KubeObject, namespace: string): boolean => {
+const watchesNamespace = (monitor: KubeObject, namespace: string): boolean => {
   const { any, matchNames } = fieldsOf(fieldsOf(monitor['spec'])['namespaceSelector']);
   const names = listOf(matchNames);
   return any === true || names.length === 0 || names.includes(namespace);
@@ -66,10 +66,10 @@ export const coverageIn = (kind: CopiedKind, object: KubeObject, covered: Covere
       return bySelector(object, pods);
     case 'ServiceMonitor':
     case 'VMServiceScrape':
-      return looksInto(object, namespace) ? bySelector(object, services) : 'neither';
+      return watchesNamespace(object, namespace) ? bySelector(object, services) : 'neither';
     case 'PodMonitor':
     case 'VMPodScrape':
-      return looksInto(object, namespace) ? bySelector(object, pods) : 'neither';
+      return watchesNamespace(object, namespace) ? bySelector(object, pods) : 'neither';
     case 'DestinationRule':
       return hostCoverage(object, hosts, namespace);
     case 'ApisixUpstream':

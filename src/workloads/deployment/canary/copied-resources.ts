@@ -20,7 +20,7 @@ import { texts, toJson, without } from '../read/shape.ts';
 import { innerSpec } from './copy.ts';
 
 /** All bodies together: they are saved in the rollout's state. */
-export const LARGEST_COMPANIONS_BYTES = 128 * 1024;
+export const MAX_COPIED_BYTES = 128 * 1024;
 
 /** Of the copies, what the course of the rollout hangs on: the others are read by the writes that are about them, and stop nothing else. */
 export const copiedResourceReads = (target: Target): readonly ReadRef[] =>
@@ -44,33 +44,33 @@ const creation = ({ ref, body }: CopiedResource, target: Target, guard: Guard): 
   return makeRequest(ref, { labels: made.labels, annotations: ofScraping(made.annotations), fields }, target, guard);
 };
 
-const planOne = (companion: CopiedResource, seen: ObjectCache, target: Target, guard: Guard): Requests => {
-  const { ref } = companion;
+const planOne = (copiedResource: CopiedResource, cache: ObjectCache, target: Target, guard: Guard): Requests => {
+  const { ref } = copiedResource;
   if (ref.namespace !== target.namespace) return problem(`${refText(ref)} is not in the namespace of the rollout.`);
-  const existing = objectIn(seen, ref);
-  if (existing === null) return ok([creation(companion, target, guard)]);
+  const existing = objectIn(cache, ref);
+  if (existing === null) return ok([creation(copiedResource, target, guard)]);
   if (existing.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is still being deleted.`);
   return isHeld(existing, guard) ? ok([]) : notOurs(ref);
 };
 
 /** Creates the copies that are not there yet, with both marks. */
-export const planCopiedResources = (seen: ObjectCache, target: Target, guard: Guard): Requests =>
-  allOf(target.companions.map((one) => planOne(one, seen, target, guard)));
+export const planCopiedResources = (cache: ObjectCache, target: Target, guard: Guard): Requests =>
+  allOf(target.companions.map((one) => planOne(one, cache, target, guard)));
 
 /** Removes those that carry this run's mark. One that does not is reported when nothing else is left to remove. */
-export const removeCopiedResources = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
-  const planned = target.companions.map(({ ref }) => planRemoval(seen, ref, guard, 'Background'));
+export const removeCopiedResources = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
+  const planned = target.companions.map(({ ref }) => planRemoval(cache, ref, guard, 'Background'));
   const requests = planned.flatMap((one) => (one.ok ? one.value : []));
   const failed = planned.find((one) => !one.ok);
   return failed === undefined || requests.length > 0 ? ok(requests) : failed;
 };
 
 export const copiedResourcesProgress = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   stage: 'companions' | 'remove-companions',
 ): Progress => {
-  const waits = target.companions.find(({ ref }) => (objectIn(seen, ref) === null) === (stage === 'companions'));
+  const waits = target.companions.find(({ ref }) => (objectIn(cache, ref) === null) === (stage === 'companions'));
   if (waits === undefined) return DONE;
   const wanted = stage === 'companions' ? 'created' : 'removed';
   return pending(`${refText(waits.ref)} to be ${wanted}`);

@@ -22,7 +22,7 @@ import { type Deployment, texts, toJson, without } from '../read/shape.ts';
 import { withNewTemplate } from '../read/template.ts';
 import { contentForAttached, isAttached } from './attached-policies.ts';
 import { budgetOf, type Covered, copyRef, lackingCopies, lackingPeers, peersRef } from './copied-policies.ts';
-import { LARGEST_COMPANIONS_BYTES } from './copied-resources.ts';
+import { MAX_COPIED_BYTES } from './copied-resources.ts';
 import { canaryDeploymentSelector, canaryLabels, selectorJson } from './copy.ts';
 import { specForCanaryHost } from './destination-rules.ts';
 import { specForCanary, specOfPeers } from './network-policies.ts';
@@ -39,7 +39,7 @@ type Named = Omit<Target, 'router' | 'routes'>;
 
 /** What copies are made from. `canary`: a user's own Deployment that is the canary; null: it is made. */
 export interface CopySources {
-  readonly seen: ObjectCache;
+  readonly cache: ObjectCache;
   readonly request: WorkloadRequest;
   readonly target: Named;
   readonly stable: Deployment;
@@ -64,7 +64,7 @@ const coveredOf = ({ target, stable, canary, service }: CopySources): Covered =>
 });
 
 /** `content`: what there is beside its metadata. */
-export const companion = (ref: ObjectRef, of: KubeObject, content: Fields): CopiedResource => ({
+export const copiedResource = (ref: ObjectRef, of: KubeObject, content: Fields): CopiedResource => ({
   ref,
   body: toJson({
     apiVersion: ref.apiVersion,
@@ -141,18 +141,20 @@ const copiedSpec = (
 
 const copiesOf = (kind: CopiedKind, sources: CopySources, covered: Covered): readonly CopiedResource[] => {
   const { namespace } = covered;
-  const objects = listIn(sources.seen, listRef(COPIED[kind], namespace));
+  const objects = listIn(sources.cache, listRef(COPIED[kind], namespace));
   const isWanted = ({ metadata }: KubeObject): boolean =>
     !sources.request.left.includes(`${COPIED[kind].kind}/${metadata.name}`);
   const copies = lackingCopies(kind, objects, covered)
     .filter(isWanted)
-    .map((object) => companion(copyRef(kind, object, covered), object, copiedContent(kind, object, sources, covered)));
+    .map((object) =>
+      copiedResource(copyRef(kind, object, covered), object, copiedContent(kind, object, sources, covered)),
+    );
   if (kind !== 'NetworkPolicy') return copies;
   const selector = networkSelector(sources);
   const peers = lackingPeers(objects, covered)
     .filter(({ policy }) => isWanted(policy))
     .map(({ policy, missing }) =>
-      companion(peersRef(policy, namespace), policy, {
+      copiedResource(peersRef(policy, namespace), policy, {
         spec: specOfPeers(policy, missing, covered.pods, selector, namespace),
       }),
     );
@@ -180,12 +182,12 @@ const previewCopies = (sources: CopySources, ofCanary: readonly CopiedResource[]
 const bytesOf = (companions: readonly CopiedResource[]): number => Buffer.byteLength(JSON.stringify(companions));
 
 export const fitsTheState = (companions: readonly CopiedResource[]): boolean =>
-  companions.length <= MOST_COPIES && bytesOf(companions) <= LARGEST_COMPANIONS_BYTES;
+  companions.length <= MOST_COPIES && bytesOf(companions) <= MAX_COPIED_BYTES;
 
 const tooLarge = (companions: readonly CopiedResource[], namespace: string): readonly Finding[] => {
   if (fitsTheState(companions)) return [];
   const bytes = bytesOf(companions);
-  const message = `The copies for the canary would be ${companions.length} objects of ${Math.ceil(bytes / 1024)} KiB; ${MOST_COPIES} objects and ${LARGEST_COMPANIONS_BYTES / 1024} KiB can be kept in the state.`;
+  const message = `The copies for the canary would be ${companions.length} objects of ${Math.ceil(bytes / 1024)} KiB; ${MOST_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB can be kept in the state.`;
   const advice = 'Copy fewer kinds, or let the large policies select the canary too.';
   return [finding('copies-too-large', `namespace ${namespace}`, message, advice)];
 };
@@ -217,11 +219,11 @@ export const copiesFor = (sources: CopySources): Copies => {
 
 /** Objects that have the name of a copy and are not this rollout's. */
 export const namesTaken = (
-  { seen, request }: Pick<CopySources, 'seen' | 'request'>,
+  { cache, request }: Pick<CopySources, 'cache' | 'request'>,
   companions: readonly CopiedResource[],
 ): readonly KubeObject[] =>
   companions.flatMap(({ ref }) =>
-    listIn(seen, listRef(ref, ref.namespace)).filter(
+    listIn(cache, listRef(ref, ref.namespace)).filter(
       (object) => object.metadata.name === ref.name && !isOfRollout(object, request),
     ),
   );

@@ -20,10 +20,10 @@ export const coverageOf = (selects: (labels: Labels) => boolean, { stable, canar
 };
 
 /** Labels of stable's pods as they are, and of the canary's as they will be; null while there is no stable. */
-export const podLabels = (seen: ObjectCache, target: Target): ArmLabels | null => {
-  const stable = deploymentIn(seen, target, 'stable');
+export const podLabels = (cache: ObjectCache, target: Target): ArmLabels | null => {
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return null;
-  const pair = target.pair === null ? null : deploymentIn(seen, target, 'canary');
+  const pair = target.pair === null ? null : deploymentIn(cache, target, 'canary');
   const canary = pair?.labels ?? canaryLabels(withNewTemplate(stable, target).labels, target.relabel);
   return { stable: stable.labels, canary };
 };

@@ -20,15 +20,15 @@ import { canaryServiceName } from '../read/labels.ts';
 import { matches } from '../read/selectors.ts';
 import { selectorOf, toJson, without } from '../read/shape.ts';
 import { withNewTemplate } from '../read/template.ts';
-import { companion, fitsTheState, LONGEST_NAME } from './copies.ts';
+import { copiedResource, fitsTheState, LONGEST_NAME } from './copies.ts';
 import { canaryDeploymentSelector, innerSpec, selectorJson } from './copy.ts';
 import { type Monitor, type Scraped, scrapedBeside, selectsService } from './scraped.ts';
 
 export const scrapedCopyRef = ({ metadata }: KubeObject, namespace: string): ObjectRef =>
   objectRef(SERVICE, namespace, canaryServiceName(metadata.name));
 
-export const isTaken = (seen: ObjectCache, ref: ObjectRef): boolean =>
-  listIn(seen, listRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
+export const isTaken = (cache: ObjectCache, ref: ObjectRef): boolean =>
+  listIn(cache, listRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
 
 const serviceCopy = (service: KubeObject, namespace: string, selector: Labels): CopiedResource => ({
   ref: scrapedCopyRef(service, namespace),
@@ -48,7 +48,7 @@ const monitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: 
     matches({ matchLabels: {}, matchExpressions: [expression] }, matchLabels),
   );
   const name = fitName(`${object.metadata.name}-${canaryServiceName(service.metadata.name)}`, LONGEST_NAME);
-  return companion(objectRef(COPIED[kind], namespace, name), object, {
+  return copiedResource(objectRef(COPIED[kind], namespace, name), object, {
     spec: {
       ...without(spec, new Set(['namespaceSelector'])),
       selector: selectorJson({ matchLabels, matchExpressions }),
@@ -79,12 +79,12 @@ export const monitorsLacking = (
  * carries. All or none: with a part of them the versions would not be counted alike.
  */
 export const scrapedCopies = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   request: WorkloadRequest,
   target: Target,
 ): readonly CopiedResource[] => {
   const { namespace, relabel } = target;
-  const { stable, deployments } = discoveryOf(seen, request);
+  const { stable, deployments } = discoveryOf(cache, request);
   if (stable === null) return [];
   const pair = target.pair === null ? null : (deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
   // Not the Service's own selector: that may have the pods of other Deployments, or a label that the new version lacks.
@@ -96,7 +96,7 @@ export const scrapedCopies = (
   const mayCopy = ({ kind, object }: Monitor): boolean =>
     request.copy.includes(kind) && !request.left.includes(`${object.kind}/${object.metadata.name}`);
   const copies: CopiedResource[] = [];
-  for (const scraped of scrapedBeside(seen, target, stable, pair)) {
+  for (const scraped of scrapedBeside(cache, target, stable, pair)) {
     const lacking = monitorsLacking(scraped, namespace, [...target.companions, ...copies]);
     if (!lacking.every(mayCopy)) return [];
     copies.push(
@@ -104,5 +104,7 @@ export const scrapedCopies = (
       ...lacking.map((monitor) => monitorCopy(monitor, scraped.service, namespace)),
     );
   }
-  return copies.some(({ ref }) => isTaken(seen, ref)) || !fitsTheState([...target.companions, ...copies]) ? [] : copies;
+  return copies.some(({ ref }) => isTaken(cache, ref)) || !fitsTheState([...target.companions, ...copies])
+    ? []
+    : copies;
 };

@@ -28,7 +28,7 @@ export interface Scraped {
 
 export const SCRAPE = 'prometheus.io/scrape';
 
-const asksForIt = (metadata: unknown): boolean => texts(fieldsOf(metadata)['annotations'])[SCRAPE] === 'true';
+const hasScrapeAnnotation = (metadata: unknown): boolean => texts(fieldsOf(metadata)['annotations'])[SCRAPE] === 'true';
 
 /** With `pods`, the monitors of pods; with `services`, those of Services. */
 const covers = ({ kind, object }: Monitor, namespace: string, pods: ArmLabels, services: ArmLabels | null): boolean =>
@@ -68,7 +68,7 @@ const canaryOf = (
  * monitor finds stable: a Prometheus of the operator does not read them. `pair`: the user's own canary Deployment.
  */
 export const scrapedBeside = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   stable: Deployment,
   pair: Deployment | null,
@@ -77,10 +77,10 @@ export const scrapedBeside = (
   const canary = canaryOf(target, stable, pair);
   const pods = { stable: stable.labels, canary: canary.labels };
   const all = MONITOR_KINDS.flatMap((kind) =>
-    listIn(seen, listRef(COPIED[kind], namespace)).map((object) => ({ kind, object })),
+    listIn(cache, listRef(COPIED[kind], namespace)).map((object) => ({ kind, object })),
   );
   if (all.some((monitor) => covers(monitor, namespace, pods, null))) return [];
-  const services = listIn(seen, listRef(SERVICE, namespace)).map((service) => ({
+  const services = listIn(cache, listRef(SERVICE, namespace)).map((service) => ({
     service,
     monitors: all.filter(
       (one) => selectsService(one, namespace, service.metadata.labels ?? {}) && hasPortFor(one, service),
@@ -90,9 +90,11 @@ export const scrapedBeside = (
     ({ service }) => service.metadata.name === target.service || selects(service, pods.canary),
   );
   if (ofCanary.some(({ monitors }) => monitors.length > 0)) return [];
-  const beside = services.filter((one) => isUsers(one.service) && selects(one.service, pods.stable));
-  const monitored = beside.filter(({ monitors }) => monitors.length > 0);
+  const siblings = services.filter((one) => isUsers(one.service) && selects(one.service, pods.stable));
+  const monitored = siblings.filter(({ monitors }) => monitors.length > 0);
   if (monitored.length > 0) return monitored;
-  const isAsked = asksForIt(canary.template['metadata']) || ofCanary.some(({ service }) => asksForIt(service.metadata));
-  return isAsked ? [] : beside.filter(({ service }) => asksForIt(service.metadata));
+  const isAnnotated =
+    hasScrapeAnnotation(canary.template['metadata']) ||
+    ofCanary.some(({ service }) => hasScrapeAnnotation(service.metadata));
+  return isAnnotated ? [] : siblings.filter(({ service }) => hasScrapeAnnotation(service.metadata));
 };

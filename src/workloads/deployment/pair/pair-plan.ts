@@ -41,9 +41,9 @@ const adoptImage = (canary: Deployment, ref: ObjectRef, pair: Pair, wanted: Cont
  * The new images, and as many pods as the stage needs, in one patch. With none at all, as where pods are the weight, the
  * pods that were there go: the new version begins with no traffic. Otherwise it only grows.
  */
-export const adoptPair = (seen: ObjectCache, target: Target, pair: Pair, replicas: number, guard: Guard): Requests => {
+export const adoptPair = (cache: ObjectCache, target: Target, pair: Pair, replicas: number, guard: Guard): Requests => {
   const ref = deploymentRef(target, 'canary');
-  const canary = deploymentIn(seen, target, 'canary');
+  const canary = deploymentIn(cache, target, 'canary');
   if (canary === null) return problem(`${refText(ref)} does not exist any more.`);
   if (canary.object.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is being deleted.`);
   const images = allOf(target.images.map((wanted) => adoptImage(canary, ref, pair, wanted)));
@@ -65,10 +65,10 @@ const stillReleased = (canary: Deployment, target: Target, pair: Pair): readonly
   });
 
 /** Replicas as they were found and, unless the new version was promoted, images too; one that somebody else has set stays. */
-export const giveBack = (seen: ObjectCache, target: Target, images: 'found' | 'released', guard: Guard): Requests => {
+export const giveBack = (cache: ObjectCache, target: Target, images: 'found' | 'released', guard: Guard): Requests => {
   const { pair } = target;
   const ref = deploymentRef(target, 'canary');
-  const canary = deploymentIn(seen, target, 'canary');
+  const canary = deploymentIn(cache, target, 'canary');
   if (pair === null || canary === null || canary.object.metadata.deletionTimestamp !== undefined) return ok([]);
   const changed = images === 'released' ? [] : stillReleased(canary, target, pair);
   const operations = [
@@ -79,10 +79,10 @@ export const giveBack = (seen: ObjectCache, target: Target, images: 'found' | 'r
   return isHeld(canary, guard) ? ok([guarded(canary.object, ref, guard, operations)]) : notOurs(ref);
 };
 
-export const giveBackProgress = (seen: ObjectCache, target: Target, images: 'found' | 'released'): Progress => {
+export const giveBackProgress = (cache: ObjectCache, target: Target, images: 'found' | 'released'): Progress => {
   const { pair } = target;
   const ref = deploymentRef(target, 'canary');
-  const canary = deploymentIn(seen, target, 'canary');
+  const canary = deploymentIn(cache, target, 'canary');
   if (pair === null || canary === null) return DONE;
   if (canary.replicas !== pair.replicas) return pending(`${refText(ref)} to have its ${pair.replicas} replicas back`);
   if (images === 'found' && stillReleased(canary, target, pair).length > 0)

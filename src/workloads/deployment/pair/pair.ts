@@ -39,28 +39,28 @@ const pairWhere = ({ request }: Discovery): string =>
 const some = (names: readonly string[]): string =>
   names.length <= 10 ? [...names].sort().join(', ') : `${[...names].sort().slice(0, 10).join(', ')}, …`;
 
-const missingPair = (survey: Discovery, name: string): Finding => {
-  const names = survey.deployments.map((one) => one.name).filter((one) => one !== survey.request.deployment);
+const missingPair = (discovery: Discovery, name: string): Finding => {
+  const names = discovery.deployments.map((one) => one.name).filter((one) => one !== discovery.request.deployment);
   const near = nearest(name, names);
   const advice =
     near === null
       ? 'Leave `canary-deployment` out: the canary is created and removed then.'
       : `Did you mean "${near}"? Or leave \`canary-deployment\` out: the canary is created and removed then.`;
-  return finding('pair-missing', pairWhere(survey), `${pairWhere(survey)} does not exist.`, advice);
+  return finding('pair-missing', pairWhere(discovery), `${pairWhere(discovery)} does not exist.`, advice);
 };
 
 /** Another rollout's marks: it writes this Deployment, as its canary or as its stable. */
-const foreignMarks = (survey: Discovery, pair: Deployment): readonly string[] => {
-  const { holder, wayBack } = guardOf(survey.request.namespace, survey.request.deployment, '', '');
+const foreignMarks = (discovery: Discovery, pair: Deployment): readonly string[] => {
+  const { holder, wayBack } = guardOf(discovery.request.namespace, discovery.request.deployment, '', '');
   return Object.keys(pair.object.metadata.labels ?? {}).filter(
     (key) => /^(holder|way-back)-/.test(key.slice(MARK_PREFIX.length)) && ![holder.key, wayBack.key].includes(key),
   );
 };
 
-const ownershipFindings = (survey: Discovery, pair: Deployment): readonly Finding[] => {
-  const where = pairWhere(survey);
+const ownershipFindings = (discovery: Discovery, pair: Deployment): readonly Finding[] => {
+  const where = pairWhere(discovery);
 
-  const marks = foreignMarks(survey, pair);
+  const marks = foreignMarks(discovery, pair);
   const owner = controllerOf(pair.object);
   const findings: Finding[] = [];
   if (owner !== undefined) {
@@ -78,8 +78,8 @@ const ownershipFindings = (survey: Discovery, pair: Deployment): readonly Findin
   return [...findings, finding('pair-in-use', where, message, advice)];
 };
 
-const healthFindings = (survey: Discovery, pair: Deployment): readonly Finding[] => {
-  const where = pairWhere(survey);
+const healthFindings = (discovery: Discovery, pair: Deployment): readonly Finding[] => {
+  const where = pairWhere(discovery);
   const refuse = (text: string, advice: string): readonly Finding[] => [
     finding('pair-not-healthy', where, `${where} ${text}.`, advice),
   ];
@@ -96,7 +96,7 @@ const healthFindings = (survey: Discovery, pair: Deployment): readonly Finding[]
   return [finding('pair-pods-not-ready', where, text)];
 };
 
-const imageFindings = (survey: Discovery, pair: Deployment, version: Version): readonly Finding[] =>
+const imageFindings = (discovery: Discovery, pair: Deployment, version: Version): readonly Finding[] =>
   version.images
     .filter(({ container }) => !pair.containers.some(({ name }) => name === container))
     .map(({ container }) => {
@@ -104,8 +104,8 @@ const imageFindings = (survey: Discovery, pair: Deployment, version: Version): r
       const near = nearest(container, names) ?? (names.length === 1 ? names[0] : null);
       return finding(
         'pair-container-missing',
-        pairWhere(survey),
-        `${pairWhere(survey)} has no container "${container}", which stable has and which is released. Its containers: ${some(names)}.`,
+        pairWhere(discovery),
+        `${pairWhere(discovery)} has no container "${container}", which stable has and which is released. Its containers: ${some(names)}.`,
         `Call ${near == null ? 'the one that runs this image' : `its container "${near}"`} "${container}" too; or remove that Deployment, and leave \`canary-deployment\` out.`,
       );
     });
@@ -126,7 +126,12 @@ const versionFindings = (version: Version, stable: Deployment): readonly Finding
 };
 
 /** What it is judged with and stable will not have, or the other way round. */
-const differences = (survey: Discovery, stable: Deployment, pair: Deployment, version: Version): readonly Finding[] => {
+const differences = (
+  discovery: Discovery,
+  stable: Deployment,
+  pair: Deployment,
+  version: Version,
+): readonly Finding[] => {
   const isReleased = (path: string): boolean =>
     version.images.some(
       ({ container }) =>
@@ -138,33 +143,33 @@ const differences = (survey: Discovery, stable: Deployment, pair: Deployment, ve
   });
   const paths = changedPaths(template(stable), template(pair), 'template').filter((path) => !isReleased(path));
   if (paths.length === 0) return [];
-  const where = pairWhere(survey);
+  const where = pairWhere(discovery);
   const text = `${where} differs from stable in more than images and labels: ${some(paths)}. The canary is judged with its own configuration, and stable keeps its own.`;
   return [finding('pair-template-differs', where, text)];
 };
 
 /** Traffic on the new version before anything was judged. */
-const earlyFindings = (survey: Discovery, pair: Deployment, version: Version): readonly Finding[] => {
-  if (survey.request.unit === 'requests' || pair.replicas === 0) return [];
+const earlyFindings = (discovery: Discovery, pair: Deployment, version: Version): readonly Finding[] => {
+  if (discovery.request.unit === 'requests' || pair.replicas === 0) return [];
   if (!runsImages(pair.containers, version.images)) return [];
-  const message = `${pairWhere(survey)} runs the new version already, with ${pair.replicas} pods behind the Service: users meet it before it is judged.`;
-  const advice = `Scale it to 0 first: \`kubectl -n ${survey.request.namespace} scale deployment/${pair.name} --replicas=0\`.`;
-  return [finding('pair-already-released', pairWhere(survey), message, advice)];
+  const message = `${pairWhere(discovery)} runs the new version already, with ${pair.replicas} pods behind the Service: users meet it before it is judged.`;
+  const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${pair.name} --replicas=0\`.`;
+  return [finding('pair-already-released', pairWhere(discovery), message, advice)];
 };
 
 /** Every reason why this Deployment cannot be the canary, by what it is and runs. */
 const pairFindings = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   pair: Deployment,
   version: Version,
 ): readonly Finding[] => [
-  ...ownershipFindings(survey, pair),
-  ...healthFindings(survey, pair),
+  ...ownershipFindings(discovery, pair),
+  ...healthFindings(discovery, pair),
   ...versionFindings(version, stable),
-  ...imageFindings(survey, pair, version),
-  ...earlyFindings(survey, pair, version),
-  ...differences(survey, stable, pair, version),
+  ...imageFindings(discovery, pair, version),
+  ...earlyFindings(discovery, pair, version),
+  ...differences(discovery, stable, pair, version),
 ];
 
 const differing = (labels: Labels, from: Labels): Labels =>
@@ -190,15 +195,15 @@ const armsSelector = (stable: Deployment, pair: Deployment): string =>
     .join(',');
 
 /** Their selectors may match each other's pods, which owners keep apart; lists of pods need a label that tells them. */
-const likenessFindings = (survey: Discovery, stable: Deployment, pair: Deployment): readonly Finding[] => {
+const likenessFindings = (discovery: Discovery, stable: Deployment, pair: Deployment): readonly Finding[] => {
   if (Object.keys(ownLabels(stable, pair)).length > 0) return [];
   const label = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
   return [
     finding(
       'pair-same-labels',
-      pairWhere(survey),
-      `The pods of ${pairWhere(survey)} have no label that those of Deployment ${stable.name} have not.`,
-      `Give them one more: \`kubectl -n ${survey.request.namespace} patch deployment ${pair.name} -p '${label}'\`.`,
+      pairWhere(discovery),
+      `The pods of ${pairWhere(discovery)} have no label that those of Deployment ${stable.name} have not.`,
+      `Give them one more: \`kubectl -n ${discovery.request.namespace} patch deployment ${pair.name} -p '${label}'\`.`,
     ),
   ];
 };
@@ -207,20 +212,22 @@ const namesOf = (services: readonly KubeObject[]): string => some(services.map((
 
 /** Where requests are split, none may reach the pair but by the canary's own Service; where pods are, all come by the shared one. */
 const serviceFindings = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   pair: Deployment,
   service: KubeObject | null,
 ): readonly Finding[] => {
-  const { namespace, unit } = survey.request;
-  const selecting = survey.services.filter((one) => !isOfRollout(one, survey.request) && selects(one, pair.labels));
+  const { namespace, unit } = discovery.request;
+  const selecting = discovery.services.filter(
+    (one) => !isOfRollout(one, discovery.request) && selects(one, pair.labels),
+  );
   const both = selecting.filter((one) => selects(one, stable.labels));
   const alone = selecting.filter((one) => !both.includes(one));
   const direct = alone.map((one) =>
     finding(
       'pair-direct-service',
       `Service ${namespace}/${one.metadata.name}`,
-      `Service ${namespace}/${one.metadata.name} selects the pods of ${pairWhere(survey)} alone: whoever calls it meets the new version from the start, whatever the weight.`,
+      `Service ${namespace}/${one.metadata.name} selects the pods of ${pairWhere(discovery)} alone: whoever calls it meets the new version from the start, whatever the weight.`,
     ),
   );
   if (unit === 'requests')
@@ -240,7 +247,7 @@ const serviceFindings = (
   if (service === null || both.includes(service)) return direct;
   const others = both.length === 0 ? 'None of the namespace selects both.' : `These select both: ${namesOf(both)}.`;
   const where = `Service ${namespace}/${service.metadata.name}`;
-  const message = `${where} does not select the pods of ${pairWhere(survey)}: with \`route: replicas\` they would get no traffic.`;
+  const message = `${where} does not select the pods of ${pairWhere(discovery)}: with \`route: replicas\` they would get no traffic.`;
   return [
     ...direct,
     finding('pair-service-mismatch', where, message, `${others} Name it with \`service\`, or split by a route.`),
@@ -248,30 +255,32 @@ const serviceFindings = (
 };
 
 /** The canary Service would lead to pods that are neither's. */
-const strangerFindings = (survey: Discovery, pair: Deployment, relabel: Labels): readonly Finding[] => {
-  if (survey.request.unit === 'pods') return [];
+const strangerFindings = (discovery: Discovery, pair: Deployment, relabel: Labels): readonly Finding[] => {
+  if (discovery.request.unit === 'pods') return [];
   const selector = { matchLabels: pairServiceSelector(pair, relabel), matchExpressions: [] };
-  const own = podsOf(pair, survey.replicaSets, survey.pods);
-  const others = survey.pods.filter((pod) => !own.includes(pod) && !isLeaving(pod, survey));
+  const own = podsOf(pair, discovery.replicaSets, discovery.pods);
+  const others = discovery.pods.filter((pod) => !own.includes(pod) && !isLeaving(pod, discovery));
   const stranger = others.find(({ metadata }) => matches(selector, metadata.labels ?? {}));
   if (stranger === undefined) return [];
-  const message = `The labels of ${pairWhere(survey)} would also select pod ${stranger.metadata.name}, which is not the canary's.`;
-  return [finding('canary-selector-overlap', pairWhere(survey), message, 'Remove it, or give it other labels.')];
+  const message = `The labels of ${pairWhere(discovery)} would also select pod ${stranger.metadata.name}, which is not the canary's.`;
+  return [finding('canary-selector-overlap', pairWhere(discovery), message, 'Remove it, or give it other labels.')];
 };
 
 /** A Service of ours, also where the user has one of the usual name: that one is left alone. */
-const canaryServiceOf = (survey: Discovery, service: KubeObject | null): string | null => {
-  if (service === null || survey.request.unit === 'pods') return null;
+const canaryServiceOf = (discovery: Discovery, service: KubeObject | null): string | null => {
+  if (service === null || discovery.request.unit === 'pods') return null;
   const usual = canaryServiceName(service.metadata.name);
-  const isTaken = survey.services.some(
+  const isTaken = discovery.services.some(
     (one) =>
-      one.metadata.name === usual && !isOfRollout(one, survey.request) && one.metadata.labels?.[MANAGED_BY] !== MANAGER,
+      one.metadata.name === usual &&
+      !isOfRollout(one, discovery.request) &&
+      one.metadata.labels?.[MANAGED_BY] !== MANAGER,
   );
   return isTaken ? fitName(`${service.metadata.name}-canary-rollout`, LABEL_LIMIT) : usual;
 };
 
 const adopt = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   pair: Deployment,
   version: Version,
@@ -285,34 +294,34 @@ const adopt = (
     arms: armsSelector(stable, pair),
   },
   relabel: ownLabels(stable, pair),
-  canaryService: canaryServiceOf(survey, service),
+  canaryService: canaryServiceOf(discovery, service),
 });
 
 /** The Deployment that the user names as the canary, and every reason why it cannot be; null: the canary is to be made. */
 export const adoptPair = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   version: Version | null,
   service: KubeObject | null,
 ): Adoption | null => {
-  const name = survey.request.canaryDeployment;
+  const name = discovery.request.canaryDeployment;
   if (name === null) return null;
   if (name === stable.name) {
-    const message = `\`canary-deployment\` names ${pairWhere(survey)}, which is stable itself.`;
+    const message = `\`canary-deployment\` names ${pairWhere(discovery)}, which is stable itself.`;
     return {
       adopted: null,
       findings: [finding('pair-is-stable', 'canary-deployment', message, 'Name the other Deployment.')],
     };
   }
-  const pair = survey.deployments.find((one) => one.name === name);
-  if (pair === undefined) return { adopted: null, findings: [missingPair(survey, name)] };
+  const pair = discovery.deployments.find((one) => one.name === name);
+  if (pair === undefined) return { adopted: null, findings: [missingPair(discovery, name)] };
   if (version === null) return { adopted: null, findings: [] };
   const findings = [
-    ...pairFindings(survey, stable, pair, version),
-    ...likenessFindings(survey, stable, pair),
-    ...serviceFindings(survey, stable, pair, service),
-    ...strangerFindings(survey, pair, ownLabels(stable, pair)),
+    ...pairFindings(discovery, stable, pair, version),
+    ...likenessFindings(discovery, stable, pair),
+    ...serviceFindings(discovery, stable, pair, service),
+    ...strangerFindings(discovery, pair, ownLabels(stable, pair)),
   ];
-  const adopted = adopt(survey, stable, pair, version, service);
+  const adopted = adopt(discovery, stable, pair, version, service);
   return { adopted: Object.keys(adopted.relabel).length === 0 ? null : adopted, findings };
 };

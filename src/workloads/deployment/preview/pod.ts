@@ -48,18 +48,20 @@ export const asCanary = <Named extends Partial<Target>>(target: Named, own: Prev
 });
 
 /** What keeps the preview's pod from being made, or from being told from others. */
-export const previewFindings = (survey: Discovery, next: Deployment, own: PreviewPod): readonly Finding[] => {
-  const { request } = survey;
+export const previewFindings = (discovery: Discovery, next: Deployment, own: PreviewPod): readonly Finding[] => {
+  const { request } = discovery;
   const labels = canaryLabels(next.labels, own.relabel);
   const taken = [
-    ...survey.deployments
+    ...discovery.deployments
       .filter(({ name }) => name === own.deployment)
       .map(({ object }) => [DEPLOYMENT, object] as const),
-    ...survey.services.filter(({ metadata }) => metadata.name === own.service).map((one) => [SERVICE, one] as const),
+    ...discovery.services.filter(({ metadata }) => metadata.name === own.service).map((one) => [SERVICE, one] as const),
   ].filter(([, object]) => !isOfRollout(object, request));
   const strangers = [
-    ...survey.services.filter((one) => selects(one, labels)).map(({ metadata }) => `Service ${metadata.name}`),
-    ...survey.deployments.filter(({ selector }) => matches(selector, labels)).map(({ name }) => `Deployment ${name}`),
+    ...discovery.services.filter((one) => selects(one, labels)).map(({ metadata }) => `Service ${metadata.name}`),
+    ...discovery.deployments
+      .filter(({ selector }) => matches(selector, labels))
+      .map(({ name }) => `Deployment ${name}`),
   ].filter((what) => what !== `Service ${own.service}` && what !== `Deployment ${own.deployment}`);
   return [
     ...taken.map(([{ kind }, object]) => {
@@ -87,16 +89,16 @@ export const previewFindings = (survey: Discovery, next: Deployment, own: Previe
 };
 
 /** One pod, and a Service for it. */
-export const planPreview = (seen: ObjectCache, target: Target, guard: Guard): Requests => {
+export const planPreview = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
   const own = target.preview?.own ?? null;
   if (own === null || target.service === null) return ok([]);
   const strange = previewObjects(target).find((ref) => {
-    const object = objectIn(seen, ref);
+    const object = objectIn(cache, ref);
     return object !== null && !isHeld(object, guard);
   });
   if (strange !== undefined) return notOurs(strange);
-  const stable = deploymentIn(seen, target, 'stable');
-  const service = objectIn(seen, serviceRef(target, target.service));
+  const stable = deploymentIn(cache, target, 'stable');
+  const service = objectIn(cache, serviceRef(target, target.service));
   if (stable === null || service === null)
     return problem(
       `${stable === null ? `Deployment ${target.deployment}` : `Service ${target.service}`} does not exist.`,
@@ -107,16 +109,16 @@ export const planPreview = (seen: ObjectCache, target: Target, guard: Guard): Re
     createCanaryService(service, { name: own.service, selector }, named, guard),
     createCanaryDeployment(stable, named, 1, guard),
   ];
-  return ok(requests.filter(({ ref }) => objectIn(seen, ref) === null));
+  return ok(requests.filter(({ ref }) => objectIn(cache, ref) === null));
 };
 
-export const removePreview = (seen: ObjectCache, target: Target, guard: Guard): Requests =>
-  allOf(previewObjects(target).map((ref) => planRemoval(seen, ref, guard, 'Background')));
+export const removePreview = (cache: ObjectCache, target: Target, guard: Guard): Requests =>
+  allOf(previewObjects(target).map((ref) => planRemoval(cache, ref, guard, 'Background')));
 
-export const previewProgress = (seen: ObjectCache, target: Target): Progress => {
+export const previewProgress = (cache: ObjectCache, target: Target): Progress => {
   const own = target.preview?.own ?? null;
   if (own === null) return DONE;
-  const arm = observeArm(seen, asCanary(target, own), 'canary');
+  const arm = observeArm(cache, asCanary(target, own), 'canary');
   const where = refText(objectRef(DEPLOYMENT, target.namespace, own.deployment));
   if (arm === null) return pending(`${where} to be created`);
   const problemText = arm.problem === null ? '' : `: ${arm.problem}`;

@@ -37,17 +37,17 @@ export interface Discovery {
 }
 
 const everyOne = (type: ResourceKind, request: WorkloadRequest): ListRef => listRef(type, request.namespace);
-const SURVEYED = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT] as const;
+const DISCOVERED = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT] as const;
 
 export const surveys = (request: WorkloadRequest): readonly ReadRef[] => [
   objectRef(DEPLOYMENT, request.namespace, request.deployment),
-  ...SURVEYED.map((type) => everyOne(type, request)),
+  ...DISCOVERED.map((type) => everyOne(type, request)),
   ...request.copy.map((kind) => everyOne(COPIED[kind], request)),
 ];
 
-export const discoveryOf = (seen: ObjectCache, request: WorkloadRequest): Discovery => {
-  const list = (type: ResourceKind): readonly KubeObject[] => listIn(seen, everyOne(type, request));
-  const stable = objectIn(seen, objectRef(DEPLOYMENT, request.namespace, request.deployment));
+export const discoveryOf = (cache: ObjectCache, request: WorkloadRequest): Discovery => {
+  const list = (type: ResourceKind): readonly KubeObject[] => listIn(cache, everyOne(type, request));
+  const stable = objectIn(cache, objectRef(DEPLOYMENT, request.namespace, request.deployment));
   return {
     request,
     stable: stable === null ? null : deploymentOf(stable),

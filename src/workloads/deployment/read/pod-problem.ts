@@ -11,7 +11,7 @@ const STARTING = new Set(['ContainerCreating', 'PodInitializing']);
 interface Trouble {
   /** The higher, the more it explains. */
   readonly rank: number;
-  readonly words: string;
+  readonly text: string;
 }
 
 const lastState = (status: ContainerStatus): string => {
@@ -31,16 +31,16 @@ const containerTrouble = (status: ContainerStatus): Trouble | null => {
   const reason = textOf(waiting?.reason);
   if (reason !== null) {
     // Its message says how long the kubelet waits, and the name of the container again.
-    const words = reason === 'CrashLoopBackOff' ? reason : reasonAndMessage(waiting);
-    return { rank: STARTING.has(reason) ? 1 : 5, words: `container ${name}: ${words}${after}` };
+    const text = reason === 'CrashLoopBackOff' ? reason : reasonAndMessage(waiting);
+    return { rank: STARTING.has(reason) ? 1 : 5, text: `container ${name}: ${text}${after}` };
   }
   const code = countOf(terminated?.exitCode);
   if (code !== null && code !== 0) {
     const how = reasonAndMessage(terminated);
-    return { rank: 5, words: `container ${name}: exit code ${code}${how === '' ? '' : ` (${how})`}${after}` };
+    return { rank: 5, text: `container ${name}: exit code ${code}${how === '' ? '' : ` (${how})`}${after}` };
   }
   if (status.ready === true || running === undefined) return null;
-  return { rank: last === '' ? 2 : 4, words: `container ${name}: running, not ready${after}` };
+  return { rank: last === '' ? 2 : 4, text: `container ${name}: running, not ready${after}` };
 };
 
 const podTrouble = (pod: KubeObject): Trouble => {
@@ -50,15 +50,15 @@ const podTrouble = (pod: KubeObject): Trouble => {
     .map(containerTrouble)
     .filter((trouble) => trouble !== null);
   const conditions = [
-    scheduled?.['status'] === 'False' ? { rank: 4, words: reasonAndMessage(scheduled) } : null,
+    scheduled?.['status'] === 'False' ? { rank: 4, text: reasonAndMessage(scheduled) } : null,
     // A pod that was evicted or refused by its node.
-    status?.phase === 'Failed' ? { rank: 4, words: reasonAndMessage(status) || 'Failed' } : null,
-    { rank: 1.5, words: reasonAndMessage(conditionOf(status, 'Ready')) },
+    status?.phase === 'Failed' ? { rank: 4, text: reasonAndMessage(status) || 'Failed' } : null,
+    { rank: 1.5, text: reasonAndMessage(conditionOf(status, 'Ready')) },
   ].filter((trouble) => trouble !== null);
   const worst = [...containers, ...conditions]
-    .filter(({ words }) => words !== '')
-    .reduce<Trouble>((most, one) => (one.rank > most.rank ? one : most), { rank: 0, words: 'not ready' });
-  return { rank: worst.rank, words: `pod ${pod.metadata.name}: ${worst.words}` };
+    .filter(({ text }) => text !== '')
+    .reduce<Trouble>((most, one) => (one.rank > most.rank ? one : most), { rank: 0, text: 'not ready' });
+  return { rank: worst.rank, text: `pod ${pod.metadata.name}: ${worst.text}` };
 };
 
 const worstTrouble = (pods: readonly KubeObject[]): Trouble | null =>
@@ -73,7 +73,7 @@ const worstTrouble = (pods: readonly KubeObject[]): Trouble | null =>
  */
 export const worstPod = (pods: readonly KubeObject[]): string | null => {
   const worst = worstTrouble(pods);
-  return worst === null ? null : plain(worst.words);
+  return worst === null ? null : plain(worst.text);
 };
 
 /** Whether nothing is known against those that are not ready but that they have just been started. */

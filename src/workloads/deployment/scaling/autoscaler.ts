@@ -62,9 +62,9 @@ const mapFor = (object: KubeObject, fields: readonly Now[]): readonly Operation[
     : [];
 
 /** Sets the held fields, testing what they were. One that was deleted meanwhile scales nothing any more. */
-export const holdAutoscaler = (seen: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
+export const holdAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   if (autoscaler === null) return ok([]);
-  const object = objectIn(seen, autoscaler.ref);
+  const object = objectIn(cache, autoscaler.ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const open = fieldsNow(object, autoscaler).filter((field) => !isHeld(field));
   const changed = open.find(({ now, was }) => !same(now, was));
@@ -80,8 +80,8 @@ export const holdAutoscaler = (seen: ObjectCache, { autoscaler }: Target, guard:
 };
 
 /** Raises the held minimum. An autoscaler that needed no hold at the start gets the fencing token with the same patch. */
-export const raiseAutoscaler = (seen: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
-  const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
+export const raiseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
+  const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const [field] = fieldsNow(object, autoscaler).filter((one) => !isHeld(one));
   if (field === undefined) return ok([]);
@@ -94,10 +94,10 @@ export const raiseAutoscaler = (seen: ObjectCache, { autoscaler }: Target, guard
 };
 
 /** Puts the fields back that are still as they were held; what somebody changed since is left to them. */
-export const releaseAutoscaler = (seen: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
+export const releaseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   if (autoscaler === null) return ok([]);
   const { ref } = autoscaler;
-  const object = objectIn(seen, ref);
+  const object = objectIn(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const ours = fieldsNow(object, autoscaler).filter(isOurs);
   if (ours.length === 0) return ok([]);
@@ -111,8 +111,8 @@ export const releaseAutoscaler = (seen: ObjectCache, { autoscaler }: Target, gua
 };
 
 /** What the release leaves as somebody else set it, in words. */
-export const releaseNotes = (seen: ObjectCache, { autoscaler }: Target): readonly string[] => {
-  const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
+export const releaseNotes = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
+  const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
   return fieldsNow(object, autoscaler)
     .filter((field) => !isOurs(field) && !same(field.now, field.was))
@@ -123,11 +123,11 @@ export const releaseNotes = (seen: ObjectCache, { autoscaler }: Target): readonl
 };
 
 export const autoscalerProgress = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   { autoscaler }: Target,
   stage: 'hold-autoscaler' | 'release-autoscaler',
 ): Progress => {
-  const object = autoscaler === null ? null : objectIn(seen, autoscaler.ref);
+  const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return DONE;
   const fields = fieldsNow(object, autoscaler);
   const isDone = stage === 'hold-autoscaler' ? fields.every(isHeld) : !fields.some(isOurs);
@@ -140,13 +140,13 @@ export const autoscalerProgress = (
  * back down. [] when the canary has none, or it is high enough.
  */
 export const raiseCanaryMinimum = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   { companions }: Target,
   replicas: number,
   guard: Guard,
 ): readonly Request[] => {
   const ref = companions.find(({ ref: { kind } }) => kind === HORIZONTAL_POD_AUTOSCALER.kind)?.ref;
-  const object = ref === undefined ? null : objectIn(seen, ref);
+  const object = ref === undefined ? null : objectIn(cache, ref);
   if (ref === undefined || object === null || object.metadata.deletionTimestamp !== undefined) return [];
   const { spec } = asKind('HorizontalPodAutoscaler', object);
   const minimum = spec?.minReplicas ?? null;

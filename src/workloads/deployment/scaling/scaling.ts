@@ -47,15 +47,15 @@ const targets = (autoscaler: KubeObject, deployment: string): boolean => {
 export type Scaler = { readonly kind: 'ScaledObject' | 'HorizontalPodAutoscaler'; readonly object: KubeObject };
 
 /** What scales a Deployment. */
-export const scalersOf = (survey: Discovery, deployment: string): readonly Scaler[] => {
+export const scalersOf = (discovery: Discovery, deployment: string): readonly Scaler[] => {
   const isOfKeda = ({ metadata }: KubeObject): boolean =>
-    survey.scaledObjects.some(({ metadata: { name } }) =>
+    discovery.scaledObjects.some(({ metadata: { name } }) =>
       metadata.ownerReferences?.some((owner) => owner.kind === 'ScaledObject' && owner.name === name),
     );
   return [
-    ...survey.scaledObjects.map((object) => ({ kind: 'ScaledObject', object }) as const),
+    ...discovery.scaledObjects.map((object) => ({ kind: 'ScaledObject', object }) as const),
     // KEDA makes and removes its own HPA; what is said about the ScaledObject is true of it.
-    ...survey.autoscalers
+    ...discovery.autoscalers
       .filter((object) => !isOfKeda(object))
       .map((object) => ({ kind: 'HorizontalPodAutoscaler', object }) as const),
   ].filter(({ object }) => targets(object, deployment));
@@ -79,21 +79,21 @@ const heldBounds = (
 
 /** What the rollout could not hold: bounds that move stable whatever it does, or a controller that puts them back. */
 const boundFindings = (
-  survey: Discovery,
+  discovery: Discovery,
   scaler: Scaler,
   { minimum, maximum, start }: { readonly minimum: number | null; readonly maximum: number; readonly start: number },
 ): readonly Finding[] => {
-  const where = whereOf(survey, scaler);
+  const where = whereOf(discovery, scaler);
   const { name } = scaler.object.metadata;
   const owner = controllerOf(scaler.object);
   const changes = `has ${start} pods, and ${where}`;
-  const stable = `Deployment ${survey.request.namespace}/${survey.request.deployment}`;
+  const stable = `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
   const findings: Finding[] = [];
   if (maximum < start) {
     const message = `${stable} ${changes} allows at most ${maximum}: it is about to scale stable down.`;
     findings.push(finding('hpa-scaling-down', where, message, 'Wait until it has, or raise maxReplicas.'));
   }
-  if (survey.request.unit === 'pods' && (minimum ?? 1) > start) {
+  if (discovery.request.unit === 'pods' && (minimum ?? 1) > start) {
     const message = `${stable} ${changes} wants at least ${minimum}: it is about to scale stable up, and every pod is a part of the weight.`;
     findings.push(finding('hpa-scaling-up', where, message, 'Wait until it has.'));
   }
@@ -105,8 +105,8 @@ const boundFindings = (
 };
 
 /** The copy starts at one pod: its minimum is raised with the canary, before the canary. */
-const copyOf = (survey: Discovery, hpa: KubeObject, maximum: number): CopiedResource => {
-  const { request, canaryDeployment: name } = survey;
+const copyOf = (discovery: Discovery, hpa: KubeObject, maximum: number): CopiedResource => {
+  const { request, canaryDeployment: name } = discovery;
   const own = new Set(['scaleTargetRef', 'minReplicas', 'maxReplicas']);
   const annotations = Object.entries(copiedAnnotations(hpa)).filter(([key]) => !key.startsWith(OF_V1));
   return {
@@ -130,8 +130,8 @@ const copyOf = (survey: Discovery, hpa: KubeObject, maximum: number): CopiedReso
   };
 };
 
-const scalingWithHpa = (survey: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
-  const { request } = survey;
+const scalingWithHpa = (discovery: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
+  const { request } = discovery;
   const { spec } = asKind('HorizontalPodAutoscaler', scaler.object);
   const minimum = spec?.minReplicas ?? null;
   const start = startOf(stable);
@@ -143,16 +143,16 @@ const scalingWithHpa = (survey: Discovery, stable: Deployment, scaler: Scaler): 
   return {
     autoscaler: fields.length === 0 ? null : { ref, fields },
     ...(isCopied && fields.length === 0 && { hpa: { ref, minimum } }),
-    companions: isCopied ? [copyOf(survey, scaler.object, maximum)] : [],
-    findings: boundFindings(survey, scaler, { minimum, maximum, start }),
+    companions: isCopied ? [copyOf(discovery, scaler.object, maximum)] : [],
+    findings: boundFindings(discovery, scaler, { minimum, maximum, start }),
   };
 };
 
 const isTrue = (value: string | undefined): boolean => /^(1|t|true)$/i.test(value ?? '');
 
-const scalingWithKeda = (survey: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
+const scalingWithKeda = (discovery: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
   const { name, annotations = {} } = scaler.object.metadata;
-  const where = whereOf(survey, scaler);
+  const where = whereOf(discovery, scaler);
   const wanted = annotations[PAUSED_REPLICAS];
   if (wanted !== undefined) {
     if (Number(wanted) === startOf(stable)) return NOTHING;
@@ -167,30 +167,30 @@ const scalingWithKeda = (survey: Discovery, stable: Deployment, scaler: Scaler):
   return {
     ...NOTHING,
     autoscaler: {
-      ref: objectRef(SCALED_OBJECT, survey.request.namespace, name),
+      ref: objectRef(SCALED_OBJECT, discovery.request.namespace, name),
       fields: [{ path, was: annotations[PAUSED] ?? null, held: 'true' }],
     },
   };
 };
 
 /** Nobody but the rollout sizes the canary, and nothing of its copy's name is there. */
-const canaryFindings = (survey: Discovery, companions: readonly CopiedResource[]): readonly Finding[] => {
-  const { namespace } = survey.request;
-  const foreign = scalersOf(survey, survey.canaryDeployment).filter(
-    ({ object }) => !isOfRollout(object, survey.request),
+const canaryFindings = (discovery: Discovery, companions: readonly CopiedResource[]): readonly Finding[] => {
+  const { namespace } = discovery.request;
+  const foreign = scalersOf(discovery, discovery.canaryDeployment).filter(
+    ({ object }) => !isOfRollout(object, discovery.request),
   );
-  const taken = survey.autoscalers.filter(
+  const taken = discovery.autoscalers.filter(
     (hpa) =>
       companions.some(({ ref }) => ref.name === hpa.metadata.name) &&
-      !isOfRollout(hpa, survey.request) &&
+      !isOfRollout(hpa, discovery.request) &&
       !foreign.some(({ object }) => object === hpa),
   );
   return [
     ...foreign.map((scaler) =>
       finding(
         'autoscaler-on-canary',
-        whereOf(survey, scaler),
-        `${whereOf(survey, scaler)} scales Deployment ${namespace}/${survey.canaryDeployment}, the canary, which the rollout sizes.`,
+        whereOf(discovery, scaler),
+        `${whereOf(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, the canary, which the rollout sizes.`,
         'Remove it for the time of the release.',
       ),
     ),
@@ -206,16 +206,16 @@ const canaryFindings = (survey: Discovery, companions: readonly CopiedResource[]
 };
 
 /** What scales stable, how it is held, and every reason why it cannot be. */
-export const scalingOf = (survey: Discovery, stable: Deployment): Scaling => {
-  const scalers = scalersOf(survey, stable.name);
+export const scalingOf = (discovery: Discovery, stable: Deployment): Scaling => {
+  const scalers = scalersOf(discovery, stable.name);
   const [only] = scalers;
-  if (only === undefined) return { ...NOTHING, findings: canaryFindings(survey, []) };
+  if (only === undefined) return { ...NOTHING, findings: canaryFindings(discovery, []) };
   if (scalers.length > 1) {
-    const names = scalers.map((scaler) => whereOf(survey, scaler)).sort();
-    const message = `Several autoscalers scale Deployment ${survey.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller works with one only, and the rollout cannot hold what is in dispute.`;
+    const names = scalers.map((scaler) => whereOf(discovery, scaler)).sort();
+    const message = `Several autoscalers scale Deployment ${discovery.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller works with one only, and the rollout cannot hold what is in dispute.`;
     return { ...NOTHING, findings: [finding('autoscaler-multiple', names[0] ?? '', message, 'Keep one of them.')] };
   }
   const scaling =
-    only.kind === 'ScaledObject' ? scalingWithKeda(survey, stable, only) : scalingWithHpa(survey, stable, only);
-  return { ...scaling, findings: [...scaling.findings, ...canaryFindings(survey, scaling.companions)] };
+    only.kind === 'ScaledObject' ? scalingWithKeda(discovery, stable, only) : scalingWithHpa(discovery, stable, only);
+  return { ...scaling, findings: [...scaling.findings, ...canaryFindings(discovery, scaling.companions)] };
 };

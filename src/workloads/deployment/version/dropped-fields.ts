@@ -12,15 +12,15 @@ const podSpecOf = ({ template }: Deployment): Fields => fieldsOf(template['spec'
 
 /** What stable's pods have and a whole new template lacks. `routed`: the Service whose traffic is split. */
 export const lostFindings = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   next: Deployment,
   routed: KubeObject | null,
 ): readonly Finding[] => [
-  ...survey.services
+  ...discovery.services
     .filter((service) => selects(service, stable.labels))
     .flatMap((service) => portFindings(service, podSpecOf(stable), podSpecOf(next), service === routed)),
-  ...droppedFindings(survey, podSpecOf(stable), podSpecOf(next)),
+  ...droppedFindings(discovery, podSpecOf(stable), podSpecOf(next)),
 ];
 
 const portFindings = (service: KubeObject, now: Fields, next: Fields, isRouted: boolean): readonly Finding[] => {

@@ -163,11 +163,12 @@ const imageOfStable = (namespace: string, { name, containers }: Deployment, cont
 };
 
 /** Workers of the same build as stable: jobs of the new version would be done by the old one. */
-const workers = (survey: Discovery, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
-  const { namespace } = survey.request;
-  const left = survey.deployments
+const workers = (discovery: Discovery, stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
+  const { namespace } = discovery.request;
+  const left = discovery.deployments
     .filter(
-      (one) => ![stable.name, survey.canaryDeployment].includes(one.name) && one.replicas > 0 && isWorker(survey, one),
+      (one) =>
+        ![stable.name, discovery.canaryDeployment].includes(one.name) && one.replicas > 0 && isWorker(discovery, one),
     )
     .flatMap((one) => {
       const released = images.flatMap(({ container, image }) => {
@@ -237,13 +238,13 @@ const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readon
   });
 
 /** What is released as it was asked for, and may not be what was meant. */
-export const doubtful = (
-  survey: Discovery,
+export const imageWarnings = (
+  discovery: Discovery,
   stable: Deployment,
   images: readonly ContainerImage[],
 ): readonly Finding[] => [
   ...leftBehind(stable, withImages(stable, images)),
-  ...workers(survey, stable, images),
+  ...workers(discovery, stable, images),
   ...unpushed(stable, images),
   ...moving(images),
 ];

@@ -143,11 +143,11 @@ const noReplicas = (manifest: Manifest): readonly Finding[] =>
  * What gives stable the manifest's pod template, as a patch of this template alone; where there is no such Deployment, the
  * creation of it. With it, what the file says that the cluster cannot take, or that is not released.
  */
-export const offer = (seen: ObjectCache, request: WorkloadRequest): Offer => {
+export const offer = (cache: ObjectCache, request: WorkloadRequest): Offer => {
   const { version } = request;
   if (version.kind !== 'manifest') return { write: null, findings: [] };
   const { manifest } = version;
-  const { stable } = discoveryOf(seen, request);
+  const { stable } = discoveryOf(cache, request);
   const place = namespaceFindings(manifest, request);
   if (stable === null) return { write: creation(manifest, request), findings: [...place, ...noReplicas(manifest)] };
   const findings = manifestFindings(manifest, stable, request.namespace);

@@ -13,7 +13,7 @@ import { type Discovery, ownedBy } from '../read/discovery.ts';
 import { matches, selects } from '../read/selectors.ts';
 import { type Deployment, toJson } from '../read/shape.ts';
 import { isSameVersion, templateOf, withTemplate } from '../read/template.ts';
-import { chooseImages, doubtful, leftBehind } from './images.ts';
+import { chooseImages, imageWarnings, leftBehind } from './images.ts';
 import { type ManifestVersion, templateOfManifest } from './manifest.ts';
 
 /** What is released: images into stable's template, or a whole template. */
@@ -33,8 +33,8 @@ interface Chosen {
 
 const whereOf = ({ request }: Discovery): string => `Deployment ${request.namespace}/${request.deployment}`;
 
-const nothing = (survey: Discovery, stable: Deployment): Finding => {
-  const where = whereOf(survey);
+const nothing = (discovery: Discovery, stable: Deployment): Finding => {
+  const where = whereOf(discovery);
   const keepsNone = asKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
   const again = 'Release the earlier image with `command: run`';
   return finding(
@@ -48,9 +48,9 @@ const nothing = (survey: Discovery, stable: Deployment): Finding => {
 };
 
 /** The newest ReplicaSet of stable's that is neither of its current version nor of a promotion that was undone. */
-const previousOf = (survey: Discovery, stable: Deployment): KubeObject | null => {
+const previousOf = (discovery: Discovery, stable: Deployment): KubeObject | null => {
   const { abandoned = [] } = lastReleaseOf(stable.object);
-  const [newest] = ownedBy(stable, survey.replicaSets)
+  const [newest] = ownedBy(stable, discovery.replicaSets)
     .filter(({ metadata }) => !abandoned.includes(metadata.name))
     .filter((replicaSet) => !isSameVersion(templateOf(replicaSet), stable.template))
     .sort((one, other) => revisionOf(other) - revisionOf(one));
@@ -61,27 +61,29 @@ const previousOf = (survey: Discovery, stable: Deployment): KubeObject | null =>
 const nameOf = ({ request }: Discovery): string =>
   request.version.kind === 'manifest' ? 'the manifest' : 'the version before';
 
-const unsafe = (survey: Discovery, message: string): Finding =>
+const unsafe = (discovery: Discovery, message: string): Finding =>
   finding(
     'template-labels-changed',
-    whereOf(survey),
+    whereOf(discovery),
     message,
-    survey.request.version.kind === 'manifest'
+    discovery.request.version.kind === 'manifest'
       ? 'Keep this label in the pod template as it is in the cluster.'
       : 'Release the earlier image with `command: run`, which keeps the labels as they are now.',
   );
 
 /** The old labels once kept its pods in these selectors; who has changed a selector since would lose them by a promotion. */
-const labelFindings = (survey: Discovery, stable: Deployment, next: Deployment): readonly Finding[] => {
-  const lost = survey.services.filter((service) => selects(service, stable.labels) && !selects(service, next.labels));
+const labelFindings = (discovery: Discovery, stable: Deployment, next: Deployment): readonly Finding[] => {
+  const lost = discovery.services.filter(
+    (service) => selects(service, stable.labels) && !selects(service, next.labels),
+  );
   return [
     ...(matches(stable.selector, next.labels)
       ? []
-      : [unsafe(survey, `${whereOf(survey)} does not select pods of ${nameOf(survey)}.`)]),
+      : [unsafe(discovery, `${whereOf(discovery)} does not select pods of ${nameOf(discovery)}.`)]),
     ...lost.map((service) =>
       unsafe(
-        survey,
-        `Service ${service.metadata.name} selects the pods of now, but not those of ${nameOf(survey)}, which lack ${labelText(lacking(service, next))}.`,
+        discovery,
+        `Service ${service.metadata.name} selects the pods of now, but not those of ${nameOf(discovery)}, which lack ${labelText(lacking(service, next))}.`,
       ),
     ),
   ];
@@ -91,7 +93,7 @@ const LISTED = 10;
 
 /** A rollback takes configuration back with the image, which whoever asks for it may not have in mind. */
 const moreThanImages = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   next: Deployment,
   revision: number,
@@ -100,8 +102,8 @@ const moreThanImages = (
   const paths = changedPaths(now, before, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
   const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
-  const message = `Revision ${revision} of ${whereOf(survey)} differs from now in more than images: ${paths.slice(0, LISTED).join(', ')}${more}.`;
-  return [finding('rollback-changes-config', whereOf(survey), message)];
+  const message = `Revision ${revision} of ${whereOf(discovery)} differs from now in more than images: ${paths.slice(0, LISTED).join(', ')}${more}.`;
+  return [finding('rollback-changes-config', whereOf(discovery), message)];
 };
 
 const named = (containers: Deployment['containers']): readonly ContainerImage[] =>
@@ -120,39 +122,42 @@ const imagesOf = (stable: Deployment, next: Deployment): readonly ContainerImage
   return changed.length > 0 ? changed : named(next.containers.filter(({ list }) => list === 'containers'));
 };
 
-const previousVersion = (survey: Discovery, stable: Deployment): Chosen => {
-  const replicaSet = previousOf(survey, stable);
-  if (replicaSet === null) return { version: null, findings: [nothing(survey, stable)] };
+const previousVersion = (discovery: Discovery, stable: Deployment): Chosen => {
+  const replicaSet = previousOf(discovery, stable);
+  if (replicaSet === null) return { version: null, findings: [nothing(discovery, stable)] };
   const template = templateOf(replicaSet);
   const next = withTemplate(stable, template);
   return {
     version: { next, images: imagesOf(stable, next), template: toJson(template) },
-    findings: [...labelFindings(survey, stable, next), ...moreThanImages(survey, stable, next, revisionOf(replicaSet))],
+    findings: [
+      ...labelFindings(discovery, stable, next),
+      ...moreThanImages(discovery, stable, next, revisionOf(replicaSet)),
+    ],
   };
 };
 
-const manifestVersion = (survey: Discovery, stable: Deployment, asked: ManifestVersion): Chosen => {
-  const template = templateOfManifest(asked);
+const manifestVersion = (discovery: Discovery, stable: Deployment, requested: ManifestVersion): Chosen => {
+  const template = templateOfManifest(requested);
   const next = withTemplate(stable, template);
   return {
     version: {
       next,
       images: imagesOf(stable, next),
       template: toJson(template),
-      manifest: manifestHash(asked.manifest),
+      manifest: manifestHash(requested.manifest),
     },
-    findings: [...labelFindings(survey, stable, next), ...leftBehind(stable, next.containers)],
+    findings: [...labelFindings(discovery, stable, next), ...leftBehind(stable, next.containers)],
   };
 };
 
 /** What the request wants to release, from what the namespace holds. */
-export const chooseVersion = (survey: Discovery, stable: Deployment): Chosen => {
-  const { version } = survey.request;
-  if (version.kind === 'previous') return previousVersion(survey, stable);
-  if (version.kind === 'manifest') return manifestVersion(survey, stable, version);
+export const chooseVersion = (discovery: Discovery, stable: Deployment): Chosen => {
+  const { version } = discovery.request;
+  if (version.kind === 'previous') return previousVersion(discovery, stable);
+  if (version.kind === 'manifest') return manifestVersion(discovery, stable, version);
   const { images, findings } = chooseImages(stable, version.images);
   const chosen = { next: stable, images, template: null };
-  return { version: chosen, findings: [...findings, ...doubtful(survey, stable, images)] };
+  return { version: chosen, findings: [...findings, ...imageWarnings(discovery, stable, images)] };
 };
 
 /**
@@ -160,11 +165,11 @@ export const chooseVersion = (survey: Discovery, stable: Deployment): Chosen => 
  * for by it while stable is updated.
  */
 export const movingLabels = (
-  survey: Discovery,
+  discovery: Discovery,
   stable: Deployment,
   next: Deployment,
   relabel: Readonly<Record<string, string>>,
 ): readonly Finding[] =>
   Object.keys(relabel)
     .filter((key) => stable.labels[key] !== next.labels[key])
-    .map((key) => unsafe(survey, `The label ${key} of ${nameOf(survey)} has another value than now.`));
+    .map((key) => unsafe(discovery, `The label ${key} of ${nameOf(discovery)} has another value than now.`));

@@ -145,12 +145,12 @@ const inWorld = ({ objects }: World) => {
   const { target, findings } = resolveIn(objects, CHANGES);
   fc.pre(target !== null && !findings.some(({ severity }) => severity === 'error'));
   const whole = targetIn(objects, CHANGES);
-  const seen = seeFor(whole, objects);
-  const planned = deploymentWorkload.plan(seen, whole, { kind: 'companions' }, guard);
+  const cache = seeFor(whole, objects);
+  const planned = deploymentWorkload.plan(cache, whole, { kind: 'companions' }, guard);
   if (!planned.ok) throw new Error(planned.problem);
   return {
     target: whole,
-    canary: created(seen, whole, 'canary'),
+    canary: created(cache, whole, 'canary'),
     requests: planned.value,
     copies: planned.value.map(({ body }) => body as unknown as KubeObject),
   };

@@ -9,11 +9,11 @@ import { deployment, guard, NAMESPACE, see, service, targetIn } from '../world.t
 
 const WORLD = [deployment(), service('checkout', { app: 'checkout' })];
 const BODY = { metadata: { labels: { team: 'a' }, annotations: { why: 'audit' } }, spec: { podSelector: {} } };
-const companion = (name: string, namespace = NAMESPACE): CopiedResource => ({
+const copiedResource = (name: string, namespace = NAMESPACE): CopiedResource => ({
   ref: objectRef(COPIED.NetworkPolicy, namespace, name),
   body: BODY,
 });
-const TARGET: Target = { ...targetIn(WORLD), companions: [companion('one-canary'), companion('two-canary')] };
+const TARGET: Target = { ...targetIn(WORLD), companions: [copiedResource('one-canary'), copiedResource('two-canary')] };
 const CREATE: WorkloadStage = { kind: 'companions' };
 const REMOVE: WorkloadStage = { kind: 'remove-companions' };
 
@@ -74,7 +74,7 @@ describe('copies for the canary', () => {
   test('never take ownership, finalizers or a status from a body that others wrote into the state', () => {
     const metadata = { name: 'other', namespace: 'kube-system', ownerReferences: [{ uid: 'x' }], finalizers: ['a/b'] };
     const body = { ...BODY, kind: 'Secret', metadata, status: { ready: true } };
-    const hostile = { ...TARGET, companions: [{ ...companion('one-canary'), body }] };
+    const hostile = { ...TARGET, companions: [{ ...copiedResource('one-canary'), body }] };
     const [made] = requests(plan(CREATE, [], hostile)).map((request) => asMade(request));
 
     expect(made).toMatchObject({ kind: 'NetworkPolicy', metadata: { name: 'one-canary', namespace: NAMESPACE } });
@@ -83,7 +83,7 @@ describe('copies for the canary', () => {
   });
 
   test('stay in the namespace of the rollout', () => {
-    const elsewhere = { ...TARGET, companions: [companion('one-canary', 'kube-system')] };
+    const elsewhere = { ...TARGET, companions: [copiedResource('one-canary', 'kube-system')] };
 
     expect(plan(CREATE, [], elsewhere)).toEqual({
       ok: false,

@@ -69,8 +69,13 @@ const OWNED = {
 const spec = (object: KubeObject) => object['spec'] as Record<string, unknown>;
 const copyOf = (stable: KubeObject, of: KubeObject = SERVICE) => {
   const target = targetIn([stable, of], { images: IMAGES });
-  const seen = seeFor(target, [stable, of]);
-  return { target, seen, canary: created(seen, target, 'canary', 2), service: created(seen, target, 'canary-service') };
+  const cache = seeFor(target, [stable, of]);
+  return {
+    target,
+    cache,
+    canary: created(cache, target, 'canary', 2),
+    service: created(cache, target, 'canary-service'),
+  };
 };
 
 describe('a copy', () => {
@@ -273,12 +278,12 @@ describe('the canary Service', () => {
 
 describe('the sample pod', () => {
   test('is a Pod of the canary’s template with a name of its own', () => {
-    const { target, seen, canary } = copyOf(STABLE);
+    const { target, cache, canary } = copyOf(STABLE);
     const { template } = spec(canary) as {
       template: { metadata: { labels: Strings; annotations: Strings }; spec: unknown };
     };
 
-    const sample = deploymentWorkload.samplePod(seen, target);
+    const sample = deploymentWorkload.samplePod(cache, target);
 
     expect(sample).toMatchObject({
       verb: 'create',

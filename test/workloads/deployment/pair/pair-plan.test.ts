@@ -236,14 +236,14 @@ describe('pods of the pair', () => {
     pod(now, 'bbbbb', { labels: labels('canary') }),
     SERVICE_OF_BOTH,
   ];
-  const seen = seeFor(BY_PODS, world);
+  const cache = seeFor(BY_PODS, world);
 
   test('are those of the new version alone: what it ran before is neither arm', () => {
-    expect(deploymentWorkload.podsExpression(seen, BY_PODS).canary).toBe('checkout-b-new2-[a-z0-9]{5}');
-    expect(deploymentWorkload.pods(seen, BY_PODS, 'canary').map(({ metadata }) => metadata.name)).toEqual([
+    expect(deploymentWorkload.podsExpression(cache, BY_PODS).canary).toBe('checkout-b-new2-[a-z0-9]{5}');
+    expect(deploymentWorkload.pods(cache, BY_PODS, 'canary').map(({ metadata }) => metadata.name)).toEqual([
       'checkout-b-new2-bbbbb',
     ]);
-    expect(deploymentWorkload.podsOf(seen, BY_PODS, 'canary')).toMatchObject({
+    expect(deploymentWorkload.podsOf(cache, BY_PODS, 'canary')).toMatchObject({
       labelSelector: 'app=checkout,pod-template-hash=new2,track=canary',
     });
   });

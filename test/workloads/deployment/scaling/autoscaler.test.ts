@@ -186,8 +186,8 @@ describe("the canary's own autoscaler", () => {
     });
   const canary = (replicas: number) => created(seeFor(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
   const scaling = (replicas: number, objects: readonly KubeObject[]) => {
-    const seen = seeFor(TARGET, [STABLE, SERVICE, hpa(), ...objects]);
-    const result = deploymentWorkload.plan(seen, TARGET, { kind: 'canary', replicas }, guard);
+    const cache = seeFor(TARGET, [STABLE, SERVICE, hpa(), ...objects]);
+    const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas }, guard);
     if (!result.ok) throw new Error(result.problem);
     return result.value.map(({ verb, ref }) => `${verb} ${ref.kind}`);
   };
@@ -211,8 +211,8 @@ describe("the canary's own autoscaler", () => {
   });
 
   test('gets room for what is needed', () => {
-    const seen = seeFor(TARGET, [STABLE, SERVICE, hpa(), copy({ maxReplicas: 2 }), canary(1)]);
-    const result = deploymentWorkload.plan(seen, TARGET, { kind: 'canary', replicas: 4 }, guard);
+    const cache = seeFor(TARGET, [STABLE, SERVICE, hpa(), copy({ maxReplicas: 2 }), canary(1)]);
+    const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas: 4 }, guard);
 
     const after = applied(copy({ maxReplicas: 2 }), result.ok ? result.value.slice(0, 1) : []);
 

@@ -60,8 +60,8 @@ const inWorld = ({ stable, next, services, others }: World) => {
   const { target, findings } = resolveIn(objects, { version, service: 's0' });
   fc.pre(target !== null && !findings.some(({ severity }) => severity === 'error'));
   const whole = targetIn(objects, { version, service: 's0' });
-  const seen = seeFor(whole, objects);
-  return { canary: created(seen, whole, 'canary'), canaryService: created(seen, whole, 'canary-service') };
+  const cache = seeFor(whole, objects);
+  return { canary: created(cache, whole, 'canary'), canaryService: created(cache, whole, 'canary-service') };
 };
 
 const runs = (seed: number) => ({ seed, numRuns: 100 });

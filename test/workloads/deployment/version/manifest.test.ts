@@ -112,9 +112,9 @@ describe('the version of a manifest', () => {
     const claimed = { labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value } };
     const stable = deployment({ metadata: claimed });
     const target = targetIn([stable, SERVICE], { version: version(COMPLETE) });
-    const seen = seeFor(target, [stable, SERVICE]);
-    const canary = templateOf(created(seen, target, 'canary'));
-    const update = deploymentWorkload.plan(seen, target, { kind: 'update-stable' }, guard);
+    const cache = seeFor(target, [stable, SERVICE]);
+    const canary = templateOf(created(cache, target, 'canary'));
+    const update = deploymentWorkload.plan(cache, target, { kind: 'update-stable' }, guard);
 
     expect(canary['spec']).toEqual(COMPLETE.spec);
     const [patch] = update.ok ? update.value : [];
