@@ -193,12 +193,12 @@ const reportOther = async (
   };
   // The job's own reporters notify receivers, and a warning about their variables is no trouble of GitHub.
   const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
-  const shell = reportingOf({ ...run, environment, log: { ...run.log, warning } }, settings, asked);
-  shell.connected(cluster);
+  const reporting = reportingOf({ ...run, environment, log: { ...run.log, warning } }, settings, asked);
+  reporting.connected(cluster);
   const outcome = { kind: 'finished', rollout } as const;
   const show = (one: Reporter): Promise<void> =>
     rollout.finishedAt === null ? one.report(rollout, []) : one.conclude(outcome, [], []);
-  const reporters = [...shell.reporters.all, shell.fleet.records].filter(({ name }) => name !== 'summary');
+  const reporters = [...reporting.reporters.all, reporting.fleet.records].filter(({ name }) => name !== 'summary');
   await fanOut(
     reporters.map((one) => ({ ...one, conclude: () => show(one) })),
     warning,
@@ -207,12 +207,12 @@ const reportOther = async (
 };
 
 /** The runner, as the commands see it. */
-export const hostOf = (run: Process, shell: Reporting, asked: Asked, cluster: Cluster, ids: Ids): Host => {
-  shell.connected(cluster);
+export const hostOf = (run: Process, reporting: Reporting, asked: Asked, cluster: Cluster, ids: Ids): Host => {
+  reporting.connected(cluster);
   return {
     log: {
       entry: (entry) => {
-        shell.journal.add(entry);
+        reporting.journal.add(entry);
         run.log.entry(entry);
       },
       warning: run.log.warning,
@@ -220,33 +220,33 @@ export const hostOf = (run: Process, shell: Reporting, asked: Asked, cluster: Cl
     cancelled: run.cancelled,
     files: { readForController: () => askedIn(configureAs(run, 'followed')), saveRun },
     identity: {
-      run: { ...runOf(run.context), ...shell.fleet.kept },
+      run: { ...runOf(run.context), ...reporting.fleet.kept },
       holder: { id: ids.holder, runUrl: run.context.runUrl },
       rolloutId: ids.rolloutId,
     },
     reporters: {
-      progress: (rollout) => shell.reports.report(rollout, shell.journal.entries()),
-      reportOther: (rollout) => reportOther(run, shell.settings, asked, cluster, rollout),
-      notifier: shell.witness,
+      progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
+      reportOther: (rollout) => reportOther(run, reporting.settings, asked, cluster, rollout),
+      notifier: reporting.witness,
     },
   };
 };
 
-export const adaptersOf = (run: Process, shell: Reporting, asked: Asked, cluster: Cluster): Adapters => ({
+export const adaptersOf = (run: Process, reporting: Reporting, asked: Asked, cluster: Cluster): Adapters => ({
   cluster,
   routers,
   refused: REFUSED_ROUTES,
   checks: CLUSTER_RULES,
   workload: WORKLOADS.find(({ name }) => name === asked.workload) ?? deploymentWorkload,
   workloads: WORKLOADS,
-  engines: CONTROLLERS,
+  controllers: CONTROLLERS,
   // From the inputs, never from the saved state: more people may be able to write that.
   watchdog: jobWatchdog(asked.watchdog ?? null),
   jobs: asked.jobs ?? [],
   source: sourceOf(run, asked, cluster),
   readsLogs: asked.podLogs !== 'off',
   presets: PRESETS,
-  ...workflowsOf(run, shell),
+  ...workflowsOf(run, reporting),
   clock: systemClock,
   storeOf: (target) => storeOf(cluster, target),
   listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),

@@ -40,14 +40,14 @@ const keptOf = ({ clusterName, clusters, environment, isRecorded }: Settings): F
 
 export const createFleet = ({ context, log, client, settings, workload, now }: Parts): Fleet => {
   const kept = keptOf(settings);
-  const voice = { tell: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
+  const logging = { info: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
   const place = { ...kept, repository: runOf(context).repository };
   const isKnative = workload === knativeWorkload.name;
   const isServer = isEnterpriseServer(context.apiUrl);
   let cluster: Cluster | null = null;
   return {
     kept,
-    records: createRecordReporter({ ...voice, client, cluster: () => cluster, place, isKnative, isServer }),
+    records: createRecordReporter({ ...logging, client, cluster: () => cluster, place, isKnative, isServer }),
     connected: (found) => {
       cluster = found;
     },
@@ -55,7 +55,7 @@ export const createFleet = ({ context, log, client, settings, workload, now }: P
       const { page, clusterName: name, clusters = [] } = settings;
       if (page === undefined || name === undefined) return outcome;
       const expected = clusters.flat();
-      return writePage({ ...voice, ...page, client, context, cluster, name, expected, spec, now: now() }, outcome);
+      return writePage({ ...logging, ...page, client, context, cluster, name, expected, spec, now: now() }, outcome);
     },
   };
 };

@@ -37,44 +37,45 @@ const runMain = async (run: Process): Promise<number> => {
   if (isMigration(run)) return (await import('./migrate.ts')).migrate(run);
   const read = configure(run);
   const asked = askedIn(read);
-  const shell = reportingOf(run, read.settings, asked);
-  // That one is true only once it is known that no engine judges the canary.
+  const reporting = reportingOf(run, read.settings, asked);
+  // That one is true only once it is known that no controller analyses the canary.
   for (const warning of read.warnings) if (warning !== NO_METRICS) run.log.warning(warning);
-  if ('control' in read) return conclude(run, shell, await command(run, shell, read.control), read.control);
+  if ('control' in read) return conclude(run, reporting, await command(run, reporting, read.control), read.control);
   const ended =
     'spec' in read
-      ? await releaseOrReject(run, shell, read.spec)
-      : await answered(run, shell, run.inputs.values['command'] ?? 'run', misconfigured(read.issues));
-  return conclude(run, shell, ended, asked);
+      ? await releaseOrReject(run, reporting, read.spec)
+      : await answered(run, reporting, run.inputs.values['command'] ?? 'run', misconfigured(read.issues));
+  return conclude(run, reporting, ended, asked);
 };
 
-const releaseOrReject = async (run: Process, shell: Reporting, spec: Spec): Promise<Released> => {
-  const { github, waits } = shell;
+const releaseOrReject = async (run: Process, reporting: Reporting, spec: Spec): Promise<Released> => {
+  const { github, waits } = reporting;
   if (spec.command === 'rollback') {
-    const asker = await findActor(run.context, github, spec.command);
-    if (!('ok' in asker)) return answered(run, shell, spec.command, rejection(asker.refused.code, asker.refused.text));
+    const actor = await findActor(run.context, github, spec.command);
+    if (!('ok' in actor))
+      return answered(run, reporting, spec.command, rejection(actor.refused.code, actor.refused.text));
   }
   const context = await waits.during(async () => withPullRequest(github, await resolveContext(github, run.context)));
   const stranger = spec.command === 'run' ? await mayNotRelease(context, github) : null;
   if (stranger !== null) return released(rejection(stranger.code, stranger.text));
   const ids = newIds();
-  const cluster = connectTo(run, shell.settings, ids.holder);
+  const cluster = connectTo(run, reporting.settings, ids.holder);
   if (!cluster.ok && spec.followed?.isKindNamed === false) return released(misconfigured(spec.followed.otherwise));
   if (!cluster.ok) return released(unconnected(cluster.problem));
   const namespace = spec.namespace ?? cluster.value.defaultNamespace;
-  const host = hostOf({ ...run, context }, shell, spec, cluster.value, ids);
-  return runRelease(host, adaptersOf(run, shell, spec, cluster.value), {
+  const host = hostOf({ ...run, context }, reporting, spec, cluster.value, ids);
+  return runRelease(host, adaptersOf(run, reporting, spec, cluster.value), {
     spec,
     sourcePermissions: [...sourcePermissions(spec.sources), ...endpointPermissions(spec, namespace)],
     sourceNotices: sourceNotices(spec.sources, namespace),
   });
 };
 
-const threadOf = (run: Process, shell: Reporting, word: string): Thread => {
+const threadOf = (run: Process, reporting: Reporting, word: string): Thread => {
   const warn = (text: string): void => run.log.warning(text);
   return openThread({
-    ...shell.named,
-    client: shell.outbox.replyClient,
+    ...reporting.named,
+    client: reporting.outbox.replyClient,
     context: run.context,
     command: word,
     now: systemClock.now,
@@ -83,36 +84,47 @@ const threadOf = (run: Process, shell: Reporting, word: string): Thread => {
 };
 
 /** What was refused before anything was proven is answered too, where a comment asked for it. */
-const answered = async (run: Process, shell: Reporting, word: string, outcome: Outcome): Promise<Released> => {
-  if (word !== 'run' && word !== 'plan') await shell.waits.during(() => threadOf(run, shell, word).conclude(outcome));
+const answered = async (run: Process, reporting: Reporting, word: string, outcome: Outcome): Promise<Released> => {
+  if (word !== 'run' && word !== 'plan')
+    await reporting.waits.during(() => threadOf(run, reporting, word).conclude(outcome));
   return released(outcome);
 };
 
 // --- commands -----------------------------------------------------------------
 
 /** A command on open rollouts: proven first, when it came by a comment, and answered there. */
-const command = async (run: Process, shell: Reporting, spec: ControlSpec): Promise<Released> => {
-  const thread = threadOf(run, shell, spec.command);
-  const ended = await commanded(run, shell, spec, () => thread.seen());
-  await shell.waits.during(() => thread.conclude(ended.outcome));
-  return { ...ended, outcome: await shell.fleet.page(spec, ended.outcome) };
+const command = async (run: Process, reporting: Reporting, spec: ControlSpec): Promise<Released> => {
+  const thread = threadOf(run, reporting, spec.command);
+  const ended = await commanded(run, reporting, spec, () => thread.seen());
+  await reporting.waits.during(() => thread.conclude(ended.outcome));
+  return { ...ended, outcome: await reporting.fleet.page(spec, ended.outcome) };
 };
 
-const commanded = async (run: Process, shell: Reporting, spec: ControlSpec, proven: () => void): Promise<Released> => {
-  const github = shell.github && patient(shell.github, run.cancelled, run.log.headline);
-  const asker = await findActor(run.context, github, spec.command);
-  if (!('ok' in asker)) return released(rejection(asker.refused.code, asker.refused.text));
+const commanded = async (
+  run: Process,
+  reporting: Reporting,
+  spec: ControlSpec,
+  proven: () => void,
+): Promise<Released> => {
+  const github = reporting.github && patient(reporting.github, run.cancelled, run.log.headline);
+  const actor = await findActor(run.context, github, spec.command);
+  if (!('ok' in actor)) return released(rejection(actor.refused.code, actor.refused.text));
   proven();
   const ids = newIds();
-  const cluster = connectTo(run, shell.settings, ids.holder);
+  const cluster = connectTo(run, reporting.settings, ids.holder);
   if (!cluster.ok) return released(unconnected(cluster.problem));
-  const { by, comment } = asker.ok;
-  return runControl(hostOf(run, shell, spec, cluster.value, ids), adaptersOf(run, shell, spec, cluster.value), spec, {
-    by,
-    commandId: comment?.id ?? ids.rolloutId,
-    rolloutId: comment?.rolloutId ?? null,
-    mayNotSteer: (rollout) => (comment === null ? null : fitsRollout(comment, rollout)),
-  });
+  const { by, comment } = actor.ok;
+  return runControl(
+    hostOf(run, reporting, spec, cluster.value, ids),
+    adaptersOf(run, reporting, spec, cluster.value),
+    spec,
+    {
+      by,
+      commandId: comment?.id ?? ids.rolloutId,
+      rolloutId: comment?.rolloutId ?? null,
+      mayNotSteer: (rollout) => (comment === null ? null : fitsRollout(comment, rollout)),
+    },
+  );
 };
 
 // --- the end ------------------------------------------------------------------
@@ -122,24 +134,24 @@ const WORTH_TELLING_MS = 1_000;
 /** Reports, outputs and exit code. Nothing here can change what happened. */
 const conclude = async (
   run: Process,
-  shell: Reporting,
+  reporting: Reporting,
   { outcome, pods }: Released,
   asked: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
 ): Promise<number> => {
   const code = exitCode(outcome, asked?.failOnRollback ?? true);
-  annotate(outcome, { ...shell.named, now: systemClock.now(), fails: code !== 0 }, printLine);
-  showText(run, outcome, shell);
-  await shell.waits.during(() => shell.reports.conclude(outcome, shell.journal.entries(), pods));
-  const waitedMs = shell.waits.silentMs();
+  annotate(outcome, { ...reporting.named, now: systemClock.now(), fails: code !== 0 }, printLine);
+  showText(run, outcome, reporting);
+  await reporting.waits.during(() => reporting.reports.conclude(outcome, reporting.journal.entries(), pods));
+  const waitedMs = reporting.waits.silentMs();
   if (waitedMs >= WORTH_TELLING_MS)
     run.log.headline(`waited ${(waitedMs / 1000).toFixed(1)} s for GitHub, without an answer`);
-  const { commentUrl, reportPath } = shell.reporters;
-  const places = { ...shell.named, commentUrl: commentUrl(), reportPath: reportPath() };
+  const { commentUrl, reportPath } = reporting.reporters;
+  const places = { ...reporting.named, commentUrl: commentUrl(), reportPath: reportPath() };
   attempt(run.log, 'outputs', () => writeOutputs(outputsOf(outcome, places)));
-  run.log.headline(statusDescription(outcome, systemClock.now(), shell.named.cluster));
+  run.log.headline(statusDescription(outcome, systemClock.now(), reporting.named.cluster));
   const left = loadRunOfThis(outcome);
   if (left !== null) attempt(run.log, 'state for the post step', () => saveRun(left));
-  const { unsent } = shell.outbox;
+  const { unsent } = reporting.outbox;
   if (run.isPost) await retryReports(run, unsent);
   else attempt(run.log, 'state for the post step', () => saveUnsent(unsent(), run.context.temporary));
   return code;
@@ -195,17 +207,17 @@ const finishRollout = async (run: Process): Promise<number> => {
   const read = configureAgain(run);
   const asked = askedIn(read);
   if (asked === null) return 1;
-  const shell = reportingOf(run, read.settings, asked);
+  const reporting = reportingOf(run, read.settings, asked);
   const cluster = connectTo(run, read.settings, saved.holder);
   if (!cluster.ok) {
     run.log.error(cluster.problem.message);
     return 1;
   }
-  const host = hostOf(run, shell, asked, cluster.value, saved);
+  const host = hostOf(run, reporting, asked, cluster.value, saved);
   const giveUpAt = systemClock.now() + POST_MS;
   // A signal must not end it early: what is left to do here is what a cancel asks for.
   const ended = await Promise.race([
-    finishRun(host, adaptersOf(run, shell, asked, cluster.value), saved, giveUpAt),
+    finishRun(host, adaptersOf(run, reporting, asked, cluster.value), saved, giveUpAt),
     systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => 'late' as const),
   ]);
   if (ended === 'late') {
@@ -214,7 +226,7 @@ const finishRollout = async (run: Process): Promise<number> => {
     );
     return 1;
   }
-  if ('outcome' in ended) return conclude(run, shell, ended, asked);
+  if ('outcome' in ended) return conclude(run, reporting, ended, asked);
   if (ended.kind === 'failed') run.log.error(`${ended.why}; the next run of this Deployment tries again`);
   return ended.kind === 'failed' ? 1 : 0;
 };

@@ -20,7 +20,7 @@ import { sweep } from './sweep.ts';
 export interface Adapters
   extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'witness'>,
     Pick<Control, 'storeOf' | 'listOpen'> {
-  readonly engines: readonly ExternalController[];
+  readonly controllers: readonly ExternalController[];
 }
 
 /** Saved in place of the lock's holder: a followed release has no lock. */
@@ -40,7 +40,7 @@ const dependenciesOf = (
   began: (namespace, { deployment, id }) =>
     files.saveRun({ target: { namespace, deployment }, rolloutId: id, holder: FOLLOWS, finished: false }),
   progress: reporters.progress,
-  tell: reporters.reportOther,
+  reportOther: reporters.reportOther,
   witness: reporters.notifier,
 });
 

@@ -17,7 +17,7 @@ import type { Dependencies } from '../rollout/reconciler/context.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Held, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import type { Ms } from '../util/units.ts';
-import { olderRunWarning, overtaken } from './overtaken.ts';
+import { olderRunWarning, overtaken } from './run-order.ts';
 
 export interface Recovery extends Dependencies {
   readonly spec: Pick<
@@ -90,8 +90,8 @@ const settleOnce = async (
   if (taken.kind !== 'taken') return ended(rejection('lock-held', taken.why, subject));
   const { namespace, deployment } = taken.rollout.plan.target;
   input.locked({ namespace, deployment });
-  const driven = await reconcileToEnd(input, taken.context, taken.rollout, taken.first);
-  if (isOver(input, taken.rollout, driven)) return { kind: 'ended', released: driven };
+  const reconciled = await reconcileToEnd(input, taken.context, taken.rollout, taken.first);
+  if (isOver(input, taken.rollout, reconciled)) return { kind: 'ended', released: reconciled };
   const warning = olderRunWarning(input, taken.rollout.plan.run);
   return warning === null ? FREE : { kind: 'free', warning };
 };

@@ -27,15 +27,15 @@ import { type Declined, type Opening, reconnect, takeOver } from '../rollout/rec
 import type { Ms } from '../util/units.ts';
 import { type FirstReady, firstRelease } from './first-release/create.ts';
 import { settleFirst } from './first-release/resume.ts';
-import { olderRunWarning, overtaken, repeatedRollback } from './overtaken.ts';
 import { lockHeld, recoverOpenRollout } from './recovery.ts';
+import { olderRunWarning, overtaken, repeatedRollback } from './run-order.ts';
 
 /** Everything one release works with. */
 export interface Release extends Dependencies {
   readonly spec: Spec;
   readonly run: Run;
   readonly rolloutId: string;
-  /** Rights in the cluster that the source needs. */
+  /** RBAC permissions in the cluster that the source needs. */
   readonly sourcePermissions: readonly Permission[];
   /** What a plan tells of the sources. */
   readonly sourceNotices: readonly Finding[];

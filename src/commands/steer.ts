@@ -107,10 +107,10 @@ export const steer = async (
   if ((isForeign || (found.kind === 'none' && isRerun(run))) && (await wasPromoted(steering)))
     return promotedBefore(steering);
   if (found.kind === 'none') return (await external()) ?? rejectedWith(input, 'no-rollout', noRollout(target));
-  if (rollout !== null && found.lock !== null && wasGiven(rollout, name, run)) return drive(steering);
+  if (rollout !== null && found.lock !== null && wasGiven(rollout, name, run)) return reconcileHere(steering);
   const wrong = whyNot(steering, found.saved, found.lock !== null);
   if (wrong !== null) return rejectedWith(input, 'command-refused', wrong);
-  return found.lock === null ? drive(steering) : hand(steering);
+  return found.lock === null ? reconcileHere(steering) : hand(steering);
 };
 
 /** What `resume` and `promote` ask for was done: by an earlier attempt, a sweep or the next release. */
@@ -146,9 +146,9 @@ const noRollout = ({ namespace, deployment }: OpenRollout): string =>
   `no rollout of ${namespace}/${deployment} is open; a version that was promoted is taken back by \`command: rollback\``;
 
 /** What can be told before anything is written. A live holder knows better than the saved state how things are. */
-const whyNot = (steering: Steer, saved: SavedRollout, isDriven: boolean): string | null => {
+const whyNot = (steering: Steer, saved: SavedRollout, isHeld: boolean): string | null => {
   if (saved.kind === 'unreadable') return `the state of the rollout cannot be used: ${saved.why}`;
-  if (!isDriven) return whyNotDrive(steering, saved.rollout);
+  if (!isHeld) return whyNotReconcile(steering, saved.rollout);
   const { mayNotSteer, spec } = steering.input;
   const isForDriver = 'another run drives the rollout, and `until` is only for a job that drives it itself';
   return (
@@ -157,7 +157,7 @@ const whyNot = (steering: Steer, saved: SavedRollout, isDriven: boolean): string
 };
 
 /** Why this job cannot drive the rollout to where its command says; null when it can. */
-const whyNotDrive = (steering: Steer, rollout: Rollout): string | null => {
+const whyNotReconcile = (steering: Steer, rollout: Rollout): string | null => {
   const { input, name } = steering;
   const isRepeat = isRepeated(steering, rollout);
   const mayNot =
@@ -195,7 +195,7 @@ const commandOf = ({ by, commandId, rolloutId }: Control, name: CommandName): Co
 
 const HAND_MS: Ms = 15_000;
 const ANSWER_PAUSE_MS: Ms = 500;
-/** A living holder acts within 2 s. After this its silence is worth a look at the lock. */
+/** A living holder acts within 2 s. After this its silence is worth a check of the lock. */
 const ANSWER_MS: Ms = 6_000;
 /** A dead holder's lease is watched for 30 s. */
 const GIVE_UP_MS: Ms = 90_000;
@@ -211,7 +211,7 @@ const hand = async (steering: Steer): Promise<Released> => {
   while (input.clock.now() < giveUpAt && !input.cancelled.aborted) {
     const answer = await answered(steering, input.clock.now() + ANSWER_MS);
     if (answer !== null) return answer;
-    const taken = await drive(steering, true);
+    const taken = await reconcileHere(steering, true);
     if (taken.outcome.kind !== 'rejected' || taken.outcome.reason.code !== 'lock-held') return taken;
   }
   return accepted(steering, null, 'the command was left for the run that holds the lock; it has not acted on it yet');
@@ -248,22 +248,22 @@ const accepted = ({ target }: Steer, rollout: Rollout | null, text: string): Rel
   });
 
 /** `isPending`: the command waits in the cluster, and is found there by whoever takes over. */
-const drive = async (steering: Steer, isPending = false): Promise<Released> => {
+const reconcileHere = async (steering: Steer, isPending = false): Promise<Released> => {
   const { input, target, store } = steering;
-  const means = { ...input, store };
-  const taken = await takeOver(means, (saved) => openingOf(steering, saved, isPending), reconnect);
+  const deps = { ...input, store };
+  const taken = await takeOver(deps, (saved) => openingOf(steering, saved, isPending), reconnect);
   if (taken.kind === 'none') return rejectedWith(input, 'no-rollout', noRollout(target));
   if (taken.kind === 'held')
     return rejectedWith(input, 'lock-held', `another run drives the rollout (${taken.runUrl ?? taken.by})`);
   if (taken.kind !== 'taken') return rejectedWith(input, 'command-refused', taken.why);
   input.locked(target);
-  return reconcileToEnd(means, taken.context, taken.rollout, taken.first);
+  return reconcileToEnd(deps, taken.context, taken.rollout, taken.first);
 };
 
-/** A pause with nobody there to hold it: one look, and it is left paused. */
+/** A pause with nobody there to hold it: one poll, and it is left paused. */
 const openingOf = (steering: Steer, saved: Rollout, isPending: boolean): Opening | Declined => {
   const { input, name } = steering;
-  const declined = whyNotDrive(steering, saved);
+  const declined = whyNotReconcile(steering, saved);
   if (declined !== null) return { declined };
   if (isRepeated(steering, saved)) return { why: null, checks: saved.phase === 'left' };
   const command = isPending || endsHalt(saved, name) ? null : commandOf(input, name);

@@ -18,7 +18,7 @@ const AT_ONCE = 8;
 
 /**
  * `sweep`: makes every rollout safe that nobody drives. One whose runner died is rolled back, past the point of no return
- * finished; one that is paused is judged over the time since somebody last looked, and ends when its hold is over. One
+ * finished; one that is paused is analysed over the time since somebody last looked, and ends when its hold is over. One
  * that a run drives is left alone, and so is a halted one while its users are served. Stored requests are never carried out: everything is
  * planned anew from names and kinds.
  */
@@ -57,27 +57,27 @@ const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEnt
   if (target.lockOnly === true) return sweepLock(input, target);
   const before = await entryOf(input, target);
   if (before?.rollout == null) return before;
-  const means = { ...input, store: input.storeOf(target), log: naming(input, target) };
+  const deps = { ...input, store: input.storeOf(target), log: naming(input, target) };
   const halted = waitsForPerson(before.rollout) ? before.rollout : null;
-  const rescue = halted === null ? null : await rescueOf(means, halted);
+  const rescue = halted === null ? null : await rescueOf(deps, halted);
   if (halted !== null && rescue === null) return { ...before, ...CALLS };
   const taken = await takeOver(
-    means,
+    deps,
     (saved) => (saved.finishedAt === halted?.finishedAt && rescue) || openingOf(saved),
     reconnect,
   );
   if (taken.kind === 'none') return null;
   if (taken.kind === 'held') return { ...before, lock: 'held', runUrl: taken.runUrl, note: 'a run drives it' };
   if (taken.kind !== 'taken') return { ...before, lock: 'free', note: taken.why, failed: true };
-  const { outcome } = await reconcileToEnd(means, taken.context, taken.rollout, taken.first);
+  const { outcome } = await reconcileToEnd(deps, taken.context, taken.rollout, taken.first);
   const after = outcome.kind === 'finished' ? outcome.rollout : taken.rollout;
   return { ...before, rollout: after, lock: 'free', note: noteOf(after), failed: after.phase === 'halted' };
 };
 
 /** A lock without a state: taken when it stands still, and removed. */
 const sweepLock = async (input: Control, { namespace, deployment }: OpenRollout): Promise<RolloutEntry> => {
-  const means = { ...input, store: input.storeOf({ namespace, deployment }) };
-  const taken = await takeOver(means, () => ({ declined: 'a run has just begun' }), reconnect);
+  const deps = { ...input, store: input.storeOf({ namespace, deployment }) };
+  const taken = await takeOver(deps, () => ({ declined: 'a run has just begun' }), reconnect);
   const entry = { namespace, deployment, rollout: null, runUrl: null, failed: false } as const;
   if (taken.kind === 'held') return { ...entry, lock: 'held', runUrl: taken.runUrl, note: 'a run has just begun' };
   if (taken.kind === 'failed') return { ...entry, lock: 'free', note: taken.why, failed: true };

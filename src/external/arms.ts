@@ -16,25 +16,26 @@ import { imagesIn } from './controllers/shared.ts';
 
 const ARMS: readonly Arm[] = ['stable', 'canary'];
 
-export const ownerIn = (look: PollResult, arm: Arm): KubeObject | null => look.engine.arms(look)[arm].owner;
+export const ownerIn = (snapshot: PollResult, arm: Arm): KubeObject | null =>
+  snapshot.controller.arms(snapshot)[arm].owner;
 
-const listOf = (look: PollResult, arm: Arm): ListRef => {
-  const owner = ownerIn(look, arm);
-  return listRef(POD, look.ref.namespace, owner === null ? NO_PODS : selectorText(deploymentOf(owner).selector));
+const listOf = (snapshot: PollResult, arm: Arm): ListRef => {
+  const owner = ownerIn(snapshot, arm);
+  return listRef(POD, snapshot.ref.namespace, owner === null ? NO_PODS : selectorText(deploymentOf(owner).selector));
 };
 
-export const podLists = (look: PollResult): readonly ListRef[] =>
-  ARMS.filter((arm) => ownerIn(look, arm) !== null).map((arm) => listOf(look, arm));
+export const podLists = (snapshot: PollResult): readonly ListRef[] =>
+  ARMS.filter((arm) => ownerIn(snapshot, arm) !== null).map((arm) => listOf(snapshot, arm));
 
 /** Those on their way out may be of the revision before. */
-export const podsIn = (look: PollResult, arm: Arm): readonly KubeObject[] =>
-  listIn(look.seen, listOf(look, arm)).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+export const podsIn = (snapshot: PollResult, arm: Arm): readonly KubeObject[] =>
+  listIn(snapshot.seen, listOf(snapshot, arm)).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 
-const armStatus = (look: PollResult, arm: Arm): ArmStatus | null => {
-  const owner = ownerIn(look, arm);
+const armStatus = (snapshot: PollResult, arm: Arm): ArmStatus | null => {
+  const owner = ownerIn(snapshot, arm);
   if (owner === null) return null;
   const { uid, replicas, status, template } = deploymentOf(owner);
-  const pods = podsIn(look, arm);
+  const pods = podsIn(snapshot, arm);
   return {
     uid,
     replicas,
@@ -49,9 +50,9 @@ const armStatus = (look: PollResult, arm: Arm): ArmStatus | null => {
   };
 };
 
-/** The route is the engine's, and is not read. */
-export const observationOf = (look: PollResult): Observation => ({
-  at: look.at,
+/** The route is the controller's, and is not read. */
+export const observationOf = (snapshot: PollResult): Observation => ({
+  at: snapshot.at,
   asked: weightOnly(0),
   traffic: null,
   trafficProblem: null,
@@ -60,35 +61,35 @@ export const observationOf = (look: PollResult): Observation => ({
   verification: null,
   progress: null,
   restored: false,
-  stable: armStatus(look, 'stable'),
-  canary: armStatus(look, 'canary'),
-  health: { stable: healthOf(podsIn(look, 'stable')), canary: healthOf(podsIn(look, 'canary')) },
+  stable: armStatus(snapshot, 'stable'),
+  canary: armStatus(snapshot, 'canary'),
+  health: { stable: healthOf(podsIn(snapshot, 'stable')), canary: healthOf(podsIn(snapshot, 'canary')) },
 });
 
-/** For what asks metrics: the arms are the engine's. */
-export const asWorkload = (base: Workload, look: PollResult): Workload => {
-  const [stable, canary] = [podsIn(look, 'stable'), podsIn(look, 'canary')];
+/** For what asks metrics: the arms are the controller's. */
+export const asWorkload = (base: Workload, snapshot: PollResult): Workload => {
+  const [stable, canary] = [podsIn(snapshot, 'stable'), podsIn(snapshot, 'canary')];
   return {
     ...base,
-    observe: () => observationOf(look),
-    pods: (_seen, _target, arm) => podsIn(look, arm),
-    podsOf: (_seen, _target, arm) => listOf(look, arm),
+    observe: () => observationOf(snapshot),
+    pods: (_seen, _target, arm) => podsIn(snapshot, arm),
+    podsOf: (_seen, _target, arm) => listOf(snapshot, arm),
     podsExpression: () => ({ stable: namesOf(stable), canary: namesOf(canary) }),
   };
 };
 
-/** Names of the engine's object go into queries. */
+/** Names of the controller's object go into queries. */
 const safe = (name: string): string => name.replace(/[^a-z0-9.-]/g, '');
 
 /** With the names that placeholders stand for. */
-export const namedByEngine = (target: Target, look: PollResult): Target => {
-  const { stable, canary } = look.engine.arms(look);
+export const namedByController = (target: Target, snapshot: PollResult): Target => {
+  const { stable, canary } = snapshot.controller.arms(snapshot);
   return {
     ...target,
     deployment: safe(stable.deployment),
     canaryDeployment: safe(canary.deployment),
     service: stable.service === null ? null : safe(stable.service),
     canaryService: canary.service === null || stable.service === null ? null : safe(canary.service),
-    routes: [{ ...look.ref, name: safe(look.engine.route(look)) }],
+    routes: [{ ...snapshot.ref, name: safe(snapshot.controller.route(snapshot)) }],
   };
 };

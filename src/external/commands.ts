@@ -14,8 +14,8 @@ import { lackingInputs } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
 import { deadline, type Following, type PollResult, type Track } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
-import { part } from './notifier-state.ts';
-import { listControllers, lookAgain, meantAmong, outdated } from './observe.ts';
+import { notifyParting } from './notifier-state.ts';
+import { controllerFor, listControllers, outdated, poll } from './observe.ts';
 import { permissionsOf, unreachedUntil } from './prepare.ts';
 import { follow } from './reconcile.ts';
 import * as notes from './release-note.ts';
@@ -25,19 +25,22 @@ import { obey, saveNote } from './write.ts';
 
 export type FollowedControl = Following & Sender & { readonly spec: ControlSpec };
 
-/** The release that the engine has now, whoever began it; null: none is open. */
-export const openIn = (input: Following, look: PollResult): Track | null => {
-  const ours = notedIn(input, look);
+/** The release that the controller has now, whoever began it; null: none is open. */
+export const openIn = (input: Following, snapshot: PollResult): Track | null => {
+  const ours = notedIn(input, snapshot);
   if (ours !== null && !isOver(statusIn(ours))) return ours;
-  const other = advanced(input, trackOf(input, look, bareNote(look, look.engine.holder(look).name)));
+  const other = advanced(
+    input,
+    trackOf(input, snapshot, bareNote(snapshot, snapshot.controller.holder(snapshot).name)),
+  );
   return isOver(statusIn(other)) || statusIn(other).phase === 'unnoticed' ? null : other;
 };
 
-export const entryOf = ({ look, note, rollout }: Track, text: string | null = null): RolloutEntry => ({
-  namespace: look.ref.namespace,
+export const entryOf = ({ snapshot, note, rollout }: Track, text: string | null = null): RolloutEntry => ({
+  namespace: snapshot.ref.namespace,
   deployment: note.deployment,
   rollout,
-  // The engine drives it, whatever becomes of a job.
+  // The controller drives it, whatever becomes of a job.
   lock: 'held',
   runUrl: note.run.url,
   note: text,
@@ -48,7 +51,7 @@ export const entryOf = ({ look, note, rollout }: Track, text: string | null = nu
 const whyNot = (input: FollowedControl, track: Track, name: CommandName): string | null => {
   const requests = requestsFor(track, statusIn(track), name);
   const mayNot =
-    foreignText(input, track) ?? input.mayNotSteer(track.rollout) ?? unreachedUntil(track.look, input.spec.until);
+    foreignText(input, track) ?? input.mayNotSteer(track.rollout) ?? unreachedUntil(track.snapshot, input.spec.until);
   if (mayNot !== null) return mayNot;
   const isUnwatched = name === 'resume' && track.note.leftAt !== null;
   if (isUnwatched && lackingInputs(input.source, track.note.metrics) !== null)
@@ -75,7 +78,7 @@ const afterCommand = async (input: FollowedControl, track: Track, name: CommandN
   if (note.leftAt !== null && name !== 'pause') {
     const taken = { ...track, note: { ...note, leftAt: null } };
     await saveNote(input, taken);
-    input.began(track.look.ref.namespace, note);
+    input.began(track.snapshot.ref.namespace, note);
     return follow(input, taken, { ...note.conduct, until: input.spec.until, endsAt });
   }
   const reach = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
@@ -86,9 +89,9 @@ const afterCommand = async (input: FollowedControl, track: Track, name: CommandN
       handed({ ...track, rollout }, name, rollout.phase !== (name === 'abort' ? 'rolled-back' : 'promoted')),
     );
   }
-  const looked = await lookAgain(input, outdated(track.look));
-  const seen = looked.kind === 'ok' ? advanced(input, track, looked.value) : track;
-  if (note.leftAt !== null) await Promise.all([input.tell(seen.rollout), part(input, seen)]);
+  const polled = await poll(input, outdated(track.snapshot));
+  const seen = polled.kind === 'ok' ? advanced(input, track, polled.value) : track;
+  if (note.leftAt !== null) await Promise.all([input.reportOther(seen.rollout), notifyParting(input, seen)]);
   return released(handed(seen, name));
 };
 
@@ -100,43 +103,47 @@ export const steerFollowed = async (input: FollowedControl, name: CommandName): 
     deployment: spec.deployment ?? '',
     images: [],
   };
-  const found = await meantAmong(
+  const found = await controllerFor(
     input,
-    (await listControllers(input, subject.namespace)).looks,
+    (await listControllers(input, subject.namespace)).snapshots,
     subject.deployment,
     spec.followed?.isKindNamed,
   );
   if (found === null) return null;
-  const rights = await checkRbac(
+  const denied = await checkRbac(
     cluster,
     permissionsOf(found, { starts: false, steers: true }),
     subject.namespace,
     deadline(),
   );
-  if (rights.length > 0) return released(refused(rights, subject));
-  const looked = await lookAgain(input, found);
-  if (looked.kind !== 'ok')
-    return released(refused([problemFinding(looked, refText(found.ref), cluster.server)], subject));
-  return steer(input, looked.value, name, subject);
+  if (denied.length > 0) return released(refused(denied, subject));
+  const polled = await poll(input, found);
+  if (polled.kind !== 'ok')
+    return released(refused([problemFinding(polled, refText(found.ref), cluster.server)], subject));
+  return steer(input, polled.value, name, subject);
 };
 
 const steer = async (
   input: FollowedControl,
-  look: PollResult,
+  snapshot: PollResult,
   name: CommandName,
   subject: Subject,
 ): Promise<Released> => {
-  const track = openIn(input, look);
-  const ended = track === null ? endedBefore(input, look, name) : null;
+  const track = openIn(input, snapshot);
+  const ended = track === null ? endedBefore(input, snapshot, name) : null;
   if (ended !== null) return ended;
   const isOwnOver = track === null || foreignText(input, track) !== null;
-  if (isOwnOver && (name === 'resume' || name === 'promote') && wasPromoted(input, look)) {
+  if (isOwnOver && (name === 'resume' || name === 'promote') && wasPromoted(input, snapshot)) {
     const reason = reasonOf('already-running', 'the release of this run was promoted already');
     return released({ kind: 'unchanged', reason, subject, doubts: [] });
   }
   if (track === null)
     return released(
-      rejection('no-rollout', `${look.engine.title} has no release of ${refText(look.ref)} under way`, subject),
+      rejection(
+        'no-rollout',
+        `${snapshot.controller.title} has no release of ${refText(snapshot.ref)} under way`,
+        subject,
+      ),
     );
   const wrong = whyNot(input, track, name);
   if (wrong !== null) return released(rejection('command-refused', wrong, subject));
@@ -148,11 +155,11 @@ const steer = async (
   return failed === null ? afterCommand(input, done, name) : released(rejection('command-refused', failed, subject));
 };
 
-/** The job after one that ended with `until` wants the outcome, also where the engine was quicker. */
-const endedBefore = (input: FollowedControl, look: PollResult, name: CommandName): Promise<Released> | null => {
-  const note = notes.read(look.object);
+/** The job after one that ended with `until` wants the outcome, also where the controller was quicker. */
+const endedBefore = (input: FollowedControl, snapshot: PollResult, name: CommandName): Promise<Released> | null => {
+  const note = notes.read(snapshot.object);
   if (name !== 'resume' || note === null || isOfAnotherRun(input.run, note.run)) return null;
-  const track = trackOf(input, look, note);
+  const track = trackOf(input, snapshot, note);
   return input.mayNotSteer(track.rollout) === null
     ? follow(input, track, { until: null, onCancel: 'keep', endsAt: 0 })
     : null;
@@ -167,13 +174,13 @@ export const finishFollowed = async (
   saved: { readonly target: { readonly namespace: string }; readonly rolloutId: string },
   giveUpAt: Ms,
 ): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
-  const { looks, unread } = await listControllers(input, saved.target.namespace);
-  const look = looks.find(({ object }) => notes.read(object)?.id === saved.rolloutId);
-  const note = look === undefined ? null : notes.read(look.object);
+  const { snapshots, unread } = await listControllers(input, saved.target.namespace);
+  const snapshot = snapshots.find(({ object }) => notes.read(object)?.id === saved.rolloutId);
+  const note = snapshot === undefined ? null : notes.read(snapshot.object);
   const away = unread.find(({ problem }) => problem.kind !== 'forbidden');
-  if (look === undefined || note === null)
+  if (snapshot === undefined || note === null)
     return away === undefined ? { kind: 'nothing' } : { kind: 'failed', why: away.problem.message };
-  const track = trackOf(input, look, note);
+  const track = trackOf(input, snapshot, note);
   return follow({ ...input, cancelled: AbortSignal.abort() }, track, {
     ...note.conduct,
     until: null,

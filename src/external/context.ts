@@ -11,24 +11,24 @@ export interface Following
     Dependencies,
     'cluster' | 'source' | 'workload' | 'presets' | 'clock' | 'cancelled' | 'log' | 'progress' | 'witness' | 'readsLogs'
   > {
-  readonly engines: readonly ExternalController[];
+  readonly controllers: readonly ExternalController[];
   /** This job's own. */
   readonly run: Run;
   /** From here on a post step has something to do. */
   readonly began: (namespace: string, note: Note) => void;
   /** Reports on a release that another job began, where that one would have. false: not all of it arrived. */
-  readonly tell: (rollout: Rollout) => Promise<boolean>;
+  readonly reportOther: (rollout: Rollout) => Promise<boolean>;
 }
 
 export interface PollResult extends ControllerSnapshot {
-  readonly engine: ExternalController;
+  readonly controller: ExternalController;
   /** When all of it was read. */
   readonly at: Ms;
 }
 
 /** One release, as far as this job knows it. */
 export interface Track {
-  readonly look: PollResult;
+  readonly snapshot: PollResult;
   readonly note: Note;
   readonly rollout: Rollout;
   /** Why this job will never get its abort through. */

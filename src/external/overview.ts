@@ -7,9 +7,9 @@ import { entryOf, type FollowedControl, openIn } from './commands.ts';
 import { type Following, type PollResult, say, type Track } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
 import { turnOf } from './machine/fold.ts';
-import { part } from './notifier-state.ts';
-import { listControllers, lookAgain, meantAmong } from './observe.ts';
-import { troubleOf, unfinished, withDoubts } from './reconcile.ts';
+import { notifyParting } from './notifier-state.ts';
+import { controllerFor, listControllers, poll } from './observe.ts';
+import { troubleOf, unfinished, withCaveats } from './reconcile.ts';
 import * as notes from './release-note.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
 import { pressStop, saveNote, tidy, watchAnnotation } from './write.ts';
@@ -25,12 +25,12 @@ const sweepEnded = async (input: Following, track: Track): Promise<RolloutEntry>
   const { note } = track;
   if (!isOfThisRepository(input, note))
     return entryOf(await tidy(input, track, true), 'its end is left to a sweep of its own repository');
-  await part(input, track);
-  const isTold = await input.tell(track.rollout);
-  const isKept = !isTold && note.tries + 1 < MOST_TRIES;
+  await notifyParting(input, track);
+  const isReported = await input.reportOther(track.rollout);
+  const isKept = !isReported && note.tries + 1 < MOST_TRIES;
   if (isKept) await saveNote(input, { ...track, note: { ...note, tries: note.tries + 1 } });
   const tidied = await tidy(input, track, isKept);
-  const text = isTold
+  const text = isReported
     ? 'its end was reported'
     : `its end could not be reported${isKept ? '; the next sweep tries again' : ''}`;
   const isTidy = tidied === track;
@@ -40,34 +40,39 @@ const sweepEnded = async (input: Following, track: Track): Promise<RolloutEntry>
   };
 };
 
-const sweepOne = async (input: Following, look: PollResult, note: Note): Promise<RolloutEntry> => {
-  const seen = advanced(input, trackOf(input, look, note));
-  if (isOver(statusIn(seen))) return sweepEnded(input, withDoubts(seen));
+const sweepOne = async (input: Following, snapshot: PollResult, note: Note): Promise<RolloutEntry> => {
+  const seen = advanced(input, trackOf(input, snapshot, note));
+  if (isOver(statusIn(seen))) return sweepEnded(input, withCaveats(seen));
   const track = await pressStop(input, await watchAnnotation(input, seen));
   const now = input.clock.now();
   const trouble = troubleOf(track, now - note.startedAt);
-  const goesOn = reasonOf('paused', `no job follows it; the release stays with ${look.engine.title}`);
+  const goesOn = reasonOf('paused', `no job follows it; the release stays with ${snapshot.controller.title}`);
   const rollout =
     trouble === null && track.rollout.phase === 'rolling-back'
       ? track.rollout
       : unfinished(track, trouble ?? goesOn, now);
   const told = turnOf(rollout);
   // A job that follows it knows more.
-  if (note.leftAt !== null && isOfThisRepository(input, note)) await part(input, { ...track, rollout });
-  if (note.leftAt !== null && told !== note.told && isOfThisRepository(input, note) && (await input.tell(rollout)))
-    await saveNote(input, { look, note: { ...track.note, told, steps: rollout.steps } });
+  if (note.leftAt !== null && isOfThisRepository(input, note)) await notifyParting(input, { ...track, rollout });
+  if (
+    note.leftAt !== null &&
+    told !== note.told &&
+    isOfThisRepository(input, note) &&
+    (await input.reportOther(rollout))
+  )
+    await saveNote(input, { snapshot, note: { ...track.note, told, steps: rollout.steps } });
   return trouble === null ? entryOf(track) : { ...entryOf({ ...track, rollout }, 'it needs a person'), failed: true };
 };
 
 const visit = async (input: FollowedControl, found: PollResult): Promise<readonly RolloutEntry[]> => {
   const isSweep = input.spec.command === 'sweep';
   if (isSweep && notes.read(found.object) === null) return [];
-  const looked = await lookAgain(input, found);
-  if (looked.kind === 'missing') return [];
-  if (looked.kind !== 'ok') return [unreadEntry(found.ref.namespace, found.ref.name, looked.message)];
-  const note = notes.read(looked.value.object);
-  if (isSweep) return note === null ? [] : [await sweepOne(input, looked.value, note)];
-  const open = openIn(input, looked.value);
+  const polled = await poll(input, found);
+  if (polled.kind === 'missing') return [];
+  if (polled.kind !== 'ok') return [unreadEntry(found.ref.namespace, found.ref.name, polled.message)];
+  const note = notes.read(polled.value.object);
+  if (isSweep) return note === null ? [] : [await sweepOne(input, polled.value, note)];
+  const open = openIn(input, polled.value);
   return open === null ? [] : [entryOf(open)];
 };
 
@@ -86,30 +91,34 @@ const reasonFor = (isSweep: boolean, entries: readonly RolloutEntry[]): Reason =
     : reasonOf('listed', `${some} ${length > 1 ? 'are' : 'is'} open`);
 };
 
-/** `status` and `sweep`, with the releases of engines beside our own. */
+/** `status` and `sweep`, with the releases of controllers beside our own. */
 export const withFollowed = async (input: FollowedControl, own: Released): Promise<Released> => {
   const { spec, cluster } = input;
   const { outcome } = own;
   // An account that only follows has no right to our own state.
   if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden')) return own;
   const namespace = spec.namespace ?? cluster.defaultNamespace;
-  const { looks, unread } = await listControllers(input, namespace === '*' ? '' : namespace);
-  for (const { engine, problem } of unread)
+  const { snapshots, unread } = await listControllers(input, namespace === '*' ? '' : namespace);
+  for (const { controller, problem } of unread)
     say(
       input,
-      `releases of ${engine.title} are not seen: ${problem.message}`,
+      `releases of ${controller.title} are not seen: ${problem.message}`,
       problem.kind === 'forbidden' ? 'info' : 'warning',
     );
-  const meant =
+  const matching =
     spec.deployment === null
-      ? looks
-      : [await meantAmong(input, looks, spec.deployment, spec.followed?.isKindNamed)].filter((one) => one !== null);
-  if (meant.length === 0) return own;
+      ? snapshots
+      : [await controllerFor(input, snapshots, spec.deployment, spec.followed?.isKindNamed)].filter(
+          (one) => one !== null,
+        );
+  if (matching.length === 0) return own;
   if (outcome.kind === 'rejected') say(input, `only releases of engines are seen: ${outcome.reason.text}`, 'warning');
   const ours = outcome.kind === 'accepted' ? outcome.rollouts : [];
   const rollouts = ours.filter(({ rollout }) => spec.deployment === null || rollout !== null);
-  for (let from = 0; from < meant.length; from += AT_ONCE)
-    rollouts.push(...(await Promise.all(meant.slice(from, from + AT_ONCE).map((look) => visit(input, look)))).flat());
+  for (let from = 0; from < matching.length; from += AT_ONCE)
+    rollouts.push(
+      ...(await Promise.all(matching.slice(from, from + AT_ONCE).map((snapshot) => visit(input, snapshot)))).flat(),
+    );
   const reason = reasonFor(spec.command === 'sweep', rollouts);
   return released({ kind: 'accepted', reason, rollouts, failed: reason.code === 'sweep-failed' });
 };

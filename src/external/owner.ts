@@ -8,7 +8,7 @@ import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { deploymentOf } from '../workloads/deployment/read/shape.ts';
 import { ownerIn } from './arms.ts';
 import { deadline, type PollResult } from './context.ts';
-import { holderIn, type Listed, listControllers, lookAgain, meantAmong } from './observe.ts';
+import { controllerFor, holderIn, type Listed, listControllers, poll } from './observe.ts';
 import type { FollowedRelease } from './prepare.ts';
 
 const NOT_TAKEN_OVER: readonly (RuleId | undefined)[] = ['controller-not-ready', 'argo-workload-ref-pods'];
@@ -19,16 +19,16 @@ const NOT_TAKEN_OVER: readonly (RuleId | undefined)[] = ['controller-not-ready',
  */
 const isUnmanaged = async (input: FollowedRelease, found: PollResult): Promise<boolean> => {
   const { deployment, manifest } = input.spec;
-  const { kind, name } = found.engine.holder(found);
+  const { kind, name } = found.controller.holder(found);
   if (kind !== DEPLOYMENT.kind || name !== deployment) return manifest !== null;
-  const polled = await lookAgain(input, found);
+  const polled = await poll(input, found);
   if (polled.kind !== 'ok') return false;
   const holder = holderIn(polled.value);
   if (holder === null) return manifest !== null;
   return (
     deploymentOf(holder).replicas > 0 &&
     (ownerIn(polled.value, 'stable') === null ||
-      found.engine.obstacles(polled.value).some(({ rule }) => NOT_TAKEN_OVER.includes(rule)))
+      found.controller.obstacles(polled.value).some(({ rule }) => NOT_TAKEN_OVER.includes(rule)))
   );
 };
 
@@ -41,8 +41,8 @@ export const findOwner = async (
   if (engine === 'none' || workload !== undefined) return { owner: null, unread: [] };
   // A cancel ends a native release at once, so it must not wait for these calls.
   const signal = followed === undefined ? () => AbortSignal.any([input.cancelled, deadline()]) : deadline;
-  const { looks, unread } = await listControllers(input, namespace, signal);
-  const found = await meantAmong(input, looks, deployment, followed?.isKindNamed);
+  const { snapshots, unread } = await listControllers(input, namespace, signal);
+  const found = await controllerFor(input, snapshots, deployment, followed?.isKindNamed);
   const isOurs = found === null || (followed === undefined && (await isUnmanaged(input, found)));
   return { owner: isOurs ? null : found, unread };
 };
@@ -60,8 +60,8 @@ export const withPermissionHints = async (
   if (outcome.kind !== 'rejected' || unread.length === 0) return null;
   const { issues, findings, reason } = outcome;
   if (issues.length === 0 && (findings.length === 0 || !LIKE_A_CONTROLLER.includes(reason.code))) return null;
-  const permissions = unread.flatMap(({ engine }) => engine.permissions);
-  const titles = unread.map(({ engine }) => engine.title).join(' or ');
+  const permissions = unread.flatMap(({ controller }) => controller.permissions);
+  const titles = unread.map(({ controller }) => controller.title).join(' or ');
   const hints = (await checkRbac(cluster, permissions, namespace, deadline())).map(
     (one): Finding => ({
       ...one,

@@ -16,16 +16,16 @@ import { isSameVersion } from '../workloads/deployment/read/template.ts';
 import { ownerIn } from './arms.ts';
 import { deadline, type PollResult } from './context.ts';
 import { carries, markIn, reasonOf } from './controllers/shared.ts';
-import { holderIn, lookAgain } from './observe.ts';
-import { type FollowedRelease, permissionsOf, unreachedUntil, withJudge } from './prepare.ts';
+import { holderIn, poll } from './observe.ts';
+import { type FollowedRelease, permissionsOf, unreachedUntil, withAnalysis } from './prepare.ts';
 import * as notes from './release-note.ts';
 import { bareNote, planOf, revisionIn } from './track.ts';
 import { templateWrite, type Version, versionOf } from './version.ts';
-import { standingCommands } from './write.ts';
+import { commandsInForce } from './write.ts';
 
 /** Everything that is known before the first write. */
 export interface Checked {
-  readonly look: PollResult;
+  readonly snapshot: PollResult;
   readonly version: Version;
   /** The template is the one that is asked for already. */
   readonly isThere: boolean;
@@ -36,14 +36,14 @@ export interface Checked {
 
 const policyFindings = (
   { spec }: FollowedRelease,
-  look: PollResult,
+  snapshot: PollResult,
   { holder, images }: Version,
 ): readonly Finding[] => {
-  const until = unreachedUntil(look, spec.conduct.until);
-  const earlier = notes.read(look.object);
+  const until = unreachedUntil(snapshot, spec.conduct.until);
+  const earlier = notes.read(snapshot.object);
   // A pause of ours ends with the release that it was for; somebody else's is not ours to lift.
-  const isOurs = earlier !== null && standingCommands(earlier).includes('pause');
-  const isPaused = look.engine.read(look, revisionIn(look)).wait === 'paused';
+  const isOurs = earlier !== null && commandsInForce(earlier).includes('pause');
+  const isPaused = snapshot.controller.read(snapshot, revisionIn(snapshot)).wait === 'paused';
   return [
     ...(until === null
       ? []
@@ -54,7 +54,7 @@ const policyFindings = (
           finding(
             'controller-pods-preset',
             'metrics',
-            `${look.engine.title} watches the pods of ${refText(look.ref)}`,
+            `${snapshot.controller.title} watches the pods of ${refText(snapshot.ref)}`,
             'Leave `preset: pods` out',
           ),
         ]),
@@ -62,8 +62,8 @@ const policyFindings = (
       ? [
           finding(
             'controller-paused',
-            refText(look.ref),
-            `somebody has paused ${refText(look.ref)}, so nothing would be released`,
+            refText(snapshot.ref),
+            `somebody has paused ${refText(snapshot.ref)}, so nothing would be released`,
             'Lift that, and run again',
           ),
         ]
@@ -74,7 +74,7 @@ const policyFindings = (
 /** Sent dry, the write tells whether it is accepted, and the template as the API server completes it. */
 const tried = async (
   input: FollowedRelease,
-  look: PollResult,
+  snapshot: PollResult,
   version: Version,
 ): Promise<Pick<Checked, 'isThere' | 'findings'>> => {
   const { cluster, spec } = input;
@@ -82,7 +82,7 @@ const tried = async (
   const live = deploymentOf(holder).template;
   if (owner !== null) {
     const isThere = carries(holder, { images, mark: null });
-    const isOld = isThere && carries(ownerIn(look, 'stable'), { images, mark: null });
+    const isOld = isThere && carries(ownerIn(snapshot, 'stable'), { images, mark: null });
     if (!isOld || spec.manifest === null || writtenPaths(live, template, '').length === 0)
       return { isThere, findings: [] };
     const message = `${ownerText(owner)} writes the template, so a release is told by its images, and the manifest changes none`;
@@ -93,75 +93,84 @@ const tried = async (
       ],
     };
   }
-  const write = templateWrite(look, version, markIn(holder));
+  const write = templateWrite(snapshot, version, markIn(holder));
   const answer = await cluster.send(write, { dryRun: true, signal: deadline() });
   if (answer.kind !== 'ok')
     return { isThere: false, findings: [problemFinding(answer, refText(write.ref), cluster.server)] };
-  const asking = { cluster, spec, namespace: look.ref.namespace, signal: deadline() };
+  const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: deadline() };
   return {
     isThere: isSameVersion(deploymentOf(answer.value).template, live),
-    findings: spec.manifest === null ? [] : await checkTemplate(asking, toJson(template)),
+    findings: spec.manifest === null ? [] : await checkTemplate(request, toJson(template)),
   };
 };
 
-const unreadable = async (input: FollowedRelease, look: PollResult, failure: Finding): Promise<readonly Finding[]> => {
-  const all = permissionsOf(look, { starts: true, steers: true });
-  const rights =
-    failure.code === 'forbidden' ? await checkRbac(input.cluster, all, look.ref.namespace, deadline()) : [];
-  return rights.length === 0 ? [failure] : rights;
+const unreadable = async (
+  input: FollowedRelease,
+  snapshot: PollResult,
+  failure: Finding,
+): Promise<readonly Finding[]> => {
+  const all = permissionsOf(snapshot, { starts: true, steers: true });
+  const denied =
+    failure.code === 'forbidden' ? await checkRbac(input.cluster, all, snapshot.ref.namespace, deadline()) : [];
+  return denied.length === 0 ? [failure] : denied;
 };
 
 /** Reads and checks; writes nothing. The problem: all that refuses the release. `left`: it runs already, but for this. */
 export const check = async (
   input: FollowedRelease,
   found: PollResult,
-): Promise<Result<Checked | { readonly look: PollResult; readonly left: readonly Finding[] }, readonly Finding[]>> => {
+): Promise<
+  Result<Checked | { readonly snapshot: PollResult; readonly left: readonly Finding[] }, readonly Finding[]>
+> => {
   const { spec, cluster } = input;
-  const looked = await lookAgain(input, found);
-  if (looked.kind !== 'ok')
-    return problem(await unreadable(input, found, problemFinding(looked, refText(found.ref), cluster.server)));
-  const look = looked.value;
-  const [holder, obstacles] = [holderIn(look), look.engine.obstacles(look)];
+  const polled = await poll(input, found);
+  if (polled.kind !== 'ok')
+    return problem(await unreadable(input, found, problemFinding(polled, refText(found.ref), cluster.server)));
+  const snapshot = polled.value;
+  const [holder, obstacles] = [holderIn(snapshot), snapshot.controller.obstacles(snapshot)];
   const gone = finding(
     'controller-target-missing',
-    refText(look.ref),
-    `${refText(look.engine.holder(look))} does not exist`,
+    refText(snapshot.ref),
+    `${refText(snapshot.controller.holder(snapshot))} does not exist`,
   );
   if (holder === null) return problem(hasErrors(obstacles) ? obstacles : [gone]);
-  const version = versionOf(spec, look, holder);
+  const version = versionOf(spec, snapshot, holder);
   const starts = version.owner === null;
   const permissions = [
-    ...permissionsOf(look, { starts, steers: starts || spec.metrics.length > 0 }),
+    ...permissionsOf(snapshot, { starts, steers: starts || spec.metrics.length > 0 }),
     ...input.sourcePermissions,
   ];
-  const rights = await checkRbac(cluster, permissions, look.ref.namespace, deadline());
-  const early = [...obstacles, ...version.findings, ...policyFindings(input, look, version), ...rights];
+  const denied = await checkRbac(cluster, permissions, snapshot.ref.namespace, deadline());
+  const early = [...obstacles, ...version.findings, ...policyFindings(input, snapshot, version), ...denied];
   if (hasErrors(early)) return problem(early);
-  const { isThere, findings: ofWrite } = await tried(input, look, version);
-  const revision = { ...revisionIn(look), images: version.images };
-  if (isThere && !hasErrors(ofWrite) && look.engine.read(look, revision).phase === 'promoted')
+  const { isThere, findings: ofWrite } = await tried(input, snapshot, version);
+  const revision = { ...revisionIn(snapshot), images: version.images };
+  if (isThere && !hasErrors(ofWrite) && snapshot.controller.read(snapshot, revision).phase === 'promoted')
     return ok({
-      look,
-      left: [...version.findings, ...(await checkComparable(cluster, look.ref.namespace, spec.manifest, deadline()))],
+      snapshot,
+      left: [
+        ...version.findings,
+        ...(await checkComparable(cluster, snapshot.ref.namespace, spec.manifest, deadline())),
+      ],
     });
-  const judged = await withJudge(input, look, {
-    ...bareNote(look, spec.deployment),
+  const analysed = await withAnalysis(input, snapshot, {
+    ...bareNote(snapshot, spec.deployment),
     id: input.rolloutId,
     run: input.run,
     revision,
   });
-  const findings = [...early, ...allowing(ofWrite, spec.surroundings.allow), ...judged.findings];
+  const findings = [...early, ...allowing(ofWrite, spec.surroundings.allow), ...analysed.findings];
   return hasErrors(findings)
     ? problem(findings)
-    : ok({ look, version, isThere, note: judged.note, permissions, findings });
+    : ok({ snapshot, version, isThere, note: analysed.note, permissions, findings });
 };
 
 /** What `command: plan` reports. */
-export const planned = ({ look, note, version, permissions, findings }: Checked): Outcome => {
-  const plan = planOf(look, note);
+export const planned = ({ snapshot, note, version, permissions, findings }: Checked): Outcome => {
+  const plan = planOf(snapshot, note);
   const fields = ['spec.template', `spec.template.metadata.annotations.${REVISION}`];
-  const template = { object: refText(look.engine.holder(look)), action: 'patch', fields } as const;
-  const noted = { object: refText(look.ref), action: 'patch', fields: [`metadata.annotations.${NOTE}`] } as const;
+  const template = { object: refText(snapshot.controller.holder(snapshot)), action: 'patch', fields } as const;
+  const noted = { object: refText(snapshot.ref), action: 'patch', fields: [`metadata.annotations.${NOTE}`] } as const;
   return {
     kind: 'planned',
     reason: reasonOf('planned', 'the plan was made and nothing was written'),
@@ -170,7 +179,7 @@ export const planned = ({ look, note, version, permissions, findings }: Checked)
       findings,
       durationMs: plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0),
       touches: version.owner === null ? [template, noted] : [noted],
-      role: roleYaml(permissions, look.ref.namespace),
+      role: roleYaml(permissions, snapshot.ref.namespace),
       watchdogRole: null,
       peak: null,
       foresight: null,

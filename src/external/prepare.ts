@@ -7,7 +7,7 @@ import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { MetricSpec, Spec } from '../rollout/model/spec.ts';
 import { formatWeight } from '../util/format.ts';
-import { asWorkload, namedByEngine } from './arms.ts';
+import { asWorkload, namedByController } from './arms.ts';
 import type { Following, PollResult } from './context.ts';
 import { isCompared } from './machine/analysis.ts';
 import { planOf } from './track.ts';
@@ -21,10 +21,10 @@ export interface FollowedRelease extends Following {
 
 /** `starts`: this job writes the template. `steers`: it has to be able to abort. */
 export const permissionsOf = (
-  look: PollResult,
+  snapshot: PollResult,
   needs: { readonly starts: boolean; readonly steers: boolean },
 ): readonly Permission[] => {
-  const own = look.engine.permissions.map((one) =>
+  const own = snapshot.controller.permissions.map((one) =>
     needs.steers || !one.verbs.includes('patch')
       ? one
       : { ...one, verbs: one.verbs.filter((verb) => verb !== 'patch'), optional: ['patch'] },
@@ -32,7 +32,7 @@ export const permissionsOf = (
   const verbs = needs.starts ? ['get', 'patch'] : ['get'];
   return [
     ...own,
-    ...(look.engine.holder(look).kind === DEPLOYMENT.kind
+    ...(snapshot.controller.holder(snapshot).kind === DEPLOYMENT.kind
       ? [{ group: 'apps', resource: DEPLOYMENT.plural, verbs, why: 'the pod template' }]
       : []),
     { group: '', resource: 'pods', verbs: ['list'], why: "tell the canary's pods from stable's" },
@@ -47,14 +47,14 @@ export const permissionsOf = (
 };
 
 /** Why a job cannot end where `until` says; null: it can. */
-export const unreachedUntil = (look: PollResult, until: Spec['conduct']['until']): string | null => {
-  const weights = look.engine.steps(look).map(({ weight }) => weight);
+export const unreachedUntil = (snapshot: PollResult, until: Spec['conduct']['until']): string | null => {
+  const weights = snapshot.controller.steps(snapshot).map(({ weight }) => weight);
   if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
-  return `${formatWeight(until.weight)} is no weight of ${refText(look.ref)}; it has ${weights.map(formatWeight).join(', ') || 'none'}`;
+  return `${formatWeight(until.weight)} is no weight of ${refText(snapshot.ref)}; it has ${weights.map(formatWeight).join(', ') || 'none'}`;
 };
 
-/** Both arms of an engine may go by one Deployment's name, or stand behind one Service. */
-const tellsApart = (query: string, target: Target): boolean =>
+/** Both arms of a controller may go by one Deployment's name, or stand behind one Service. */
+const distinguishes = (query: string, target: Target): boolean =>
   placeholdersIn(query).some(
     ({ name }) =>
       name === 'pods' ||
@@ -63,40 +63,48 @@ const tellsApart = (query: string, target: Target): boolean =>
       (name === 'deployment' && target.canaryDeployment !== target.deployment),
   );
 
-const blended = (metric: MetricSpec, target: Target, look: PollResult): readonly Finding[] => {
+const blended = (metric: MetricSpec, target: Target, snapshot: PollResult): readonly Finding[] => {
   const query =
     metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
   const isByName = placeholdersIn(query).some(({ name }) => name === 'deployment' || name === 'service');
-  if (!isByName || tellsApart(query, target)) return [];
-  const message = `it would count both versions as one: under ${refText(look.ref)} they have the same name there`;
+  if (!isByName || distinguishes(query, target)) return [];
+  const message = `it would count both versions as one: under ${refText(snapshot.ref)} they have the same name there`;
   return [finding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
 };
 
-/** The note with what our own metrics need to judge, after they have answered for stable. */
-export const withJudge = async (
+/** The note with what our own metrics need to analyse, after they have answered for stable. */
+export const withAnalysis = async (
   input: FollowedRelease,
-  look: PollResult,
+  snapshot: PollResult,
   note: Note,
 ): Promise<{ readonly note: Note; readonly findings: readonly Finding[] }> => {
-  const bare = planOf(look, note);
+  const bare = planOf(snapshot, note);
   const steps = bare.steps.filter(isCompared);
   if (steps.length === 0 && input.spec.metrics.length > 0) {
-    const message = `${refText(look.ref)} has no weight between 0 and 100 %, so the versions never have users to compare`;
+    const message = `${refText(snapshot.ref)} has no weight between 0 and 100 %, so the versions never have users to compare`;
     return { note, findings: [finding('controller-no-split', 'metrics', message, 'Leave `metrics` out')] };
   }
   const spec = steps.length === 0 ? input.spec : { ...input.spec, steps };
-  const target = namedByEngine(bare.target, look);
+  const target = namedByController(bare.target, snapshot);
   const presets = input.presets.map((preset) => ({
     ...preset,
-    variants: preset.variants.filter(({ requests }) => tellsApart(requests, target)),
+    variants: preset.variants.filter(({ requests }) => distinguishes(requests, target)),
   }));
-  const asking = { ...input, spec, presets, workload: asWorkload(input.workload, look) };
-  const checked = await checkMetrics({ ...asking, now: input.clock.now(), signal: input.cancelled }, target, look.seen);
+  const request = { ...input, spec, presets, workload: asWorkload(input.workload, snapshot) };
+  const checked = await checkMetrics(
+    { ...request, now: input.clock.now(), signal: input.cancelled },
+    target,
+    snapshot.seen,
+  );
   const planned = makePlan(spec, { ...bare, ...checked, settleMs: 0, revertMs: 0, readsPerLook: 1, smoke: [] });
   if (!planned.ok) return { note, findings: [planned.problem] };
   const { metrics, judgement, timings, conduct, ahead } = planned.value.plan;
   return {
     note: { ...note, metrics, judgement, timings, conduct, ...(ahead && { ahead }) },
-    findings: [...checked.findings, ...metrics.flatMap((one) => blended(one, target, look)), ...planned.value.findings],
+    findings: [
+      ...checked.findings,
+      ...metrics.flatMap((one) => blended(one, target, snapshot)),
+      ...planned.value.findings,
+    ],
   };
 };

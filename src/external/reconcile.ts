@@ -14,13 +14,13 @@ import type { Released } from '../rollout/reconciler/run-to-end.ts';
 import { bindQueries } from '../rollout/reconciler/sampling.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
-import { asWorkload, namedByEngine, podsIn } from './arms.ts';
+import { asWorkload, namedByController, podsIn } from './arms.ts';
 import { type Following, type PollResult, rest, type Track, untilCancel } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
-import { questionOf, unjudged, verdictOn } from './machine/analysis.ts';
+import { questionOf, unanalysed, verdictOn } from './machine/analysis.ts';
 import { recorded, turnOf } from './machine/fold.ts';
-import { keepNotifierState, part } from './notifier-state.ts';
-import { lookAgain, outdated } from './observe.ts';
+import { keepNotifierState, notifyParting } from './notifier-state.ts';
+import { outdated, poll } from './observe.ts';
 import * as notes from './release-note.ts';
 import { advanced, statusIn, warned } from './track.ts';
 import { pressStop, saveNote, stopped, tidy, watchAnnotation } from './write.ts';
@@ -34,10 +34,10 @@ export interface Reach {
   readonly isGuest?: true;
 }
 
-export const LOOK_MS: Ms = 2_000;
+export const POLL_MS: Ms = 2_000;
 /** A control plane that is replaced is away for minutes. */
 const AWAY_MS: Ms = 10 * 60_000;
-/** An engine that aborts at its deadline does so a moment after it has said that it is stuck. */
+/** A controller that aborts at its deadline does so a moment after it has said that it is stuck. */
 const STUCK_MS: Ms = 15_000;
 /** Numbers alone are no reason to edit a comment more often. */
 const NUMBERS_MS: Ms = 60_000;
@@ -45,26 +45,29 @@ const NUMBERS_MS: Ms = 60_000;
 const CANCELLED = reasonOf('cancelled', 'the workflow run was cancelled');
 
 /** `look`: whose pods are asked about. */
-const sampled = async (input: Following, track: Track, look: PollResult, isLast = false): Promise<Track> => {
+const sampled = async (input: Following, track: Track, snapshot: PollResult, isLast = false): Promise<Track> => {
   const { rollout } = track;
   const askedAt = input.clock.now();
   const question = questionOf(rollout, askedAt, isLast);
   if (question === null || input.source === null || input.cancelled.aborted) return track;
   const metrics = rollout.plan.metrics.filter(({ name }) => question.metrics.includes(name));
-  const target = namedByEngine(rollout.plan.target, look);
+  const target = namedByController(rollout.plan.target, snapshot);
   const during = { rollout, now: askedAt, isJoined: track.note.revision.wasThere };
-  const queries = bindQueries(metrics, asWorkload(input.workload, look), look.seen, target, { ...question, during });
+  const queries = bindQueries(metrics, asWorkload(input.workload, snapshot), snapshot.seen, target, {
+    ...question,
+    during,
+  });
   const samples = await input.source.sample(queries, question.from, askedAt, untilCancel(input));
   const now = input.clock.now();
   const folded = recorded(foldSamples(rollout, question.metrics, samples, now, askedAt), now, 'running');
   // Only the pods tell why a counter went down.
   const isInDoubt = folded.metrics.some(({ doubts }) => doubts.length > 0);
-  return { ...track, rollout: folded, look: isInDoubt ? outdated(track.look) : track.look };
+  return { ...track, rollout: folded, snapshot: isInDoubt ? outdated(track.snapshot) : track.snapshot };
 };
 
 const acted = async (input: Following, seen: Track, reach: Reach): Promise<Track> => {
   if (isOver(statusIn(seen))) return seen;
-  const track = await sampled(input, await pressStop(input, await watchAnnotation(input, seen)), seen.look);
+  const track = await sampled(input, await pressStop(input, await watchAnnotation(input, seen)), seen.snapshot);
   if (track.note.stop !== null) return track;
   const isCancelled = input.cancelled.aborted && reach.onCancel === 'rollback';
   const why = isCancelled ? CANCELLED : verdictOn(track.rollout, input.clock.now());
@@ -85,48 +88,53 @@ const leaving = (input: Following, track: Track, { until, endsAt, onCancel }: Re
     : null;
 };
 
-/** Why a person is needed; `forMs`: how long the engine has been where it is. */
+/** Why a person is needed; `forMs`: how long the controller has been where it is. */
 export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
-  const { look, note, rollout } = track;
+  const { snapshot, note, rollout } = track;
   const { phase, reason, wait } = statusIn(track);
   if (track.denied !== undefined)
     return reasonOf('forbidden', `it goes on, because it may not be aborted: ${track.denied}`);
   if (phase === 'stuck' && forMs >= STUCK_MS) return reason;
-  if (wait !== null || forMs < note.timings.readyMs + 2 * look.engine.paceMs(look)) return null;
+  if (wait !== null || forMs < note.timings.readyMs + 2 * snapshot.controller.paceMs(snapshot)) return null;
   if (phase === 'starting' && rollout.plan.steps.length === 0 && rollout.observation?.canary?.rolledOut === true)
-    return reasonOf('engine-failed', `${refText(look.ref)} has no steps, so ${look.engine.title} does not advance it`);
+    return reasonOf(
+      'engine-failed',
+      `${refText(snapshot.ref)} has no steps, so ${snapshot.controller.title} does not advance it`,
+    );
   if (phase !== 'unnoticed') return null;
   return reasonOf(
     'engine-failed',
-    `${look.engine.title} has not taken the new version up in ${formatDuration(forMs)}; does its controller run?`,
+    `${snapshot.controller.title} has not taken the new version up in ${formatDuration(forMs)}; does its controller run?`,
   );
 };
 
 /** A controller that has died leaves its status as it was. */
 const overdue = (track: Track, forMs: Ms): readonly string[] => {
-  const { look, rollout } = track;
+  const { snapshot, rollout } = track;
   const { phase, step, wait, doing } = statusIn(track);
   const dueMs =
-    (rollout.plan.steps[step]?.intervalMs ?? 0) + 2 * look.engine.paceMs(look) + rollout.plan.timings.readyMs;
+    (rollout.plan.steps[step]?.intervalMs ?? 0) +
+    2 * snapshot.controller.paceMs(snapshot) +
+    rollout.plan.timings.readyMs;
   const isSilent = phase === 'stepping' && wait === null && doing === null && forMs > dueMs;
   return isSilent
-    ? [`${look.engine.title} stayed at step ${step + 1} far beyond its time; does its controller run?`]
+    ? [`${snapshot.controller.title} stayed at step ${step + 1} far beyond its time; does its controller run?`]
     : [];
 };
 
-const lostOf = ({ look, rollout }: Track, { kind, message }: CallProblem, now: Ms): Reason | null => {
-  if (kind === 'missing') return reasonOf('stable-changed', `${refText(look.ref)} was deleted`);
+const lostOf = ({ snapshot, rollout }: Track, { kind, message }: CallProblem, now: Ms): Reason | null => {
+  if (kind === 'missing') return reasonOf('stable-changed', `${refText(snapshot.ref)} was deleted`);
   return now - rollout.lookedAt < AWAY_MS
     ? null
     : reasonOf('cluster-unreachable', `the release cannot be seen any more: ${message}`);
 };
 
 /** The job ends before the release. What should have been aborted and is not needs a person. */
-export const unfinished = ({ rollout, look }: Track, why: Reason, now: Ms): Rollout => {
+export const unfinished = ({ rollout, snapshot }: Track, why: Reason, now: Ms): Rollout => {
   const stop = rollout.phase === 'rolling-back' ? rollout.reason : null;
   const reason =
     stop !== null && why.code === 'paused'
-      ? { ...stop, text: `${stop.text}; ${look.engine.title} has not rolled it back yet` }
+      ? { ...stop, text: `${stop.text}; ${snapshot.controller.title} has not rolled it back yet` }
       : why;
   return { ...rollout, phase: reason.code === 'paused' ? 'left' : 'halted', reason, finishedAt: now };
 };
@@ -136,18 +144,18 @@ const left = async (input: Following, track: Track, why: Reason, reach: Reach): 
   const told = turnOf(unfinished(track, why, now));
   const note = { ...track.note, leftAt: now, steps: track.rollout.steps, told };
   const failed = reach.isGuest ? null : await saveNote(input, { ...track, note });
-  if (!reach.isGuest) await part(input, { ...track, rollout: unfinished(track, why, now) });
+  if (!reach.isGuest) await notifyParting(input, { ...track, rollout: unfinished(track, why, now) });
   const untold =
     failed === null ? [] : [`no sweep may report its end, because it could not be noted: ${failed.message}`];
   return unfinished(warned(track, ...untold), why, now);
 };
 
 /** What the end of a release has to say beside its outcome. */
-export const withDoubts = (track: Track): Track => {
+export const withCaveats = (track: Track): Track => {
   if (track.rollout.phase !== 'promoted') return track;
   const { stop } = track.note;
-  if (stop === null) return warned(track, ...unjudged(track.rollout));
-  const text = `${stop.text}; ${track.look.engine.title} has promoted it all the same, before the abort could act`;
+  if (stop === null) return warned(track, ...unanalysed(track.rollout));
+  const text = `${stop.text}; ${track.snapshot.controller.title} has promoted it all the same, before the abort could act`;
   // Found to be worse, and serving everybody: that is no success.
   return stop.metric === null
     ? warned(track, text)
@@ -173,30 +181,35 @@ const narrator = ({ log, progress, clock }: Following): ((rollout: Rollout) => v
 
 const lastWords = async (
   input: Following,
-  look: PollResult,
+  snapshot: PollResult,
   { phase, reason }: Rollout,
 ): Promise<readonly PodNote[]> =>
   phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelled.aborted
     ? []
-    : notesOf(input.cluster, podsIn(look, 'canary'), AbortSignal.timeout(5_000));
+    : notesOf(input.cluster, podsIn(snapshot, 'canary'), AbortSignal.timeout(5_000));
 
-/** As soon as it turns back or is promoted: the engine removes pods without asking. */
-const signsAfterSteps = (input: Following, look: PollResult, rollout: Rollout): Promise<PodDiagnostics> | null =>
+/** As soon as it turns back or is promoted: the controller removes pods without asking. */
+const signsAfterSteps = (input: Following, snapshot: PollResult, rollout: Rollout): Promise<PodDiagnostics> | null =>
   input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)
     ? null
-    : readDiagnostics({ ...input, workload: asWorkload(input.workload, look) }, rollout, look.seen, untilCancel(input));
+    : readDiagnostics(
+        { ...input, workload: asWorkload(input.workload, snapshot) },
+        rollout,
+        snapshot.seen,
+        untilCancel(input),
+      );
 
 /** Our metrics are asked as often as for a release of our own. */
 const pauseOf = ({ rollout }: Track, now: Ms): Ms =>
-  questionOf(rollout, now + LOOK_MS / 2) !== null || (rollout.metrics.length > 0 && rollout.step < 0)
-    ? LOOK_MS / 2
-    : LOOK_MS;
+  questionOf(rollout, now + POLL_MS / 2) !== null || (rollout.metrics.length > 0 && rollout.step < 0)
+    ? POLL_MS / 2
+    : POLL_MS;
 
-/** The loop: looks, judges, passes commands on, reports. The engine has the state, and needs nothing of it. */
+/** The loop: polls, analyses, passes commands on, reports. The controller has the state, and needs nothing of it. */
 export const follow = async (input: Following, start: Track, reach: Reach): Promise<Released> => {
   const narrate = narrator(input);
   let track = start;
-  let withPods = start.look;
+  let withPods = start.snapshot;
   let turnedAt = input.clock.now();
   let signs: Promise<PodDiagnostics> | null = null;
   const ended = async (rollout: Rollout): Promise<Released> => {
@@ -208,28 +221,29 @@ export const follow = async (input: Following, start: Track, reach: Reach): Prom
   };
   for (;;) {
     const before = turnOf(track.rollout);
-    const looked = await lookAgain(input, track.look);
-    if (looked.kind === 'ok') track = await acted(input, advanced(input, track, looked.value), reach);
+    const polled = await poll(input, track.snapshot);
+    if (polled.kind === 'ok') track = await acted(input, advanced(input, track, polled.value), reach);
     else if (!input.cancelled.aborted)
-      track = warned(track, `${refText(track.look.ref)} could not always be read (${looked.kind})`);
+      track = warned(track, `${refText(track.snapshot.ref)} could not always be read (${polled.kind})`);
     signs ??= signsAfterSteps(input, withPods, track.rollout);
     if (isOver(statusIn(track))) {
       const counted = await sampled(input, track, withPods, track.rollout.phase === 'rolled-back');
       const keepsNote = reach.isGuest === true && track.note.run.repository !== null;
-      return ended((await tidy(input, withDoubts(counted), keepsNote)).rollout);
+      return ended((await tidy(input, withCaveats(counted), keepsNote)).rollout);
     }
     const now = input.clock.now();
     if (turnOf(track.rollout) !== before) turnedAt = now;
     track = warned(track, ...overdue(track, now - turnedAt));
-    if (podsIn(track.look, 'canary').length > 0) withPods = track.look;
-    const trouble = looked.kind === 'ok' ? troubleOf(track, now - turnedAt) : lostOf(track, looked, now);
+    if (podsIn(track.snapshot, 'canary').length > 0) withPods = track.snapshot;
+    const trouble = polled.kind === 'ok' ? troubleOf(track, now - turnedAt) : lostOf(track, polled, now);
     const why = leaving(input, track, reach);
     const goesOn =
-      why === null ? null : reasonOf('paused', `${why}; the release stays with ${track.look.engine.title}`);
+      why === null ? null : reasonOf('paused', `${why}; the release stays with ${track.snapshot.controller.title}`);
     const end = trouble ?? goesOn;
     if (end !== null) return ended(await left(input, track, end, reach));
     narrate(track.rollout);
-    if (!reach.isGuest && notes.read(track.look.object)?.id === track.note.id) await keepNotifierState(input, track);
+    if (!reach.isGuest && notes.read(track.snapshot.object)?.id === track.note.id)
+      await keepNotifierState(input, track);
     await rest(input, pauseOf(track, now));
   }
 };

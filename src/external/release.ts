@@ -8,26 +8,26 @@ import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { type PollResult, say } from './context.ts';
 import { check, planned } from './preflight.ts';
 import type { FollowedRelease } from './prepare.ts';
-import { follow, LOOK_MS } from './reconcile.ts';
+import { follow, POLL_MS } from './reconcile.ts';
 import { start } from './start.ts';
 
-const controllerIssues = ({ followed }: Spec, { engine, ref }: PollResult): readonly Issue[] =>
+const controllerIssues = ({ followed }: Spec, { controller, ref }: PollResult): readonly Issue[] =>
   (followed?.foreign ?? []).map((issue) => ({
     ...issue,
-    message: `${engine.title} releases this, as ${refText(ref)} says: ${issue.message}`,
+    message: `${controller.title} releases this, as ${refText(ref)} says: ${issue.message}`,
   }));
 
-/** Configuration that was applied a moment ago starts a release at the engine's next interval, and that may fail. */
+/** Configuration that was applied a moment ago starts a release at the controller's next interval, and that may fail. */
 const checkSettled: typeof check = async (input, found) => {
   const checked = await check(input, found);
   if (!checked.ok || !('left' in checked.value) || input.spec.command === 'plan') return checked;
-  const { look } = checked.value;
-  if (look.engine.mayHaveMissed?.(look) !== true) return checked;
+  const { snapshot } = checked.value;
+  if (snapshot.controller.mayHaveMissed?.(snapshot) !== true) return checked;
   say(
     input,
-    `the pod template differs from stable's; waiting one interval for ${look.engine.title} to start a release`,
+    `the pod template differs from stable's; waiting one interval for ${snapshot.controller.title} to start a release`,
   );
-  const waitMs = Math.min(look.engine.paceMs(look) + 2 * LOOK_MS, input.spec.timeoutMs);
+  const waitMs = Math.min(snapshot.controller.paceMs(snapshot) + 2 * POLL_MS, input.spec.timeoutMs);
   await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelled).catch(() => undefined);
   return check(input, found);
 };
@@ -39,10 +39,10 @@ export const followRelease = async (input: FollowedRelease, found: PollResult): 
   const issues = controllerIssues(spec, found);
   if (issues.length > 0) return released(misconfigured(issues));
   if (spec.command === 'rollback') {
-    const text = `${found.engine.title} releases this (${refText(found.ref)}); give \`command: run\` the earlier image`;
+    const text = `${found.controller.title} releases this (${refText(found.ref)}); give \`command: run\` the earlier image`;
     return released(rejection('command-refused', text, subject));
   }
-  say(input, `${found.engine.title} releases ${spec.deployment}, by the steps and checks of ${refText(found.ref)}`);
+  say(input, `${found.controller.title} releases ${spec.deployment}, by the steps and checks of ${refText(found.ref)}`);
   const checked = await checkSettled(input, found);
   if (input.cancelled.aborted)
     return released(rejection('cancelled', 'the workflow run was cancelled before anything was written', subject));

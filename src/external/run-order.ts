@@ -12,26 +12,26 @@ import * as notes from './release-note.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
 
 /** The release that the annotation describes, as it stands now; null: there is no annotation. */
-export const notedIn = (input: Following, look: PollResult): Track | null => {
-  const note = notes.read(look.object);
-  return note === null ? null : advanced(input, trackOf(input, look, note));
+export const notedIn = (input: Following, snapshot: PollResult): Track | null => {
+  const note = notes.read(snapshot.object);
+  return note === null ? null : advanced(input, trackOf(input, snapshot, note));
 };
 
 export const isPromoted = (track: Track): boolean => statusIn(track).phase === 'promoted';
 
 /** The run of the open release, or else of the last promoted one. */
-const newestRun = (input: Following, look: PollResult): LastRelease => {
-  const noted = notedIn(input, look);
+const newestRun = (input: Following, snapshot: PollResult): LastRelease => {
+  const noted = notedIn(input, snapshot);
   const counts = noted !== null && (isPromoted(noted) || !isOver(statusIn(noted)));
-  return counts && noted.note.run.order !== undefined ? noted.note.run : lastReleaseOf(look.object);
+  return counts && noted.note.run.order !== undefined ? noted.note.run : lastReleaseOf(snapshot.object);
 };
 
-export const orderFinding = (input: Following, look: PollResult): Finding | null =>
-  runOrderFinding(input.run, newestRun(input, look), refText(look.ref));
+export const orderFinding = (input: Following, snapshot: PollResult): Finding | null =>
+  runOrderFinding(input.run, newestRun(input, snapshot), refText(snapshot.ref));
 
 /** Why the open release is not this job's to steer; null: it is, or the job may steer any. */
-export const foreignText = (input: Following, { look, note }: Track): string | null => {
-  const found = notes.read(look.object);
+export const foreignText = (input: Following, { snapshot, note }: Track): string | null => {
+  const found = notes.read(snapshot.object);
   const instead = 'To steer the open release, use its own run, a manual dispatch or a comment';
   if (isOfAnotherRun(input.run, note.run))
     return `this job belongs to ${runText(input.run)}, and the open release to ${runText(note.run)}. ${instead}`;
@@ -41,10 +41,10 @@ export const foreignText = (input: Following, { look, note }: Track): string | n
 };
 
 /** Whether the release of this job's own run was promoted, whatever is open now. */
-export const wasPromoted = (input: Following, look: PollResult): boolean => {
-  const noted = notedIn(input, look);
+export const wasPromoted = (input: Following, snapshot: PollResult): boolean => {
+  const noted = notedIn(input, snapshot);
   return (
-    isSameRun(input.run, lastReleaseOf(look.object)) ||
+    isSameRun(input.run, lastReleaseOf(snapshot.object)) ||
     (noted !== null && isPromoted(noted) && isSameRun(input.run, noted.note.run))
   );
 };

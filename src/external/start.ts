@@ -11,44 +11,46 @@ import { ownerIn } from './arms.ts';
 import { type PollResult, rest, say, type Track } from './context.ts';
 import { carries, imagesIn, markIn } from './controllers/shared.ts';
 import { foldStatus } from './machine/fold.ts';
-import { holderIn, lookAgain, outdated } from './observe.ts';
+import { holderIn, outdated, poll } from './observe.ts';
 import type { Checked } from './preflight.ts';
 import type { FollowedRelease } from './prepare.ts';
-import { withDoubts } from './reconcile.ts';
+import { withCaveats } from './reconcile.ts';
 import * as notes from './release-note.ts';
 import { isPromoted, notedIn, orderFinding } from './run-order.ts';
 import { advanced, revisionIn, statusIn, trackOf, warned } from './track.ts';
 import { templateWrite, versionOf } from './version.ts';
-import { rewrite, sendAll, standingCommands, undoing } from './write.ts';
+import { commandsInForce, rewrite, sendAll, undoing } from './write.ts';
 
 const WAIT_MS = 10_000;
 
 /** What has to happen before there is a release to follow; null: nothing. */
-const awaited = ({ version, isThere }: Checked, look: PollResult): string | null => {
-  const { engine } = look;
+const awaited = ({ version, isThere }: Checked, snapshot: PollResult): string | null => {
+  const { controller } = snapshot;
   if (version.owner !== null)
-    return carries(holderIn(look), { images: version.images, mark: null })
+    return carries(holderIn(snapshot), { images: version.images, mark: null })
       ? null
-      : `${ownerText(version.owner)} to bring the image to ${refText(engine.holder(look))}`;
-  const isBusy = !engine.startsWhilePromoting && engine.read(look, revisionIn(look)).phase === 'promoting';
-  return isBusy && !isThere ? `${engine.title} to finish the promotion of the release before` : null;
+      : `${ownerText(version.owner)} to bring the image to ${refText(controller.holder(snapshot))}`;
+  const isBusy =
+    !controller.startsWhilePromoting && controller.read(snapshot, revisionIn(snapshot)).phase === 'promoting';
+  return isBusy && !isThere ? `${controller.title} to finish the promotion of the release before` : null;
 };
 
 interface Ready {
-  readonly look: PollResult;
-  /** The look before it. */
+  readonly snapshot: PollResult;
+  /** The snapshot before it. */
   readonly before: PollResult;
 }
 
 const whenReady = async (input: FollowedRelease, checked: Checked): Promise<Result<Ready, Finding>> => {
   const { note } = checked;
-  const where = refText(checked.look.ref);
-  for (let [before, told] = [checked.look, '']; !input.cancelled.aborted; await rest(input, WAIT_MS)) {
-    const looked = await lookAgain(input, outdated(before));
-    if (looked.kind === 'missing') return problem(problemFinding(looked, where, input.cluster.server));
-    const what = looked.kind === 'ok' ? awaited(checked, looked.value) : 'the API server';
-    if (looked.kind === 'ok' && what === null && !input.cancelled.aborted) return ok({ look: looked.value, before });
-    if (looked.kind === 'ok') before = looked.value;
+  const where = refText(checked.snapshot.ref);
+  for (let [before, told] = [checked.snapshot, '']; !input.cancelled.aborted; await rest(input, WAIT_MS)) {
+    const polled = await poll(input, outdated(before));
+    if (polled.kind === 'missing') return problem(problemFinding(polled, where, input.cluster.server));
+    const what = polled.kind === 'ok' ? awaited(checked, polled.value) : 'the API server';
+    if (polled.kind === 'ok' && what === null && !input.cancelled.aborted)
+      return ok({ snapshot: polled.value, before });
+    if (polled.kind === 'ok') before = polled.value;
     if (input.clock.now() - note.startedAt >= note.timings.timeoutMs)
       return problem(
         finding('controller-start-timeout', where, `waited ${formatDuration(note.timings.timeoutMs)} for ${what}`),
@@ -69,48 +71,56 @@ const whenReady = async (input: FollowedRelease, checked: Checked): Promise<Resu
 const revisionOf = (
   input: FollowedRelease,
   checked: Checked,
-  { look, before }: Ready,
+  { snapshot, before }: Ready,
 ): readonly [Revision, boolean] => {
   const { images, owner } = checked.version;
-  const { engine } = look;
+  const { controller } = snapshot;
   if (owner !== null)
-    return [{ images, mark: null, baseline: engine.baseline(before), wasThere: checked.isThere }, false];
-  const now = { ...revisionIn(look), images };
-  const isBusy = isUnderWay(engine.read(look, revisionIn(look)));
-  const isStopped = (notes.read(look.object)?.stop ?? null) !== null;
-  if (checked.isThere && carries(holderIn(look), now) && isBusy && !isStopped) return [now, false];
-  const stable = ownerIn(look, 'stable');
+    return [{ images, mark: null, baseline: controller.baseline(before), wasThere: checked.isThere }, false];
+  const now = { ...revisionIn(snapshot), images };
+  const isBusy = isUnderWay(controller.read(snapshot, revisionIn(snapshot)));
+  const isStopped = (notes.read(snapshot.object)?.stop ?? null) !== null;
+  if (checked.isThere && carries(holderIn(snapshot), now) && isBusy && !isStopped) return [now, false];
+  const stable = ownerIn(snapshot, 'stable');
   // With stable's own mark it is stable's template again, and there is nothing to try out.
   const isBack =
-    input.spec.manifest === null && carries(stable, { images, mark: null }) && (engine.returnsToStable || !isBusy);
-  // Nothing to write: the engine's verdict on the configuration that the template has now is the outcome.
-  if (isBack && checked.isThere && carries(holderIn(look), now) && now.mark === markIn(stable)) return [now, false];
-  const mark = isBack ? markIn(stable) : engine.markFor(look, images, input.rolloutId);
+    input.spec.manifest === null && carries(stable, { images, mark: null }) && (controller.returnsToStable || !isBusy);
+  // Nothing to write: the controller's verdict on the configuration that the template has now is the outcome.
+  if (isBack && checked.isThere && carries(holderIn(snapshot), now) && now.mark === markIn(stable)) return [now, false];
+  const mark = isBack ? markIn(stable) : controller.markFor(snapshot, images, input.rolloutId);
   return [{ ...now, mark, wasThere: false }, true];
 };
 
 /** The pull request of the release before would otherwise wait for ever: its note is replaced. */
-const tellEarlier = async (input: FollowedRelease, earlier: Note, looks: readonly PollResult[]): Promise<void> => {
-  const over = looks.map((look) => advanced(input, trackOf(input, look, earlier))).find((one) => isOver(statusIn(one)));
-  if (over !== undefined) void input.witness?.parting(withDoubts(over).rollout);
-  if (over !== undefined) await input.tell(withDoubts(over).rollout);
+const reportEarlier = async (
+  input: FollowedRelease,
+  earlier: Note,
+  snapshots: readonly PollResult[],
+): Promise<void> => {
+  const over = snapshots
+    .map((snapshot) => advanced(input, trackOf(input, snapshot, earlier)))
+    .find((one) => isOver(statusIn(one)));
+  if (over !== undefined) void input.witness?.parting(withCaveats(over).rollout);
+  if (over !== undefined) await input.reportOther(withCaveats(over).rollout);
 };
 
-const written = async (input: FollowedRelease, look: PollResult, revision: Revision): Promise<Finding | null> => {
-  const holder = holderIn(look);
-  const where = refText(look.engine.holder(look));
+const written = async (input: FollowedRelease, snapshot: PollResult, revision: Revision): Promise<Finding | null> => {
+  const holder = holderIn(snapshot);
+  const where = refText(snapshot.controller.holder(snapshot));
   if (holder === null) return finding('controller-target-missing', where, `${where} went away`);
-  const earlier = notes.read(look.object);
+  const earlier = notes.read(snapshot.object);
   // First: what hurried the release before must not let this one through unchecked.
   const unhurried =
-    earlier !== null && standingCommands(earlier).includes('promote') ? look.engine.undo(look, 'promote') : [];
+    earlier !== null && commandsInForce(earlier).includes('promote')
+      ? snapshot.controller.undo(snapshot, 'promote')
+      : [];
   const failed = await sendAll(input, [
     ...unhurried,
-    templateWrite(look, versionOf(input.spec, look, holder), revision.mark),
+    templateWrite(snapshot, versionOf(input.spec, snapshot, holder), revision.mark),
   ]);
   if (failed === null) return null;
   // The answer may be all that was lost.
-  const again = await lookAgain(input, outdated(look));
+  const again = await poll(input, outdated(snapshot));
   return again.kind === 'ok' && carries(holderIn(again.value), revision)
     ? null
     : problemFinding(failed, where, input.cluster.server);
@@ -119,12 +129,12 @@ const written = async (input: FollowedRelease, look: PollResult, revision: Revis
 /** Puts this release's note in the place of all that the one before has left. What went wrong, as warnings. */
 const noted = async (
   input: FollowedRelease,
-  look: PollResult,
+  snapshot: PollResult,
   note: Note,
   earlier: Note | null,
 ): Promise<readonly string[]> => {
-  const before = earlier === null ? null : notedIn(input, look);
-  const failed = await rewrite(input, look, (fresh) => [
+  const before = earlier === null ? null : notedIn(input, snapshot);
+  const failed = await rewrite(input, snapshot, (fresh) => [
     ...(earlier === null ? [] : undoing(fresh, earlier)),
     ...(before !== null && isPromoted(before) ? notes.promoted(fresh.ref, fresh.object, before.note.run) : []),
     notes.write(fresh.ref, fresh.object, note),
@@ -137,12 +147,12 @@ const noted = async (
 export const start = async (input: FollowedRelease, checked: Checked): Promise<Result<Track, Finding>> => {
   const ready = await whenReady(input, checked);
   if (!ready.ok) return ready;
-  const { look, before } = ready.value;
+  const { snapshot, before } = ready.value;
   // Where a delivery tool writes the template, the order of commits decides.
-  const order = checked.version.owner === null ? orderFinding(input, look) : null;
+  const order = checked.version.owner === null ? orderFinding(input, snapshot) : null;
   if (order?.severity === 'error') return problem(order);
   const [revision, writes] = revisionOf(input, checked, ready.value);
-  const found = notes.read(look.object);
+  const found = notes.read(snapshot.object);
   const same = found !== null && !writes && revision.wasThere && isSameRelease(found, revision) ? found : null;
   const earlier = same === null ? found : null;
   const { id, startedAt, asked, steps, leftAt } = same ?? { ...checked.note, startedAt: input.clock.now() };
@@ -150,20 +160,20 @@ export const start = async (input: FollowedRelease, checked: Checked): Promise<R
     revision.images.some((one) => one.container === container),
   );
   const note = { ...checked.note, ...memosOf(same), revision, fromImages, id, startedAt, asked, steps };
-  input.began(look.ref.namespace, note);
-  const failed = writes ? await written(input, look, revision) : null;
+  input.began(snapshot.ref.namespace, note);
+  const failed = writes ? await written(input, snapshot, revision) : null;
   if (failed !== null) return problem(failed);
   say(
     input,
-    `${refText(look.engine.holder(look))} has the new version${writes ? ' now' : ''}; following ${refText(look.ref)}`,
+    `${refText(snapshot.controller.holder(snapshot))} has the new version${writes ? ' now' : ''}; following ${refText(snapshot.ref)}`,
   );
   // What a delivery tool owns is annotated only where comments have to find their release.
   const isNoted = checked.version.owner === null || note.run.pullRequest !== null || found !== null;
-  const unnoted = isNoted ? await noted(input, look, note, earlier) : [];
+  const unnoted = isNoted ? await noted(input, snapshot, note, earlier) : [];
   if (earlier !== null) {
-    const after = await lookAgain(input, outdated(look));
-    await tellEarlier(input, earlier, [before, ...(after.kind === 'ok' ? [after.value] : [])]);
+    const after = await poll(input, outdated(snapshot));
+    await reportEarlier(input, earlier, [before, ...(after.kind === 'ok' ? [after.value] : [])]);
   }
-  const track = { ...trackOf(input, outdated(look), { ...note, leftAt }), note };
+  const track = { ...trackOf(input, outdated(snapshot), { ...note, leftAt }), note };
   return ok(warned(track, ...[...checked.findings, ...(order === null ? [] : [order])].map(warningText), ...unnoted));
 };

@@ -19,10 +19,10 @@ import { holderIn } from './observe.ts';
 import * as notes from './release-note.ts';
 
 /** Whatever the template has now. */
-export const revisionIn = (look: PollResult): Revision => ({
-  images: imagesIn(holderIn(look)),
-  mark: markIn(holderIn(look)),
-  baseline: look.engine.baseline(look),
+export const revisionIn = (snapshot: PollResult): Revision => ({
+  images: imagesIn(holderIn(snapshot)),
+  mark: markIn(holderIn(snapshot)),
+  baseline: snapshot.controller.baseline(snapshot),
   wasThere: true,
 });
 
@@ -44,15 +44,15 @@ const UNASKED: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
 
 const NOBODY: Run = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
-/** Of the release that the engine has, whoever began it. */
-export const bareNote = (look: PollResult, deployment: string): Note => ({
+/** Of the release that the controller has, whoever began it. */
+export const bareNote = (snapshot: PollResult, deployment: string): Note => ({
   ...UNASKED,
-  id: look.ref.name,
+  id: snapshot.ref.name,
   deployment,
   run: NOBODY,
-  revision: revisionIn(look),
-  fromImages: imagesIn(ownerIn(look, 'stable')),
-  startedAt: look.at,
+  revision: revisionIn(snapshot),
+  fromImages: imagesIn(ownerIn(snapshot, 'stable')),
+  startedAt: snapshot.at,
   leftAt: null,
   steps: [],
   asked: [],
@@ -61,22 +61,22 @@ export const bareNote = (look: PollResult, deployment: string): Note => ({
   tries: 0,
 });
 
-/** The steps are read anew each time: they are the engine's, and may be edited. */
-export const planOf = (look: PollResult, note: Note): Plan => {
+/** The steps are read anew each time: they are the controller's, and may be edited. */
+export const planOf = (snapshot: PollResult, note: Note): Plan => {
   const { run, fromImages, metrics, judgement, timings, conduct, deployment } = note;
-  const { engine, ref } = look;
+  const { controller, ref } = snapshot;
   return {
-    engine: { title: engine.title, object: ref },
+    engine: { title: controller.title, object: ref },
     target: {
       ...{ rolloutId: note.id, namespace: ref.namespace, deployment, canaryDeployment: deployment },
-      ...{ service: null, canaryService: null, router: engine.title, routes: [ref], images: note.revision.images },
+      ...{ service: null, canaryService: null, router: controller.title, routes: [ref], images: note.revision.images },
       ...{ relabel: {}, template: null, companions: [], autoscaler: null, pair: null, annotations: {} },
     },
     abilities: {
       ...{ unit: 'requests', granularity: 1, rung: 'V0', settleMs: 0, zeroWeightEntry: true, allTraffic: true },
       ...{ header: false, cookie: false, mirror: false },
     },
-    steps: engine.steps(look).map((step) => ({ ...step, asked: step.weight, canaryReplicas: 1 })),
+    steps: controller.steps(snapshot).map((step) => ({ ...step, asked: step.weight, canaryReplicas: 1 })),
     ...{ run, fromImages, metrics, judgement, timings, conduct },
     ...{ stableReplicas: 1, stableTemplate: '', uids: {}, original: null, watchdog: null, beside: [] },
     ...(note.ahead && { ahead: note.ahead }),
@@ -88,7 +88,7 @@ export const statusIn = ({ rollout }: Track): ControllerStatus => rollout.follow
 
 /** What carries a command out, or why it cannot be. */
 export const requestsFor = (
-  { look, note }: Pick<Track, 'look' | 'note'>,
+  { snapshot, note }: Pick<Track, 'snapshot' | 'note'>,
   standing: ControllerStatus,
   name: CommandName,
 ): Result<readonly Request[], string> => {
@@ -98,24 +98,24 @@ export const requestsFor = (
   if (name === 'pause' && standing.wait === 'paused') return problem('it is paused already');
   // It would hit the revision before.
   if (standing.phase === 'unnoticed' && !(name === 'resume' && standing.wait === 'paused'))
-    return problem(`${look.engine.title} has not taken the release up yet; ask again when it has`);
-  return look.engine.steer(look, name);
+    return problem(`${snapshot.controller.title} has not taken the release up yet; ask again when it has`);
+  return snapshot.controller.steer(snapshot, name);
 };
 
 /**
  * `helm upgrade --force` and `kubectl replace` drop the revision annotation and keep the image. Its images then identify
  * the release, unless they are the ones that stable had before.
  */
-const statusOfRelease = (look: PollResult, { revision, fromImages }: Note): ControllerStatus => {
-  const read = look.engine.read(look, revision);
+const statusOfRelease = (snapshot: PollResult, { revision, fromImages }: Note): ControllerStatus => {
+  const read = snapshot.controller.read(snapshot, revision);
   const byImages = { ...revision, mark: null, wasThere: true };
-  const isUnmarked = [holderIn(look), ownerIn(look, 'stable')].some(
+  const isUnmarked = [holderIn(snapshot), ownerIn(snapshot, 'stable')].some(
     (one) => markIn(one) === null && carries(one, byImages),
   );
   const hasNewImage = revision.images.some(
     ({ container, image }) => !fromImages.some((old) => old.container === container && isSameImage(old.image, image)),
   );
-  return read.phase === 'superseded' && isUnmarked && hasNewImage ? look.engine.read(look, byImages) : read;
+  return read.phase === 'superseded' && isUnmarked && hasNewImage ? snapshot.controller.read(snapshot, byImages) : read;
 };
 
 /** After the steps, those that ran are the plan: Flagger's status shows its default iterations only while they run. */
@@ -126,29 +126,29 @@ const withStepsRun = (plan: Plan, { steps }: Rollout, standing: ControllerStatus
   return { ...plan, steps: ran.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
 };
 
-/** With what a look shows, and what other jobs have noted. */
-export const advanced = ({ clock }: Following, before: Track, look: PollResult = before.look): Track => {
-  const found = notes.read(look.object);
+/** With what a poll shows, and what other jobs have noted. */
+export const advanced = ({ clock }: Following, before: Track, snapshot: PollResult = before.snapshot): Track => {
+  const found = notes.read(snapshot.object);
   const isOurs = found !== null && isSameRelease(found, before.note.revision);
   const note = isOurs ? withWishes(before.note, found) : before.note;
-  const observation = observationOf(look);
-  const read = statusOfRelease(look, note);
+  const observation = observationOf(snapshot);
+  const read = statusOfRelease(snapshot, note);
   const trouble = read.phase === 'unnoticed' || isOver(read) ? null : observation.canary?.problem;
   const standing = { ...read, wait: isOver(read) ? null : read.wait, doing: trouble ?? read.doing };
-  const commands = ROLLOUT_COMMANDS.filter((name) => requestsFor({ look, note }, standing, name).ok);
+  const commands = ROLLOUT_COMMANDS.filter((name) => requestsFor({ snapshot, note }, standing, name).ok);
   const metrics = foldLives(before.rollout.metrics, observation);
-  // Before and after the steps the engine's canary may be another version.
-  const looked = before.rollout.phase === 'progressing' ? withObservation(before.rollout, observation) : before.rollout;
-  const seen = { ...looked, plan: withStepsRun(planOf(look, note), looked, standing), observation, metrics };
-  return { look, note, rollout: foldStatus(seen, { standing, commands }, note, clock.now()) };
+  // Before and after the steps the controller's canary may be another version.
+  const polled = before.rollout.phase === 'progressing' ? withObservation(before.rollout, observation) : before.rollout;
+  const seen = { ...polled, plan: withStepsRun(planOf(snapshot, note), polled, standing), observation, metrics };
+  return { snapshot, note, rollout: foldStatus(seen, { standing, commands }, note, clock.now()) };
 };
 
-/** As it was left, before anything is concluded from the look. */
-export const trackOf = ({ clock }: Following, look: PollResult, note: Note): Track => {
+/** As it was left, before anything is concluded from the poll. */
+export const trackOf = ({ clock }: Following, snapshot: PollResult, note: Note): Track => {
   const { steps, startedAt, leftAt } = note;
   const now = clock.now();
   const rollout = {
-    ...startRollout(planOf(look, note), startedAt),
+    ...startRollout(planOf(snapshot, note), startedAt),
     steps,
     ...memosOf(note),
     step: steps.length - 1,
@@ -156,7 +156,7 @@ export const trackOf = ({ clock }: Following, look: PollResult, note: Note): Tra
     lookedAt: leftAt ?? startedAt,
     unwatched: leftAt === null ? [] : [{ from: leftAt, to: now }],
   };
-  return { look, note, rollout };
+  return { snapshot, note, rollout };
 };
 
 export const warned = (track: Track, ...texts: readonly string[]): Track => ({

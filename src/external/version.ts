@@ -33,9 +33,9 @@ const withImages = (template: Fields, images: ImageChoice['images']): Fields => 
   };
 };
 
-export const versionOf = ({ images, manifest }: Spec, look: PollResult, holder: KubeObject): Version => {
+export const versionOf = ({ images, manifest }: Spec, snapshot: PollResult, holder: KubeObject): Version => {
   const live = deploymentOf(holder);
-  const ref = look.engine.holder(look);
+  const ref = snapshot.controller.holder(snapshot);
   const found = ownerOf(holder, [['spec', 'template']]);
   // Helm's command line does nothing before its next upgrade.
   const owner = found?.tool === 'helm' ? null : found;
@@ -60,12 +60,12 @@ export const versionOf = ({ images, manifest }: Spec, look: PollResult, holder: 
 };
 
 /** Image and mark in one write, refused where the template has changed since it was read. */
-export const templateWrite = (look: PollResult, { holder, template }: Version, mark: string | null): Request => {
+export const templateWrite = (snapshot: PollResult, { holder, template }: Version, mark: string | null): Request => {
   const metadata = fieldsOf(template['metadata']);
   const others = without(fieldsOf(metadata['annotations']), new Set([REVISION]));
   const all = mark === null ? others : { ...others, [REVISION]: mark };
   const annotations = Object.keys(all).length === 0 ? undefined : all;
-  return jsonPatch(look.engine.holder(look), [
+  return jsonPatch(snapshot.controller.holder(snapshot), [
     testOf('/spec/template', toJson(deploymentOf(holder).template)),
     addAt('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
   ]);

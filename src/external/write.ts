@@ -20,39 +20,44 @@ export const sendAll = async ({ cluster }: Following, requests: readonly Request
 
 const TRIES = 4;
 
-/** Plans from a fresh read of the engine's object, and again where that did not get through. */
+/** Plans from a fresh read of the controller's object, and again where that did not get through. */
 export const rewrite = async (
   input: Following,
-  look: PollResult,
+  snapshot: PollResult,
   plan: (fresh: PollResult, found: Note | null) => readonly Request[],
   tries = TRIES,
 ): Promise<CallProblem | null> => {
-  const read = await input.cluster.read(look.ref, deadline());
+  const read = await input.cluster.read(snapshot.ref, deadline());
   if (read.kind !== 'ok') return read;
-  const failed = await sendAll(input, plan({ ...look, object: read.value }, notes.read(read.value)));
-  return failed === null || failed.kind === 'forbidden' || tries === 1 ? failed : rewrite(input, look, plan, tries - 1);
+  const failed = await sendAll(input, plan({ ...snapshot, object: read.value }, notes.read(read.value)));
+  return failed === null || failed.kind === 'forbidden' || tries === 1
+    ? failed
+    : rewrite(input, snapshot, plan, tries - 1);
 };
 
 /** Never over the note of a later release. */
-export const saveNote = (input: Following, { look, note }: Pick<Track, 'look' | 'note'>): Promise<CallProblem | null> =>
-  rewrite(input, look, ({ ref, object }, found) => {
+export const saveNote = (
+  input: Following,
+  { snapshot, note }: Pick<Track, 'snapshot' | 'note'>,
+): Promise<CallProblem | null> =>
+  rewrite(input, snapshot, ({ ref, object }, found) => {
     if (found !== null && isSameRelease(found, note.revision))
       return [notes.write(ref, object, { ...withWishes(note, found), ...memosOf(found) })];
     return found !== null && found.startedAt > note.startedAt ? [] : [notes.write(ref, object, note)];
   });
 
 /** Commands of ours that still stand in the object's spec. */
-export const standingCommands = ({ asked }: Note): readonly CommandName[] => {
+export const commandsInForce = ({ asked }: Note): readonly CommandName[] => {
   const done = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
   return done.filter((name, index) => name === 'promote' || index === done.length - 1);
 };
 
-export const undoing = (look: PollResult, note: Note): readonly Request[] =>
-  standingCommands(note).flatMap((name) => look.engine.undo(look, name));
+export const undoing = (snapshot: PollResult, note: Note): readonly Request[] =>
+  commandsInForce(note).flatMap((name) => snapshot.controller.undo(snapshot, name));
 
 /** After the end only the record of a promotion stays on the object. `keepsNote`: its end is still to be reported. */
 export const tidy = async (input: Following, track: Track, keepsNote = false): Promise<Track> => {
-  const failed = await rewrite(input, track.look, (fresh, found) =>
+  const failed = await rewrite(input, track.snapshot, (fresh, found) =>
     found === null || !isSameRelease(found, track.note.revision)
       ? []
       : [
@@ -64,11 +69,11 @@ export const tidy = async (input: Following, track: Track, keepsNote = false): P
   if (failed === null) return track;
   return warned(
     track,
-    `${refText(track.look.ref)} could not be put back (${failed.message}); a sweep or the next run does it`,
+    `${refText(track.snapshot.ref)} could not be put back (${failed.message}); a sweep or the next run does it`,
   );
 };
 
-/** Sent at each look until the engine has acted: it may overwrite the request, or not be ready for it. */
+/** Sent at each poll until the controller has acted: it may overwrite the request, or not be ready for it. */
 export const pressStop = async (input: Following, track: Track): Promise<Track> => {
   const requests = requestsFor(track, statusIn(track), 'abort');
   const failed = track.note.stop !== null && requests.ok ? await sendAll(input, requests.value) : null;
@@ -110,7 +115,7 @@ export const obey = async (input: Following, track: Track, command: Command): Pr
 
 /** A command that was left with kubectl: whoever takes it away carries it out. */
 export const watchAnnotation = async (input: Following, track: Track): Promise<Track> => {
-  const { ref, object } = track.look;
+  const { ref, object } = track.snapshot;
   const command = commandIn(object);
   if (command === null || statusIn(track).phase === 'unnoticed') return track;
   return (await sendAll(input, [notes.takeCommand(ref, object)])) === null ? obey(input, track, command) : track;

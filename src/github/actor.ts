@@ -14,7 +14,7 @@ export interface Actor {
 }
 
 /**
- * Events that can give commands: those that take rights in the repository, or whose sender can be proven to have them.
+ * Events that can give commands: those that take permissions in the repository, or whose sender can be proven to have them.
  * Comments, reviews, issues, stars, forks and wiki pages anybody can cause, and they run with secrets.
  */
 const OWN_EVENTS: ReadonlySet<string> = new Set([
@@ -37,7 +37,7 @@ const OWN_EVENTS: ReadonlySet<string> = new Set([
 /** They do what is due anyway, or nothing: a net must not depend on who happened to start it. */
 const MOVES_NOTHING: ReadonlySet<string> = new Set(['status', 'sweep']);
 
-/** The login of whoever started this attempt: on a re-run that is not the actor, whose rights the run still has. */
+/** The login of whoever started this attempt: on a re-run that is not the actor, whose permissions the run still has. */
 export const actorOf = (context: RunContext): string | null => context.triggeringActor ?? context.actor;
 
 /**

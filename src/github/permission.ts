@@ -16,7 +16,7 @@ const READING = new Set(['triage', 'read', 'none']);
  * Whether a person may write to the repository. `permission` is the base role (`maintain` counts as `write`, `triage` as
  * `read`), which is what tells of custom roles, whose name is in `role_name`
  * (https://docs.github.com/en/rest/collaborators/collaborators#get-repository-permissions-for-a-user). An event's
- * `author_association` tells nothing of rights. `id`: a login can be given up and taken by somebody else.
+ * `author_association` tells nothing of permissions. `id`: a login can be given up and taken by somebody else.
  */
 export const permissionOf = async (
   client: GitHubClient,

@@ -67,7 +67,7 @@ export const buildReporters = (parts: Parts): Reporters => {
     now,
     warn,
     clusterMark,
-    met: teller(others, summary, warn),
+    met: sharedClusterWarner(others, summary, warn),
   };
   const comment = wantsComment
     ? createCommentReporter({ ...shared, isRequired: settings.comment === 'true', podLines: podLogs === 'comment' })
@@ -98,7 +98,7 @@ const onGitHub = (
 };
 
 /** Each is reported once, in the log and in the summary. */
-const teller =
+const sharedClusterWarner =
   (others: OtherCluster[], summary: SummaryReporter, warn: (text: string) => void): ClusterSnapshot['met'] =>
   async (other) => {
     if (others.some(({ kind, deployment }) => kind === other.kind && deployment === other.deployment)) return;

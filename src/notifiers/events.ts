@@ -21,9 +21,9 @@ export const events: Receiver = {
   open: ({ values: { 'events-webhook': url }, headers: { 'events-headers': given = [] } }) => {
     if (url === undefined) return null;
     const options = { headers: given, type: 'application/cloudevents+json; charset=utf-8' };
-    return async (bulletin, outbox) => {
-      for (const moment of bulletin.moments)
-        await outbox.once(moment.key, () => outbox.post(url, eventOf(bulletin, moment), options));
+    return async (notification, outbox) => {
+      for (const event of notification.moments)
+        await outbox.once(event.key, () => outbox.post(url, eventOf(notification, event), options));
     };
   },
 };

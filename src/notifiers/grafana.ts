@@ -16,16 +16,16 @@ export const tagsOf = ({ namespace, deployment }: Pick<Facts, 'namespace' | 'dep
   `deployment:${deployment}`,
 ];
 
-const annotationOf = (bulletin: Notification, moment: ReleaseEvent): object => {
-  const { cluster, environment, runUrl } = bulletin.facts;
-  const more = Object.entries({ cluster, environment, event: moment.kind }).filter(([, value]) => value !== null);
+const annotationOf = (notification: Notification, event: ReleaseEvent): object => {
+  const { cluster, environment, runUrl } = notification.facts;
+  const more = Object.entries({ cluster, environment, event: event.kind }).filter(([, value]) => value !== null);
   return {
-    ...(isFinal(moment)
-      ? { time: Math.round(startOf(bulletin)), timeEnd: Math.round(moment.at) }
-      : { time: Math.round(moment.at) }),
-    tags: [...tagsOf(bulletin.facts), ...more.map((pair) => pair.join(':'))],
+    ...(isFinal(event)
+      ? { time: Math.round(startOf(notification)), timeEnd: Math.round(event.at) }
+      : { time: Math.round(event.at) }),
+    tags: [...tagsOf(notification.facts), ...more.map((pair) => pair.join(':'))],
     text:
-      htmlText(moment.text) +
+      htmlText(event.text) +
       (runUrl === null ? '' : ` · <a href="${htmlText(runUrl).replaceAll('"', '%22')}">the run</a>`),
   };
 };
@@ -41,10 +41,10 @@ export const grafana: Receiver = {
     if (address === undefined || token === undefined) return null;
     const url = below(address.replace(BEYOND_THE_ROOT, ''), 'api/annotations');
     const headers = [['authorization', `Bearer ${token}`]] as const;
-    return async (bulletin, outbox) => {
-      for (const moment of bulletin.moments)
-        await outbox.once(moment.key, async () => {
-          const { id } = fieldsIn(await outbox.post(url, annotationOf(bulletin, moment), { headers }));
+    return async (notification, outbox) => {
+      for (const event of notification.moments)
+        await outbox.once(event.key, async () => {
+          const { id } = fieldsIn(await outbox.post(url, annotationOf(notification, event), { headers }));
           if (id === undefined)
             throw new DeliveryError(
               "the answer is not Grafana's; is there a login page before `grafana-url`?",

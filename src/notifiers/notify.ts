@@ -41,8 +41,8 @@ const reachOf = (parts: Parts): Reach => {
     said.add(key);
   };
   const receivers = RECEIVERS.flatMap((receiver) => {
-    const tell = receiver.open({ ...parts, warn: (text) => once(text, text) });
-    return tell === null ? [] : [{ receiver, tell }];
+    const notify = receiver.open({ ...parts, warn: (text) => once(text, text) });
+    return notify === null ? [] : [{ receiver, notify }];
   });
   const complain = ({ name, title }: Receiver, why: string): void =>
     once(name, `Could not tell ${title}: ${why}. The release is not affected.`);
@@ -64,16 +64,16 @@ const withMemos = (store: StateStore, audienceOf: AudienceOf, impatient: AbortSi
   },
 });
 
-const tell = (situation: Situation, parts: Parts, audienceOf: AudienceOf): void => {
-  const bulletin = notificationOf(situation, parts.run, parts.clock.now());
-  if (bulletin === null) return;
+const notify = (situation: Situation, parts: Parts, audienceOf: AudienceOf): void => {
+  const notification = notificationOf(situation, parts.run, parts.clock.now());
+  if (notification === null) return;
   const rollout = rolloutOf(situation);
-  const audience = audienceOf(rollout, bulletin.facts.id);
+  const audience = audienceOf(rollout, notification.facts.id);
   // Of a release that is only followed there is nothing but its reports.
   if (rollout !== null) audience.doing(activitiesOf(rollout));
   // The message is now that of the run which has the lock.
-  if (bulletin.facts.reasonCode === 'lock-lost') audience.close();
-  else audience.tell(bulletin);
+  if (notification.facts.reasonCode === 'lock-lost') audience.close();
+  else audience.notify(notification);
 };
 
 /** All receivers that are asked for, as one reporter; null: none is. A sweep tells of many releases side by side. */
@@ -91,7 +91,7 @@ export const openReceivers = (parts: Parts): (Reporter & Notifier) | null => {
     audiences.set(id, known);
     return known;
   };
-  const report = async (rollout: Rollout): Promise<void> => tell({ kind: 'running', rollout }, parts, audienceOf);
+  const report = async (rollout: Rollout): Promise<void> => notify({ kind: 'running', rollout }, parts, audienceOf);
   return {
     name: 'news for chats and dashboards',
     turned: (rollout) => audienceOf(rollout).doing(activitiesOf(rollout)),
@@ -104,7 +104,7 @@ export const openReceivers = (parts: Parts): (Reporter & Notifier) | null => {
       ),
     report,
     conclude: async (outcome) => {
-      tell(outcome, parts, audienceOf);
+      notify(outcome, parts, audienceOf);
       await Promise.all([...audiences.values()].map((audience) => audience.settled(noLastWord)));
       for (const audience of audiences.values()) audience.close();
     },

@@ -6,15 +6,15 @@ import { type Facts, isEnd, pathOf, type ReleaseEvent } from '../rollout/model/n
 
 const LONGEST_SUMMARY = 1_024;
 
-const changeOf = (facts: Facts, moment: ReleaseEvent): object => {
+const changeOf = (facts: Facts, event: ReleaseEvent): object => {
   const { id, fromImages, toImages, repository, commit, environment, reason, runUrl } = facts;
-  const details = { rollout: id, status: moment.kind, fromImages, toImages, repository, commit, environment };
+  const details = { rollout: id, status: event.kind, fromImages, toImages, repository, commit, environment };
   return {
     payload: {
-      summary: cut(moment.text, LONGEST_SUMMARY),
+      summary: cut(event.text, LONGEST_SUMMARY),
       source: pathOf(facts),
-      timestamp: new Date(moment.at).toISOString(),
-      custom_details: isEnd(moment) ? { ...details, reason } : details,
+      timestamp: new Date(event.at).toISOString(),
+      custom_details: isEnd(event) ? { ...details, reason } : details,
     },
     links: runUrl === null ? [] : [{ href: runUrl, text: 'The run of the workflow' }],
   };
@@ -29,8 +29,8 @@ export const pagerDuty: Receiver = {
     // Its page shows the address for alerts beside that for changes.
     const url = `${address.replace(/(?:\/v2(?:\/change)?\/enqueue)?\/*$/, '')}/v2/change/enqueue`;
     return async ({ facts, moments }, outbox) => {
-      for (const moment of moments.filter((one) => one.kind === 'started' || isEnd(one)))
-        await outbox.once(moment.key, () => outbox.post(url, { routing_key: key, ...changeOf(facts, moment) }));
+      for (const event of moments.filter((one) => one.kind === 'started' || isEnd(one)))
+        await outbox.once(event.key, () => outbox.post(url, { routing_key: key, ...changeOf(facts, event) }));
     };
   },
 };

@@ -14,7 +14,7 @@ import type { ControllerStatus, ControllerStep } from '../rollout/model/external
 import type { Revision } from '../rollout/model/external-note.ts';
 import type { Arm, Ms, Result } from '../util/units.ts';
 
-/** The engine's object, and what was read after it. */
+/** The controller's object, and what was read after it. */
 export interface ControllerSnapshot {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
@@ -42,28 +42,28 @@ export interface ExternalController {
   /** Whether an object of its kind is its own: a fork has the same kind. */
   owns(object: KubeObject): boolean;
   /** The object whose `spec.template` is released. */
-  holder(look: ControllerSnapshot): ObjectRef;
+  holder(snapshot: ControllerSnapshot): ObjectRef;
   /** What the methods below need beside the holder; asked again with what was read, until nothing is new. */
-  reads(look: ControllerSnapshot): readonly ReadRef[];
+  reads(snapshot: ControllerSnapshot): readonly ReadRef[];
   /** Lists that only add words to a report, and may be forbidden. */
-  details(look: ControllerSnapshot): readonly ListRef[];
+  details(snapshot: ControllerSnapshot): readonly ListRef[];
   /** Reasons not to start. */
-  obstacles(look: ControllerSnapshot): readonly Finding[];
-  steps(look: ControllerSnapshot): readonly ControllerStep[];
+  obstacles(snapshot: ControllerSnapshot): readonly Finding[];
+  steps(snapshot: ControllerSnapshot): readonly ControllerStep[];
   /** How long it may need to notice a change. */
-  paceMs(look: ControllerSnapshot): Ms;
-  arms(look: ControllerSnapshot): Readonly<Record<Arm, ControllerArm>>;
+  paceMs(snapshot: ControllerSnapshot): Ms;
+  arms(snapshot: ControllerSnapshot): Readonly<Record<Arm, ControllerArm>>;
   /** For `{{route}}`. */
-  route(look: ControllerSnapshot): string;
-  baseline(look: ControllerSnapshot): Revision['baseline'];
+  route(snapshot: ControllerSnapshot): string;
+  baseline(snapshot: ControllerSnapshot): Revision['baseline'];
   /** Whether the template seems to have a change that its next interval will find. The status does not show one yet. */
-  mayHaveMissed?(look: ControllerSnapshot): boolean;
+  mayHaveMissed?(snapshot: ControllerSnapshot): boolean;
   /** The revision annotation for a template with these images. `id` is unique to this release. */
-  markFor(look: ControllerSnapshot, images: Revision['images'], id: string): string | null;
+  markFor(snapshot: ControllerSnapshot, images: Revision['images'], id: string): string | null;
   /** Never takes what the status says of another revision for this one's. */
-  read(look: ControllerSnapshot, revision: Revision): ControllerStatus;
-  /** Requests in order, [] when it is so already; or why the engine cannot, as a sentence. */
-  steer(look: ControllerSnapshot, command: CommandName): Result<readonly Request[], string>;
+  read(snapshot: ControllerSnapshot, revision: Revision): ControllerStatus;
+  /** Requests in order, [] when it is so already; or why the controller cannot, as a sentence. */
+  steer(snapshot: ControllerSnapshot, command: CommandName): Result<readonly Request[], string>;
   /** Takes back what a command left in the object's spec, so that it does not hold for the next release. */
-  undo(look: ControllerSnapshot, command: CommandName): readonly Request[];
+  undo(snapshot: ControllerSnapshot, command: CommandName): readonly Request[];
 }

@@ -12,7 +12,7 @@ export interface Preset {
   readonly variants: readonly PresetVariant[];
   /** Spellings that only the routes themselves tell, as they are before the first write. They are asked for first. */
   readonly variantsOf?: (routes: readonly KubeObject[], target: Target) => readonly PresetVariant[];
-  /** Series of stable that hold the canary's requests too, and why nothing can be judged where the store has only these. */
+  /** Series of stable that hold the canary's requests too, and why nothing can be analysed where the store has only these. */
   readonly blended: { readonly requests: string; readonly why: string } | null;
   /** What must be so for the series to be in the store. */
   readonly advice: string;

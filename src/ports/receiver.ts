@@ -12,7 +12,7 @@ export interface Receiver {
   /** What to do when it refuses the address or the credentials. */
   readonly advice: string;
   /** null: it is not asked for. */
-  open(given: Given): Tell | null;
+  open(given: Given): Notify | null;
 }
 
 export interface Given extends ReceiverSettings {
@@ -22,10 +22,10 @@ export interface Given extends ReceiverSettings {
 }
 
 /**
- * Brings the receiver up to date. It gets the newest bulletin only, one call at a time for each release, and is called again
+ * Brings the receiver up to date. It gets the newest notification only, one call at a time for each release, and is called again
  * after trouble that may pass. `stretches`: all that this job has seen end, oldest first.
  */
-export type Tell = (bulletin: Notification, outbox: Outbox, stretches: readonly TimelineSpan[]) => Promise<void>;
+export type Notify = (notification: Notification, outbox: Outbox, timeline: readonly TimelineSpan[]) => Promise<void>;
 
 /** Of one receiver and one release. */
 export interface Outbox {

@@ -49,7 +49,7 @@ export interface Coarser {
 }
 
 export interface PreviewCapability {
-  /** Rights beside those for the weights. */
+  /** RBAC permissions beside those for the weights. */
   readonly permissions: readonly Permission[];
   /** Whether a pod of their own can answer them; else the canary's do, and what they send counts as evidence. */
   readonly ownPod: boolean;
@@ -77,7 +77,7 @@ export interface TrafficRouter {
   readonly preview?: PreviewCapability;
   /** The fields that it writes, in Markdown, for the table on its page. */
   readonly writes: readonly string[];
-  /** Rights in the rollout's namespace. One to list its kinds that is only for finding routes stands alone: it is not needed for those that are named. */
+  /** RBAC permissions in the rollout's namespace. One to list its kinds that is only for finding routes stands alone: it is not needed for those that are named. */
   readonly permissions: readonly Permission[];
   /** Which of these objects send traffic to the Service. `objects` are all of the adapter's kinds in the namespace. */
   candidates(objects: readonly KubeObject[], service: StableService): readonly ObjectRef[];

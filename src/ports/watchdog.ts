@@ -33,7 +33,7 @@ export interface WatchdogPods {
  * Pure: it turns objects into requests and statements.
  */
 export interface Watchdog {
-  /** Rights of the runner, in the rollout's namespace; those of the Job itself are in `role`. */
+  /** RBAC permissions of the runner, in the rollout's namespace; those of the Job itself are in `role`. */
   readonly permissions: readonly Permission[];
   /** The Job: `<deployment>-canary-watchdog`. */
   ref(target: Target): ObjectRef;

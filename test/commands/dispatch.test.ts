@@ -42,7 +42,7 @@ const run = async (objects: readonly KubeObject[], spec: Spec = aSpec()) => {
   const adapters: Adapters = {
     ...{ cluster, routers, refused, checks, watchdog, source, presets, workload },
     workloads: [workload],
-    engines: CONTROLLERS,
+    controllers: CONTROLLERS,
     clock: fakeClock(),
     storeOf: () => aStore(),
     listOpen: async () => ({ kind: 'ok', value: [] }),

@@ -6,7 +6,7 @@ import { OTLP, opened } from './world.ts';
 
 const traced = async (more: Readonly<Record<string, string>>) => {
   const world = opened(otlpTraces, { environment: { ...OTLP, ...more } });
-  await world.tell('promoted');
+  await world.notify('promoted');
   return world;
 };
 
@@ -57,19 +57,19 @@ test.each([
 test.each([500, '{"partialSuccess":{"rejectedSpans":"1"}}', '\n\u0002\u0008\u0001'])(
   'spans that were answered with %j are not sent again',
   async (answer) => {
-    const { tell, sent, answers } = opened(otlpTraces);
+    const { notify, sent, answers } = opened(otlpTraces);
     answers.push(answer);
-    await expect(tell('promoted')).rejects.toMatchObject({ trouble: 'refused' });
-    await tell('promoted');
+    await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'refused' });
+    await notify('promoted');
 
     expect(sent).toHaveLength(1);
   },
 );
 
 test('a figure that nobody has measured is not sent as 0', async () => {
-  const { tell, sent } = opened(otlpMetrics);
-  await tell('preparing');
-  await tell('rolled-back-counted');
+  const { notify, sent } = opened(otlpMetrics);
+  await notify('preparing');
+  await notify('rolled-back-counted');
 
   expect(sent.map(({ body }) => body.match(/(?<=rollout\.)(?:value|evidence|duration)/g))).toEqual([
     null,

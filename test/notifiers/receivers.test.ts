@@ -13,14 +13,14 @@ import { words } from '../../src/report/notification/blocks.ts';
 import { notificationOf } from '../../src/report/notification/notification.ts';
 import { plainLine } from '../../src/rollout/model/notification.ts';
 import { hostileStory } from '../fakes/stories.ts';
-import { ALL_STORIES, bulletin, opened, RUN, VALUES } from './world.ts';
+import { ALL_STORIES, notification, opened, RUN, VALUES } from './world.ts';
 
 const TOLD = Object.values(ALL_STORIES).filter(({ situation, now }) => notificationOf(situation, RUN, now) !== null);
 
 describe('a bulletin', () => {
   test('has the first line of the pull request, no markup, and no line of a pod', () => {
     for (const story of TOLD) {
-      const made = bulletin(story);
+      const made = notification(story);
 
       expect(plainLine(made.headline)).toBe(toPlain(headline(story.situation, story.now)));
       expect(JSON.stringify(made.blocks)).not.toMatch(
@@ -45,7 +45,7 @@ describe('a bulletin', () => {
     ['halted-promoting', true],
     ['first-release-not-ready', true],
   ])('of "%s" calls people: %s', (name, calls) => {
-    expect(bulletin(name).moments.some((moment) => moment.calls)).toBe(calls);
+    expect(notification(name).moments.some((event) => event.calls)).toBe(calls);
   });
 });
 
@@ -55,9 +55,9 @@ describe.each(RECEIVERS)('the receiver $name', (receiver) => {
   });
 
   test('tells of every end, and keeps no secret in its memos', async () => {
-    for (const story of TOLD.filter((one) => !['running', 'paused'].includes(bulletin(one).facts.status))) {
-      const { tell, sent, memos, warnings } = opened(receiver);
-      await tell(bulletin(story));
+    for (const story of TOLD.filter((one) => !['running', 'paused'].includes(notification(one).facts.status))) {
+      const { notify, sent, memos, warnings } = opened(receiver);
+      await notify(notification(story));
 
       expect([sent.length > 0, warnings]).toEqual([true, []]);
       for (const value of Object.values(VALUES)) expect(JSON.stringify([...memos])).not.toContain(value);
@@ -65,10 +65,10 @@ describe.each(RECEIVERS)('the receiver $name', (receiver) => {
   });
 
   test('sends again what met passing trouble', async () => {
-    const { tell, sent, answers } = opened(receiver);
+    const { notify, sent, answers } = opened(receiver);
     answers.push(503);
-    await expect(tell('promoted')).rejects.toMatchObject({ trouble: 'passing' });
-    await tell('promoted');
+    await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'passing' });
+    await notify('promoted');
 
     expect(sent[1]?.body).toBe(sent[0]?.body);
   });
@@ -78,38 +78,38 @@ const methods = (sent: readonly { url: string }[]): string => sent.map(({ url })
 
 describe('the message in a chat', () => {
   test('that somebody deleted comes back for the end, not for a step', async () => {
-    const { tell, sent, answers } = opened(slack);
-    await tell('preparing');
+    const { notify, sent, answers } = opened(slack);
+    await notify('preparing');
     answers.push('{"ok":false,"error":"message_not_found"}');
-    for (const story of ['first-numbers', 'running', 'promoted']) await tell(story);
+    for (const story of ['first-numbers', 'running', 'promoted']) await notify(story);
 
     expect(methods(sent)).toBe('postMessage update postMessage');
   });
 
   test('is not the one that an edited state names', async () => {
     const first = opened(slack);
-    await first.tell('preparing');
+    await first.notify('preparing');
     first.memos.set('message', first.memos.get('message')?.replace('C1', 'C2') ?? '');
-    const { tell, sent } = opened(slack, {}, first.memos);
-    await tell('rolled-back-counted');
+    const { notify, sent } = opened(slack, {}, first.memos);
+    await notify('rolled-back-counted');
 
     expect(sent.map(({ body }) => JSON.parse(body).channel)).toEqual(['releases']);
   });
 
   test('gets its reply although it cannot be edited', async () => {
-    const { tell, sent, answers } = opened(slack);
-    await tell('preparing');
+    const { notify, sent, answers } = opened(slack);
+    await notify('preparing');
     answers.push(500);
-    await expect(tell('halted-promoting')).rejects.toThrow('500');
-    await tell('halted-promoting');
+    await expect(notify('halted-promoting')).rejects.toThrow('500');
+    await notify('halted-promoting');
 
     expect(methods(sent)).toBe('postMessage update postMessage update');
   });
 
   test('is posted twice at most where no answer comes', async () => {
-    const { tell, sent, answers, warnings } = opened(slack);
+    const { notify, sent, answers, warnings } = opened(slack);
     answers.push(null, null, null);
-    for (let tries = 0; tries < 4; tries += 1) await tell('running').catch(() => undefined);
+    for (let tries = 0; tries < 4; tries += 1) await notify('running').catch(() => undefined);
 
     expect([sent.length, warnings]).toEqual([2, ['no answer within 15 s']]);
   });
@@ -120,17 +120,17 @@ describe('the message in a chat', () => {
     ['{"ok":false,"error":"xoxb-1 is wrong"}', /^the answer is not one of Slack/],
     [302, /redirects are not followed/],
   ])('that is refused with %s says what to do', async (answer, next) => {
-    const { tell, answers, warnings } = opened(slack);
+    const { notify, answers, warnings } = opened(slack);
     answers.push(answer);
-    await tell('running');
+    await notify('running');
 
     expect(warnings).toEqual([expect.stringMatching(next)]);
   });
 
   test.each([slack, teams])('of a thousand steps fits into $title, and says where the rest is', async (chat) => {
-    const { tell, sent } = opened(chat);
-    await tell({
-      ...bulletin('running'),
+    const { notify, sent } = opened(chat);
+    await notify({
+      ...notification('running'),
       blocks: [{ kind: 'lines', lines: Array(1000).fill([words('✅'.repeat(40))]) }],
     });
 
@@ -140,11 +140,11 @@ describe('the message in a chat', () => {
 });
 
 test('hostile text mentions nobody, links nowhere and is no HTML', async () => {
-  const news = bulletin(
+  const news = notification(
     hostileStory('<!channel> <at>x</at> [l](https://evil.invalid) `**` {{DATE(1)}} <img src=x>\n\n</details>'),
   );
   const [inSlack, inTeams, inGrafana] = [opened(slack), opened(teams), opened(grafana)];
-  for (const { tell } of [inSlack, inTeams, inGrafana]) await tell(news);
+  for (const { notify } of [inSlack, inTeams, inGrafana]) await notify(news);
 
   expect(JSON.parse(inSlack.sent[0]?.body ?? '').text).toMatch(/^[^<]*&lt;!channel[^<]*$/);
   expect(inSlack.sent[0]?.body).not.toMatch(/mrkdwn|broadcast|"url":"https:..evil/);
@@ -153,9 +153,9 @@ test('hostile text mentions nobody, links nowhere and is no HTML', async () => {
 });
 
 test('an event that is refused keeps none after it from being sent', async () => {
-  const { tell, sent, answers } = opened(events);
+  const { notify, sent, answers } = opened(events);
   answers.push(422);
-  await tell('rolled-back-counted');
+  await notify('rolled-back-counted');
 
   expect(JSON.parse(sent.at(-1)?.body ?? '')).toMatchObject({
     id: 'r-812-1-rolled-back',
@@ -172,8 +172,8 @@ test.each([
   ['http://dashboards', grafana, 'http://dashboards/api/annotations'],
   ['https://p.invalid/v2/enqueue', pagerDuty, 'https://p.invalid/v2/change/enqueue'],
 ])('the address %s is taken as it was meant', async (url, receiver, meant) => {
-  const { tell, sent } = opened(receiver, { values: { ...VALUES, [`${receiver.name}-url`]: url } });
-  await tell('preparing');
+  const { notify, sent } = opened(receiver, { values: { ...VALUES, [`${receiver.name}-url`]: url } });
+  await notify('preparing');
 
   expect(sent[0]?.url).toBe(meant);
 });

@@ -9,7 +9,7 @@ import { OPEN_STORIES } from '../report/stories.ts';
 export const ALL_STORIES: Readonly<Record<string, Story>> = { ...STORIES, ...OPEN_STORIES };
 export const RUN = { id: '812', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
-export const bulletin = (given: string | Story): Notification => {
+export const notification = (given: string | Story): Notification => {
   const story = typeof given === 'string' ? ALL_STORIES[given] : given;
   const made = story === undefined ? null : notificationOf(story.situation, RUN, story.now);
   if (made === null) throw new Error(`no bulletin is made of ${given}`);
@@ -52,8 +52,8 @@ export const opened = (receiver: Receiver, given: Partial<Given> = {}, memos = n
     },
   };
   const outbox = createOutbox(receiver, memos, { http, signal: new AbortController().signal, complain: warn });
-  const teller = receiver.open({ values: VALUES, headers: {}, environment: OTLP, warn, ...given });
-  const tell = async (news: string | Notification, stretches: readonly TimelineSpan[] = []) =>
-    teller?.(typeof news === 'string' ? bulletin(news) : news, outbox, stretches);
-  return { sent, warnings, answers, memos, tell };
+  const notifierOf = receiver.open({ values: VALUES, headers: {}, environment: OTLP, warn, ...given });
+  const notify = async (news: string | Notification, timeline: readonly TimelineSpan[] = []) =>
+    notifierOf?.(typeof news === 'string' ? notification(news) : news, outbox, timeline);
+  return { sent, warnings, answers, memos, notify };
 };

@@ -14,7 +14,7 @@ import { type Deployment, deploymentOf, isRolledOut } from '../../workloads/depl
 import { stableFinder } from '../records/find-stable.ts';
 import { inBatches } from './batches.ts';
 
-export interface Looking {
+export interface SnapshotSource {
   /** null: it was not reached. */
   readonly cluster: Cluster | null;
   readonly name: string;
@@ -65,8 +65,8 @@ const readStable = async (cluster: Cluster, names: readonly Named[]): Promise<Sn
 };
 
 /** What `status` found in this cluster, and what stable runs there of each Deployment that the page names. */
-export const look = async (
-  { cluster, name, spec, now }: Looking,
+export const collectSnapshot = async (
+  { cluster, name, spec, now }: SnapshotSource,
   outcome: Outcome,
   { history, elsewhere }: { readonly history: History; readonly elsewhere: readonly Named[] },
 ): Promise<Snapshot> => {

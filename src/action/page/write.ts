@@ -8,16 +8,16 @@ import type { History, Snapshot } from '../../report/page/snapshot.ts';
 import type { Outcome } from '../../rollout/model/outcome.ts';
 import { misconfigured } from '../../rollout/model/rejection.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { type Looking, look } from './collect.ts';
+import { collectSnapshot, type SnapshotSource } from './collect.ts';
 import { fileOf, makeFolder, readSnapshots, replaceFile } from './folder.ts';
 import { readHistory } from './history.ts';
 
-interface PageJob extends Looking, PageSettings {
+interface PageJob extends SnapshotSource, PageSettings {
   readonly client: GitHubClient | null;
   readonly context: RunContext;
   /** Clusters that the page misses until a step has added them. */
   readonly expected: readonly string[];
-  readonly tell: (text: string) => void;
+  readonly info: (text: string) => void;
   readonly warn: (text: string) => void;
 }
 
@@ -51,13 +51,13 @@ export const writePage = async (job: PageJob, outcome: Outcome): Promise<Outcome
   if (!opened.ok) return opened.problem;
   const { path, snapshots, problems } = opened.value;
   const history = await historyOf(job, snapshots);
-  const own = await look(job, outcome, { history, elsewhere: snapshots.flatMap(({ open }) => open ?? []) });
+  const own = await collectSnapshot(job, outcome, { history, elsewhere: snapshots.flatMap(({ open }) => open ?? []) });
   for (const text of [...problems, ...history.problems, ...(own.open === null ? [] : own.problems)]) job.warn(text);
   const written = onDisk(job.folder, () => {
     replaceFile(path, fileOf(own), JSON.stringify(own));
     replaceFile(path, 'index.html', renderPage({ ...readSnapshots(path), history, expected: job.expected }));
   });
   if (!written.ok) return written.problem;
-  job.tell(`the page is in ${job.folder}/index.html`);
+  job.info(`the page is in ${job.folder}/index.html`);
   return outcome;
 };

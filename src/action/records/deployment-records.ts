@@ -20,7 +20,7 @@ export interface RecordOptions {
   readonly isKnative: boolean;
   /** GitHub Enterprise Server. */
   readonly isServer: boolean;
-  readonly tell: (text: string) => void;
+  readonly info: (text: string) => void;
   readonly warn: (text: string) => void;
 }
 
@@ -88,7 +88,7 @@ const whyNot = (problem: GitHubProblem, isServer: boolean): string => {
 /** Within what a cancelled job has left. */
 const READ_MS = 4_000;
 
-const record = async (ended: Ended | null, { client, cluster, isServer, tell, warn }: RecordOptions): Promise<void> => {
+const record = async (ended: Ended | null, { client, cluster, isServer, info, warn }: RecordOptions): Promise<void> => {
   const reached = cluster();
   if (ended?.place.isRecorded !== true || reached === null) return;
   const fail = (why: string): void =>
@@ -100,7 +100,7 @@ const record = async (ended: Ended | null, { client, cluster, isServer, tell, wa
     if (one.digest === null) return fail(`no node tells the digest of ${one.image}; release it as \`IMAGE@sha256:…\``);
     const answer = await client.call('POST /orgs/{org}/artifacts/metadata/deployment-record', recordOf(ended, one));
     if (!answer.ok) return fail(whyNot(answer.problem, isServer));
-    tell(`deployment record: ${ended.place.environment} runs ${repositoryOf(one.image)}@${one.digest}`);
+    info(`deployment record: ${ended.place.environment} runs ${repositoryOf(one.image)}@${one.digest}`);
   };
   await Promise.all(read.value.filter(ended.isReleased).map(send));
 };

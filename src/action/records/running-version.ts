@@ -19,7 +19,7 @@ export interface Workload {
   readonly namespace: string;
   readonly deployment: string;
   readonly isKnative: boolean;
-  /** It is known that no engine has it. */
+  /** It is known that no controller has it. */
   readonly isOwn: boolean;
 }
 

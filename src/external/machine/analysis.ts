@@ -10,14 +10,14 @@ import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 /** Both versions have users, whom chance has sent there. */
 export const isCompared = ({ weight }: Pick<ControllerStep, 'weight'>): boolean => weight > 0 && weight < ALL_TRAFFIC;
 
-const isJudged = ({ followed, plan, step }: Rollout): boolean =>
+const isAnalysed = ({ followed, plan, step }: Rollout): boolean =>
   followed?.standing.phase === 'stepping' && isCompared(plan.steps[step] ?? { weight: 0 });
 
 /** What the source is asked now; null: nothing. `isLast`: counts once more, for the harm. */
 export const questionOf = (rollout: Rollout, now: Ms, isLast = false): Question | null => {
   const { plan, step, steps, stage } = rollout;
-  if (!isJudged(rollout) && !isLast) return null;
-  // Steps may be shorter than a window, and the engine does not wait for one.
+  if (!isAnalysed(rollout) && !isLast) return null;
+  // Steps may be shorter than a window, and the controller does not wait for one.
   const withUsersMs = now - (steps.find(isCompared)?.startedAt ?? now);
   const due = rollout.metrics.filter(({ name, nextAt, sampledAt }) => {
     const spec = plan.metrics.find((one) => one.name === name);
@@ -35,12 +35,12 @@ export const questionOf = (rollout: Rollout, now: Ms, isLast = false): Question 
 
 /** Why the release has to be aborted; null: nothing of ours speaks against it. No interval is ours to end. */
 export const verdictOn = (rollout: Rollout, now: Ms): Reason | null =>
-  isJudged(rollout)
+  isAnalysed(rollout)
     ? (badVerdict({ ...rollout, stage: { ...rollout.stage, heldMs: -1 } }, now) ?? badPods(rollout))
     : null;
 
-/** The engine promotes without asking: a metric that never had a say must not look like one that agreed. */
-export const unjudged = ({ plan, steps }: Rollout): readonly string[] =>
+/** The controller promotes without asking: a metric that never had a say must not look like one that agreed. */
+export const unanalysed = ({ plan, steps }: Rollout): readonly string[] =>
   plan.metrics
     .filter(
       ({ name }) =>

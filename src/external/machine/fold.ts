@@ -29,7 +29,7 @@ const PHASES: Readonly<Record<ControllerStatus['phase'], Phase>> = {
 /** Looks that lie further apart leave room for a step that nobody saw. */
 const WATCHED_MS: Ms = 30_000;
 
-/** What an engine says, as the rollout that reports and outputs are made from. */
+/** What a controller says, as the rollout that reports and outputs are made from. */
 export const foldStatus = (
   before: Rollout,
   { standing, commands }: Omit<Followed, 'wasWatched'>,
@@ -55,7 +55,7 @@ export const foldStatus = (
   };
 };
 
-/** An engine that was told to abort does not know why; and it may forget its own reason while the traffic returns. */
+/** A controller that was told to abort does not know why; and it may forget its own reason while the traffic returns. */
 const reasonOf = (before: Rollout, { phase, reason }: ControllerStatus, stop: Reason | null): Reason | null => {
   if (phase === 'promoted') return null;
   if (phase === 'superseded' || phase === 'stuck') return reason;
@@ -141,14 +141,14 @@ const upTo = (rollout: Rollout, index: number, now: Ms): Rollout => {
 const atStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
   if (step === rollout.step) return rollout;
   const before = upTo(rollout, step, now);
-  // The weight came at some time since the last look, and its first failures count.
+  // The weight came at some time since the last poll, and its first failures count.
   const since = rollout.followed?.wasWatched === true ? rollout.lookedAt : now;
   return {
     ...before,
     step,
     stage: newStage('bake', since, now),
     steps: [...before.steps, recordAt(rollout, step, since)],
-    // The engine does not wait for data: its lack is timed across steps.
+    // The controller does not wait for data: its lack is timed across steps.
     metrics: before.metrics.map((one) => ({
       ...newStep(one, now),
       noDataSince: one.noDataSince,
@@ -169,7 +169,7 @@ const asMetric = ({ name, verdict, value, explanation }: ControllerCheck): StepM
   explanation,
 });
 
-/** Brings the step that runs up to date, with our metrics and the engine's checks. */
+/** Brings the step that runs up to date, with our metrics and the controller's checks. */
 export const recorded = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict']): Rollout => {
   const open = rollout.steps.at(-1);
   if (open === undefined || open.endedAt !== null) return rollout;

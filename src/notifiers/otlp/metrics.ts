@@ -11,8 +11,8 @@ type Gauge = readonly [name: string, unit: string, description: string, points: 
 const hasNumbers = ({ canary, stable }: StepMetric): boolean => canary !== null || stable !== null;
 
 /** Gauges all: a job is too short for a counter to have a rate. No id of a rollout, which would make new series each time. */
-const gaugesOf = (bulletin: Notification): readonly Gauge[] => {
-  const { weight, steps, harm, status, reasonCode } = bulletin.facts;
+const gaugesOf = (notification: Notification): readonly Gauge[] => {
+  const { weight, steps, harm, status, reasonCode } = notification.facts;
   const judged = steps.findLast(({ metrics }) => metrics.some(hasNumbers))?.metrics ?? [];
   const ofArms = (value: (metric: StepMetric, arm: Arm) => Point[0]): readonly Point[] =>
     judged.flatMap((metric) =>
@@ -22,7 +22,7 @@ const gaugesOf = (bulletin: Notification): readonly Gauge[] => {
     );
   const evidence = judged.map(({ name, odds }): Point => [odds, { 'canary.metric': name }]);
   const how = { 'canary.status': status, 'canary.reason_code': reasonCode };
-  const took = bulletin.moments.filter(isEnd).map(({ at }): Point => [(at - startOf(bulletin)) / 1000, how]);
+  const took = notification.moments.filter(isEnd).map(({ at }): Point => [(at - startOf(notification)) / 1000, how]);
   return [
     ['weight', '%', 'Share of users on the new version', [[weight]]],
     ['step', '{step}', 'The step, from 1', [[steps.length]]],
@@ -34,14 +34,14 @@ const gaugesOf = (bulletin: Notification): readonly Gauge[] => {
   ];
 };
 
-const metricsOf = (bulletin: Notification): readonly object[] =>
-  gaugesOf(bulletin).flatMap(([name, unit, description, points]) => {
+const metricsOf = (notification: Notification): readonly object[] =>
+  gaugesOf(notification).flatMap(([name, unit, description, points]) => {
     const dataPoints = points
       .filter(([value]) => Number.isFinite(value))
       .map(([asDouble, own]) => ({
-        timeUnixNano: nanos(bulletin.at),
+        timeUnixNano: nanos(notification.at),
         asDouble,
-        attributes: attributesOf({ ...whereOf(bulletin.facts), ...own }),
+        attributes: attributesOf({ ...whereOf(notification.facts), ...own }),
       }));
     return dataPoints.length === 0
       ? []
@@ -54,6 +54,6 @@ export const otlpMetrics: Receiver = {
   advice: `${ADVICE}; OTEL_METRICS_EXPORTER=none sends no metrics`,
   open: (given) => {
     const send = exporterOf(given, 'metrics');
-    return send === null ? null : (bulletin, outbox) => send(metricsOf(bulletin), outbox);
+    return send === null ? null : (notification, outbox) => send(metricsOf(notification), outbox);
   },
 };

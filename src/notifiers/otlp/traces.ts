@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Given, Receiver, Tell } from '../../ports/receiver.ts';
+import type { Given, Notify, Receiver } from '../../ports/receiver.ts';
 import {
   type Facts,
   isEnd,
@@ -44,7 +44,7 @@ interface Span {
 const ROOT = 'rollout';
 const [INTERNAL, ERROR] = [1, 2];
 
-const stretchSpan = ({ steps }: Facts, { name, from, to, within, withinFrom, step: index }: TimelineSpan): Span => {
+const timelineSpan = ({ steps }: Facts, { name, from, to, within, withinFrom, step: index }: TimelineSpan): Span => {
   const step = steps[index ?? -1];
   const failed = step?.metrics.find(({ verdict }) => verdict === 'failed');
   return {
@@ -60,8 +60,8 @@ const stretchSpan = ({ steps }: Facts, { name, from, to, within, withinFrom, ste
 };
 
 /** A span is sent once, so that of a rollout ends at its first halt: what comes of it later has the verdict's. */
-const endSpans = (bulletin: Notification, { key, kind, at, text }: ReleaseEvent): readonly Span[] => {
-  const { facts } = bulletin;
+const endSpans = (notification: Notification, { key, kind, at, text }: ReleaseEvent): readonly Span[] => {
+  const { facts } = notification;
   const attributes = {
     'canary.status': facts.status,
     'canary.reason_code': facts.reasonCode,
@@ -73,7 +73,7 @@ const endSpans = (bulletin: Notification, { key, kind, at, text }: ReleaseEvent)
   };
   const both = { to: at, attributes, verdicts: [], error: kind === 'promoted' ? null : text };
   return [
-    { ...both, key: ROOT, parent: null, name: `rollout ${pathOf(facts)}`, from: startOf(bulletin) },
+    { ...both, key: ROOT, parent: null, name: `rollout ${pathOf(facts)}`, from: startOf(notification) },
     { ...both, key, parent: ROOT, name: `verdict: ${kind}`, from: at },
   ];
 };
@@ -106,22 +106,22 @@ const encoded = (span: Span, facts: Facts, traceparent: string): object => {
   };
 };
 
-const teller =
-  (send: Export, ownParent: string): Tell =>
-  async (bulletin, outbox, stretches) => {
-    const { facts, moments } = bulletin;
+const notifierOf =
+  (send: Export, ownParent: string): Notify =>
+  async (notification, outbox, timeline) => {
+    const { facts, moments } = notification;
     const { memos, notes } = outbox;
     // One trace, also where another workflow resumes it.
     const parent = TRACEPARENT.exec(memos.get('parent') ?? '')?.[0] ?? ownParent;
     memos.set('parent', parent);
     const ends = moments
       .filter(isEnd)
-      .flatMap((end) => endSpans(bulletin, end))
+      .flatMap((end) => endSpans(notification, end))
       .filter(({ key }) => !memos.has(key));
-    const spans = [...stretches.slice(Number(notes.get('sent') ?? 0)).map((one) => stretchSpan(facts, one)), ...ends];
+    const spans = [...timeline.slice(Number(notes.get('sent') ?? 0)).map((one) => timelineSpan(facts, one)), ...ends];
     if (spans.length === 0) return;
     const done = (): void => {
-      notes.set('sent', String(stretches.length));
+      notes.set('sent', String(timeline.length));
       for (const { key } of ends) memos.set(key, '');
     };
     await send(
@@ -140,6 +140,6 @@ export const otlpTraces: Receiver = {
   advice: `${ADVICE}; OTEL_TRACES_EXPORTER=none sends no traces`,
   open: (given) => {
     const send = exporterOf(given, 'traces');
-    return send === null ? null : teller(send, parentIn(given));
+    return send === null ? null : notifierOf(send, parentIn(given));
   },
 };

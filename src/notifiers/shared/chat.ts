@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import type { Outbox, Tell } from '../../ports/receiver.ts';
+import type { Notify, Outbox } from '../../ports/receiver.ts';
 import { words } from '../../report/notification/blocks.ts';
 import { type Block, isFinal, type Line, type Notification, type Words } from '../../rollout/model/notification.ts';
 
@@ -48,23 +48,23 @@ const edit = async (chat: Chat, place: string, { headline, blocks }: Notificatio
  * each call and the end, and none for steps.
  */
 export const inOneMessage =
-  (chat: Chat): Tell =>
-  async (bulletin, outbox) => {
-    const news = bulletin.moments.findLast((moment) => moment.kind === 'started' || moment.calls || isFinal(moment));
+  (chat: Chat): Notify =>
+  async (notification, outbox) => {
+    const news = notification.moments.findLast((event) => event.kind === 'started' || event.calls || isFinal(event));
     if (news === undefined) return;
     const memo = outbox.memos.get(PLACE) ?? '';
     const place = memo.slice(SEAL_LENGTH);
-    if (memo === sealed(chat, bulletin, place)) {
-      const reply = async (): Promise<unknown> => chat.reply?.(place, replyOf(bulletin), outbox);
+    if (memo === sealed(chat, notification, place)) {
+      const reply = async (): Promise<unknown> => chat.reply?.(place, replyOf(notification), outbox);
       // Side by side: the end of a job has no time for two slow answers, and trouble of one must not cost the other.
-      const both = [edit(chat, place, bulletin, outbox), news.calls ? outbox.once(news.key, reply) : null];
+      const both = [edit(chat, place, notification, outbox), news.calls ? outbox.once(news.key, reply) : null];
       await Promise.allSettled(both);
       await Promise.all(both);
       if (outbox.memos.get(PLACE) === memo) return;
     }
     await outbox.once(news.key, async () => {
-      const posted = await chat.post({ ...bulletin, calls: news.calls }, outbox);
-      outbox.memos.set(PLACE, posted === null ? '' : sealed(chat, bulletin, posted));
+      const posted = await chat.post({ ...notification, calls: news.calls }, outbox);
+      outbox.memos.set(PLACE, posted === null ? '' : sealed(chat, notification, posted));
       outbox.memos.set('started', '');
     });
   };

@@ -3,7 +3,7 @@ import { argo } from '../../../src/external/controllers/argo/argo.ts';
 import { devtron } from '../../../src/external/controllers/argo/devtron.ts';
 import { CONTROLLERS } from '../../../src/external/controllers/index.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { changesOf, lookAt, NEW, object, template } from './looks.ts';
+import { changesOf, lookAt, NEW, object, template } from './snapshots.ts';
 
 const steps = [{ setWeight: 20 }, { pause: { duration: 30 } }, { analysis: {} }, { setWeight: 50 }, { pause: {} }];
 const pauseConditions = [{ reason: 'CanaryPauseStep' }];
@@ -27,7 +27,7 @@ const bare = (status: object, spec: object = {}, ...more: readonly KubeObject[])
     replicaSet('new', 1),
     ...more,
   );
-const look: typeof bare = (status, ...rest) => bare({ phase: 'Progressing', stableRS: 'old', ...status }, ...rest);
+const snapshot: typeof bare = (status, ...rest) => bare({ phase: 'Progressing', stableRS: 'old', ...status }, ...rest);
 const fork: typeof bare = (status, ...rest) => bare({ canary: { stableRS: 'old' }, ...status }, ...rest);
 const said = (reason: string, message: string) => ({ conditions: [{ type: 'Progressing', reason, message }] });
 
@@ -35,30 +35,30 @@ describe('Argo Rollouts', () => {
   test.each([
     [
       'an abort of the release before is not ours',
-      look({ currentPodHash: 'old', abort: true }),
+      snapshot({ currentPodHash: 'old', abort: true }),
       { phase: 'unnoticed' },
     ],
     [
       'a timed pause waits for nobody, and pods are the share',
-      look({ currentStepIndex: 1, pauseConditions }),
+      snapshot({ currentStepIndex: 1, pauseConditions }),
       { step: 0, wait: null, weight: 2_500 },
     ],
-    ['a weight is not in force while its pods start', look({ currentStepIndex: 3 }), { step: 0 }],
+    ['a weight is not in force while its pods start', snapshot({ currentStepIndex: 3 }), { step: 0 }],
     [
       'a pause without an end is an approval',
-      look({ currentStepIndex: 4, pauseConditions }),
+      snapshot({ currentStepIndex: 4, pauseConditions }),
       { step: 1, wait: 'approval' },
     ],
     [
       'an abort is not over while the canary has users',
-      look({ abort: true }),
+      snapshot({ abort: true }),
       { phase: 'returning', reason: { code: 'aborted-by-user' } },
     ],
-    ['pods that never start are stuck', look(said('ProgressDeadlineExceeded', 'late')), { phase: 'stuck' }],
-    ['stable that is not healthy yet is being promoted', look({ stableRS: 'new' }), { phase: 'promoting' }],
+    ['pods that never start are stuck', snapshot(said('ProgressDeadlineExceeded', 'late')), { phase: 'stuck' }],
+    ['stable that is not healthy yet is being promoted', snapshot({ stableRS: 'new' }), { phase: 'promoting' }],
     [
       'a weight is a part of maxTrafficWeight',
-      look(
+      snapshot(
         { canary: { weights: { canary: { weight: 20 } } } },
         { strategy: { canary: { steps, trafficRouting: { maxTrafficWeight: 1000 } } } },
       ),
@@ -66,7 +66,7 @@ describe('Argo Rollouts', () => {
     ],
     [
       'what a store answered is not quoted',
-      look({
+      snapshot({
         abort: true,
         ...said(
           'RolloutAborted',
@@ -83,7 +83,7 @@ describe('Argo Rollouts', () => {
       pauseConditions: [{ reason: 'InconclusiveAnalysisRun' }],
       canary: { currentStepAnalysisRunStatus: { status: 'Inconclusive' } },
     };
-    expect(changesOf(argo.steer(look(status), 'resume'))).toContain('status: /status/currentStepIndex=3');
+    expect(changesOf(argo.steer(snapshot(status), 'resume'))).toContain('status: /status/currentStepIndex=3');
   });
 
   const routed = (canary: object, trafficRouting: object = {}) => ({
@@ -97,7 +97,7 @@ describe('Argo Rollouts', () => {
     [{ istio: { virtualServices: [{ name: 'edge' }] } }],
     [{ nginx: { stableIngresses: ['edge'] } }],
     [{ alb: { ingresses: ['edge'] } }],
-  ])('finds the route of %j', (routing) => expect(argo.route(look({}, routed({}, routing)))).toBe('edge'));
+  ])('finds the route of %j', (routing) => expect(argo.route(snapshot({}, routed({}, routing)))).toBe('edge'));
 
   test.each([
     ['ping', {}, { alb: {} }, ['a', 'b']],
@@ -106,7 +106,9 @@ describe('Argo Rollouts', () => {
     ['ping', { stableService: 's', canaryService: 'c' }, { istio: {} }, ['s', 'c']],
   ])('with `stablePingPong: %s`, %j and %j the Services are %j', (stablePingPong, fixed, routing, services) => {
     const pingPong = { pingService: 'a', pongService: 'b' };
-    const { stable, canary } = argo.arms(look({ canary: { stablePingPong } }, routed({ pingPong, ...fixed }, routing)));
+    const { stable, canary } = argo.arms(
+      snapshot({ canary: { stablePingPong } }, routed({ pingPong, ...fixed }, routing)),
+    );
     expect([stable.service, canary.service]).toEqual(services);
   });
 
@@ -119,7 +121,7 @@ describe('Argo Rollouts', () => {
       { specRef: 'stable', weight: 30 },
     ];
     const status = { canary: { weights: { canary: { weight: 0 }, additional } } };
-    expect(argo.read(look(status, routed({ steps: [{ experiment: { templates } }] })), NEW).weight).toBe(weight);
+    expect(argo.read(snapshot(status, routed({ steps: [{ experiment: { templates } }] })), NEW).weight).toBe(weight);
   });
 
   test.each([
@@ -128,7 +130,7 @@ describe('Argo Rollouts', () => {
     [undefined, { phase: 'rolled-back', weight: 0 }],
   ])('an abort whose weight has `verified: %s` is %j', (verified, standing) => {
     const status = { abort: true, canary: { weights: { canary: { weight: 0 }, verified } } };
-    expect(argo.read(look(status, routed({})), NEW)).toMatchObject(standing);
+    expect(argo.read(snapshot(status, routed({})), NEW)).toMatchObject(standing);
   });
 
   test.each([
@@ -139,15 +141,15 @@ describe('Argo Rollouts', () => {
       const one = replicaSet(tag, 1);
       return { ...one, metadata: { ...one.metadata, creationTimestamp: `2026-01-0${day + 1}T00:00:00Z` } };
     });
-    const seen = lookAt(argo, look({ abort: true }, { rollbackWindow: { revisions } }).object, ...sets);
+    const seen = lookAt(argo, snapshot({ abort: true }, { rollbackWindow: { revisions } }).object, ...sets);
     expect([argo.read(seen, NEW).phase, argo.steer(seen, 'abort').ok]).toEqual([phase, canAbort]);
   });
 
   test('an abort after a full promotion is refused, because it would be dropped', () =>
-    expect(changesOf(argo.steer(look({ promoteFull: true }), 'abort'))).toMatch(/cannot be stopped/));
+    expect(changesOf(argo.steer(snapshot({ promoteFull: true }), 'abort'))).toMatch(/cannot be stopped/));
 
   test('a referenced Deployment with pods of its own gets no image', () => {
-    const seen = look(
+    const seen = snapshot(
       {},
       { workloadRef: { kind: 'Deployment', name: 'app' } },
       object('Deployment', 'app', { spec: { replicas: 2 } }),
@@ -159,8 +161,8 @@ describe('Argo Rollouts', () => {
 describe("Devtron's fork", () => {
   test('is told from its origin by its status', () => {
     const ownerOf = (one: KubeObject) =>
-      CONTROLLERS.find((engine) => engine.kind.kind === one.kind && engine.owns(one));
-    expect([ownerOf(fork({}).object), ownerOf(look({}).object)]).toEqual([devtron, argo]);
+      CONTROLLERS.find((controller) => controller.kind.kind === one.kind && controller.owns(one));
+    expect([ownerOf(fork({}).object), ownerOf(snapshot({}).object)]).toEqual([devtron, argo]);
   });
 
   test.each([

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { flagger } from '../../../src/external/controllers/flagger/flagger.ts';
-import { changesOf, lookAt, NEW, object, template } from './looks.ts';
+import { changesOf, lookAt, NEW, object, template } from './snapshots.ts';
 
 const [BEFORE, LATER] = ['2026-01-01T10:00:00Z', '2026-01-01T11:00:00Z'];
 const analysis = {
@@ -22,7 +22,7 @@ const deployment = (name: string, tag: string, ready: number) =>
     },
   });
 
-const look = (
+const snapshot = (
   phase: string,
   { spec = {}, status = {}, target = 'new', primary = 'old', ready = 1, turn = LATER, event = '', at = LATER } = {},
 ) =>
@@ -39,20 +39,20 @@ const look = (
 
 describe('Flagger', () => {
   test.each([
-    ['the success of the release before is not ours', look('Succeeded'), { phase: 'unnoticed' }],
-    ['nor is its failure, with our hash beside it', look('Failed', { turn: BEFORE }), { phase: 'unnoticed' }],
-    ['nor are its steps', look('Progressing', { status: { lastAppliedSpec: 'before' } }), { phase: 'unnoticed' }],
-    ['at its last gate users stay on the canary', look('WaitingPromotion'), { weight: 5_000, wait: 'approval' }],
-    ['Succeeded waits for the primary', look('Succeeded', { primary: 'new', ready: 0 }), { phase: 'promoting' }],
-    ['Succeeded after an undo is no promotion', look('Succeeded', { target: 'old' }), { phase: 'superseded' }],
+    ['the success of the release before is not ours', snapshot('Succeeded'), { phase: 'unnoticed' }],
+    ['nor is its failure, with our hash beside it', snapshot('Failed', { turn: BEFORE }), { phase: 'unnoticed' }],
+    ['nor are its steps', snapshot('Progressing', { status: { lastAppliedSpec: 'before' } }), { phase: 'unnoticed' }],
+    ['at its last gate users stay on the canary', snapshot('WaitingPromotion'), { weight: 5_000, wait: 'approval' }],
+    ['Succeeded waits for the primary', snapshot('Succeeded', { primary: 'new', ready: 0 }), { phase: 'promoting' }],
+    ['Succeeded after an undo is no promotion', snapshot('Succeeded', { target: 'old' }), { phase: 'superseded' }],
     [
       'what was promoted stays so during the next release',
-      look('Progressing', { target: 'next', primary: 'new' }),
+      snapshot('Progressing', { target: 'next', primary: 'new' }),
       { phase: 'promoted' },
     ],
     [
       'a failed promotion is no rollback',
-      look('Failed', { primary: 'new', status: { canaryWeight: 100 } }),
+      snapshot('Failed', { primary: 'new', status: { canaryWeight: 100 } }),
       { phase: 'stuck', weight: 10_000 },
     ],
   ])('%s', (_, seen, standing) => expect(flagger.read(seen, NEW)).toMatchObject(standing));
@@ -75,7 +75,7 @@ describe('Flagger', () => {
       'canary deployment web.shop not ready: deadline',
     ],
   ])('gives its reason without addresses and answers: %s', (event, code, text) =>
-    expect(flagger.read(look('Failed', { event }), NEW).reason).toMatchObject({ code, text: `Flagger: ${text}` }),
+    expect(flagger.read(snapshot('Failed', { event }), NEW).reason).toMatchObject({ code, text: `Flagger: ${text}` }),
   );
 
   test.each([
@@ -83,7 +83,10 @@ describe('Flagger', () => {
     ['kubernetes', 0],
     ['istio', 10_000],
   ])('after the last iteration with the provider %s the weight is %s', (provider, weight) => {
-    const seen = look('Progressing', { spec: { provider, analysis: { iterations: 3 } }, status: { iterations: 4 } });
+    const seen = snapshot('Progressing', {
+      spec: { provider, analysis: { iterations: 3 } },
+      status: { iterations: 4 },
+    });
     expect(flagger.read(seen, NEW)).toMatchObject({ phase: 'stepping', weight });
   });
 
@@ -95,12 +98,12 @@ describe('Flagger', () => {
     [{ stepWeights: [20, 20], stepWeight: 10 }, []],
     [{ maxWeight: 50, iterations: 3 }, []],
   ])('an analysis of %j, which may never advance, has the findings %j', (analysis, severities) => {
-    const findings = flagger.obstacles(look('Succeeded', { spec: { provider: 'istio', analysis } }));
+    const findings = flagger.obstacles(snapshot('Succeeded', { spec: { provider: 'istio', analysis } }));
     expect(findings.map(({ severity }) => severity)).toEqual(severities);
   });
 
   test('an Event of an earlier release is no reason', () =>
-    expect(flagger.read(look('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text).toContain('no Event'));
+    expect(flagger.read(snapshot('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text).toContain('no Event'));
 
   test.each([
     [{ analysis: { stepWeight: 20, maxWeight: 50, interval: '1m30s' } }, '2000/90 4000/90 6000/90'],
@@ -109,7 +112,7 @@ describe('Flagger', () => {
   ])('takes the steps of %j', (spec, steps) =>
     expect(
       flagger
-        .steps(look('', { spec }))
+        .steps(snapshot('', { spec }))
         .map((one) => `${one.weight}/${one.intervalMs / 1000}`)
         .join(' '),
     ).toBe(steps),
@@ -120,16 +123,16 @@ describe('Flagger', () => {
     ['Waiting', 'abort', /before its analysis/],
     ['WaitingPromotion', 'resume', /confirm-promotion webhook \(gate\)/],
   ] as const)('in %s it cannot %s, and says so', (phase, command, why) =>
-    expect(changesOf(flagger.steer(look(phase), command))).toMatch(why),
+    expect(changesOf(flagger.steer(snapshot(phase), command))).toMatch(why),
   );
 
   test('an abort lifts a pause, after the count is set', () =>
-    expect(changesOf(flagger.steer(look('Progressing', { spec: { suspend: true } }), 'abort'))).toEqual([
+    expect(changesOf(flagger.steer(snapshot('Progressing', { spec: { suspend: true } }), 'abort'))).toEqual([
       'status: /status/failedChecks=3',
       'object: /spec/suspend=false',
     ]));
 
-  test.each([look('Initializing'), look('Failed', { status: { canaryWeight: 100 } })])(
+  test.each([snapshot('Initializing'), snapshot('Failed', { status: { canaryWeight: 100 } })])(
     'no image is written while its target has all users (%#)',
     (seen) =>
       expect(flagger.obstacles(seen)).toMatchObject([

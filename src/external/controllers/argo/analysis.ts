@@ -56,19 +56,19 @@ const checkOf = (run: KubeObject, result: Fields): ControllerCheck => {
 };
 
 /** Of each metric, what the newest run that has it says. */
-export const checksOf = (look: ControllerSnapshot): readonly ControllerCheck[] => {
-  const checks = listIn(look.seen, runsOf(look))
-    .filter((run) => controllerUid(run) === look.object.metadata.uid)
+export const checksOf = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
+  const checks = listIn(snapshot.seen, runsOf(snapshot))
+    .filter((run) => controllerUid(run) === snapshot.object.metadata.uid)
     .sort((one, other) => (one.metadata.creationTimestamp ?? '').localeCompare(other.metadata.creationTimestamp ?? ''))
     .flatMap((run) => items(valueAt(run, '/status/metricResults')).map((result) => checkOf(run, result)));
   return [...new Map(checks.map((check) => [check.name, check])).values()];
 };
 
 /** The message ends in the cause; without one, and without a failed run, a person did it. */
-export const abortReason = (look: ControllerSnapshot, title: string): Reason => {
-  const message = textOf(conditionOf(look.object['status'], 'Progressing')?.['message']) ?? '';
+export const abortReason = (snapshot: ControllerSnapshot, title: string): Reason => {
+  const message = textOf(conditionOf(snapshot.object['status'], 'Progressing')?.['message']) ?? '';
   const cause = quoted(/^Rollout aborted update to revision \d+: (.+)/s.exec(message)?.[1] ?? '');
-  const failed = checksOf(look).find(({ verdict }) => verdict === 'failed');
+  const failed = checksOf(snapshot).find(({ verdict }) => verdict === 'failed');
   if (cause === '')
     return failed === undefined
       ? reasonOf('aborted-by-user', `somebody aborted it in ${title}`)

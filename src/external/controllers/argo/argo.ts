@@ -20,54 +20,60 @@ export const statusPatch = ({ ref, object }: ControllerSnapshot, ...operations: 
 });
 
 /** Unlike `kubectl argo rollouts promote` it never cuts a timed pause or a running analysis short. */
-const resume = (look: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
-  const { object } = look;
+const resume = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
+  const { object } = snapshot;
   if (!waitsForPerson(object))
-    return isSet(object, '/spec/paused') ? ok(switched(look, 'paused', false)) : problem('the release is not paused');
+    return isSet(object, '/spec/paused')
+      ? ok(switched(snapshot, 'paused', false))
+      : problem('the release is not paused');
   const isInconclusive = textAt(object, '/status/canary/currentStepAnalysisRunStatus/status') === 'Inconclusive';
   const onward = [addAt('/status/controllerPause', false), addAt('/status/currentStepIndex', indexOf(object) + 1)];
-  const cleared = statusPatch(look, removeAt('/status/pauseConditions'), ...(isInconclusive ? onward : []));
-  return ok([cleared, ...switched(look, 'paused', false)]);
+  const cleared = statusPatch(snapshot, removeAt('/status/pauseConditions'), ...(isInconclusive ? onward : []));
+  return ok([cleared, ...switched(snapshot, 'paused', false)]);
 };
 
 const steer =
   (dialect: Dialect): ExternalController['steer'] =>
-  (look, command) => {
-    const { object } = look;
-    if (command === 'resume') return resume(look);
+  (snapshot, command) => {
+    const { object } = snapshot;
+    if (command === 'resume') return resume(snapshot);
     const stableHash = dialect.stableHash(object);
     // The controller clears `abort` while `promoteFull` is set, and within the rollback window (rollout/canary.go).
-    if (isSet(object, '/status/promoteFull') || isWithinWindow(look, stableHash) || stableHash === currentHash(object))
+    if (
+      isSet(object, '/status/promoteFull') ||
+      isWithinWindow(snapshot, stableHash) ||
+      stableHash === currentHash(object)
+    )
       return problem(
         `${dialect.title} is promoting it, and cannot be stopped; release the earlier image when it has ended`,
       );
-    if (command === 'pause') return ok(switched(look, 'paused', true));
+    if (command === 'pause') return ok(switched(snapshot, 'paused', true));
     const field = command === 'abort' ? '/status/abort' : '/status/promoteFull';
     return ok([
-      ...(isSet(object, field) ? [] : [statusPatch(look, addAt(field, true))]),
-      ...switched(look, 'paused', false),
+      ...(isSet(object, field) ? [] : [statusPatch(snapshot, addAt(field, true))]),
+      ...switched(snapshot, 'paused', false),
     ]);
   };
 
-const workloadObstacles: ExternalController['obstacles'] = (look) => {
-  const kind = textAt(look.object, '/spec/workloadRef/kind');
+const workloadObstacles: ExternalController['obstacles'] = (snapshot) => {
+  const kind = textAt(snapshot.object, '/spec/workloadRef/kind');
   if (kind === '') return [];
   if (kind !== 'Deployment')
     return [
       finding(
         'controller-target-kind',
-        refText(look.ref),
+        refText(snapshot.ref),
         `its workloadRef is a ${plain(kind)}, and only a Deployment is followed`,
         'Release it by its own means',
       ),
     ];
-  const workload = objectIn(look.seen, holderOf(look));
+  const workload = objectIn(snapshot.seen, holderOf(snapshot));
   if (workload === null || deploymentOf(workload).replicas === 0) return [];
   const message = `the Deployment ${workload.metadata.name} of its workloadRef has pods of its own, which would all get a new image at once`;
   return [
     finding(
       'argo-workload-ref-pods',
-      refText(look.ref),
+      refText(snapshot.ref),
       message,
       'Scale the Deployment to 0, or set `workloadRef.scaleDown`',
     ),
@@ -76,23 +82,23 @@ const workloadObstacles: ExternalController['obstacles'] = (look) => {
 
 const obstacles =
   (dialect: Dialect): ExternalController['obstacles'] =>
-  (look) => {
-    const invalid = invalidSpec(look.object);
+  (snapshot) => {
+    const invalid = invalidSpec(snapshot.object);
     if (invalid !== null)
       return [
         finding(
           'argo-invalid-spec',
-          refText(look.ref),
+          refText(snapshot.ref),
           `${dialect.title} refuses it: ${invalid}`,
           'Correct it, and run again',
         ),
       ];
-    if (currentHash(look.object) !== '') return workloadObstacles(look);
+    if (currentHash(snapshot.object) !== '') return workloadObstacles(snapshot);
     return [
       finding(
         'controller-not-ready',
-        refText(look.ref),
-        `${dialect.title} has not taken Rollout ${look.ref.name} up`,
+        refText(snapshot.ref),
+        `${dialect.title} has not taken Rollout ${snapshot.ref.name} up`,
         'See that its controller runs, and run again',
       ),
     ];
@@ -110,9 +116,9 @@ const servicesOf = (rollout: KubeObject): readonly string[] => {
   return textAt(rollout, '/status/canary/stablePingPong') === 'ping' ? pingPong : pingPong.toReversed();
 };
 
-const armOf = (look: ControllerSnapshot, hash: string, service = ''): ControllerArm => ({
-  owner: replicaSetOf(look, hash),
-  deployment: look.ref.name,
+const armOf = (snapshot: ControllerSnapshot, hash: string, service = ''): ControllerArm => ({
+  owner: replicaSetOf(snapshot, hash),
+  deployment: snapshot.ref.name,
   service: service || null,
 });
 
@@ -136,7 +142,7 @@ const routeOf = (rollout: KubeObject): string | undefined =>
     .map((route) => textOf(route) ?? textOf(fieldsOf(route)['name']) ?? '')
     .find((name) => name !== '');
 
-export const rolloutEngine = (dialect: Dialect): ExternalController => ({
+export const rolloutController = (dialect: Dialect): ExternalController => ({
   title: dialect.title,
   kind: { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', plural: 'rollouts' },
   permissions: [
@@ -155,26 +161,26 @@ export const rolloutEngine = (dialect: Dialect): ExternalController => ({
   owns: () => true,
   holder: holderOf,
   reads: replicaSetsOf,
-  details: (look) => [runsOf(look)],
+  details: (snapshot) => [runsOf(snapshot)],
   obstacles: obstacles(dialect),
   steps: ({ object }) => stepsOf(object),
   paceMs: () => 5_000,
-  arms: (look) => ({
-    stable: armOf(look, dialect.stableHash(look.object), servicesOf(look.object)[0]),
-    canary: armOf(look, currentHash(look.object), servicesOf(look.object)[1]),
+  arms: (snapshot) => ({
+    stable: armOf(snapshot, dialect.stableHash(snapshot.object), servicesOf(snapshot.object)[0]),
+    canary: armOf(snapshot, currentHash(snapshot.object), servicesOf(snapshot.object)[1]),
   }),
   route: ({ ref, object }) => routeOf(object) ?? ref.name,
   // A version that is stable already has nothing left to replace.
   baseline: ({ object }) => ({
     replaces: dialect.stableHash(object) === currentHash(object) ? '' : dialect.stableHash(object),
   }),
-  markFor: (look, images, id) => markFor(look, dialect.stableHash(look.object), images, id),
-  read: (look, revision) => statusOfRelease(look, revision, dialect),
+  markFor: (snapshot, images, id) => markFor(snapshot, dialect.stableHash(snapshot.object), images, id),
+  read: (snapshot, revision) => statusOfRelease(snapshot, revision, dialect),
   steer: steer(dialect),
-  undo: (look, command) => (command === 'pause' ? switched(look, 'paused', false) : []),
+  undo: (snapshot, command) => (command === 'pause' ? switched(snapshot, 'paused', false) : []),
 });
 
-export const argo: ExternalController = rolloutEngine({
+export const argo: ExternalController = rolloutController({
   title: 'Argo Rollouts',
   stableHash: (rollout) => textAt(rollout, '/status/stableRS'),
   isSettled: (rollout) => valueAt(rollout, '/status/phase') === 'Healthy',

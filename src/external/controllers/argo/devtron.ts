@@ -7,7 +7,7 @@ import type { ExternalController } from '../../../ports/external-controller.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { deploymentOf } from '../../../workloads/deployment/read/shape.ts';
 import { countAt, switched, textAt } from '../shared.ts';
-import { rolloutEngine, statusPatch } from './argo.ts';
+import { rolloutController, statusPatch } from './argo.ts';
 import { currentHash } from './replica-sets.ts';
 import { pausesOf } from './status.ts';
 import { CANARY, isBlueGreen, writtenSteps } from './steps.ts';
@@ -30,14 +30,14 @@ const isSettled = (rollout: KubeObject): boolean => {
   );
 };
 
-const base = rolloutEngine({ title, stableHash, isSettled });
+const base = rolloutController({ title, stableHash, isSettled });
 
 /** Its definition has no status subresource. */
 const onObject = ({ subresource: _subresource, ...request }: Request): Request => request;
 
-const steer: ExternalController['steer'] = (look, command) => {
-  const { object } = look;
-  const usual = base.steer(look, command);
+const steer: ExternalController['steer'] = (snapshot, command) => {
+  const { object } = snapshot;
+  const usual = base.steer(snapshot, command);
   if (!usual.ok) return usual;
   if (!isCanary(object) && (command === 'abort' || command === 'promote'))
     return problem(
@@ -47,7 +47,7 @@ const steer: ExternalController['steer'] = (look, command) => {
   // Nor has it `promoteFull`.
   const past = addAt('/status/currentStepIndex', writtenSteps(object).length);
   const unpaused = pausesOf(object).length === 0 ? [] : [removeAt('/status/pauseConditions')];
-  return ok([onObject(statusPatch(look, past, ...unpaused)), ...switched(look, 'paused', false)]);
+  return ok([onObject(statusPatch(snapshot, past, ...unpaused)), ...switched(snapshot, 'paused', false)]);
 };
 
 export const devtron: ExternalController = {

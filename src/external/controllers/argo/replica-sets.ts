@@ -29,28 +29,29 @@ export const holderOf = ({ ref, object }: ControllerSnapshot): ObjectRef => {
 };
 
 /** With `workloadRef` the selector may be the Deployment's; [] until that was read. */
-export const replicaSetsOf = (look: ControllerSnapshot): readonly ListRef[] => {
+export const replicaSetsOf = (snapshot: ControllerSnapshot): readonly ListRef[] => {
   const selector =
-    valueAt(look.object, '/spec/selector') ?? valueAt(objectIn(look.seen, holderOf(look)) ?? {}, '/spec/selector');
-  return isFields(selector) ? [listRef(REPLICA_SET, look.ref.namespace, selectorText(selectorOf(selector)))] : [];
+    valueAt(snapshot.object, '/spec/selector') ??
+    valueAt(objectIn(snapshot.seen, holderOf(snapshot)) ?? {}, '/spec/selector');
+  return isFields(selector) ? [listRef(REPLICA_SET, snapshot.ref.namespace, selectorText(selectorOf(selector)))] : [];
 };
 
 const hashOf = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[HASH];
 const createdAt = (replicaSet: KubeObject | null): number => Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
 
-const ownedBy = (look: ControllerSnapshot): readonly KubeObject[] =>
-  replicaSetsOf(look)
-    .flatMap((list) => listIn(look.seen, list))
-    .filter((one) => controllerUid(one) === look.object.metadata.uid);
+const ownedBy = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
+  replicaSetsOf(snapshot)
+    .flatMap((list) => listIn(snapshot.seen, list))
+    .filter((one) => controllerUid(one) === snapshot.object.metadata.uid);
 
-export const replicaSetOf = (look: ControllerSnapshot, hash: string): KubeObject | null =>
-  ownedBy(look).find((one) => hashOf(one) === hash) ?? null;
+export const replicaSetOf = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
+  ownedBy(snapshot).find((one) => hashOf(one) === hash) ?? null;
 
 /** Within `rollbackWindow` the controller skips all steps and analyses, and clears `status.abort`. */
-export const isWithinWindow = (look: ControllerSnapshot, stableHash: string): boolean => {
-  const [from, to] = [replicaSetOf(look, currentHash(look.object)), replicaSetOf(look, stableHash)];
-  const between = ownedBy(look).filter((one) => createdAt(from) < createdAt(one) && createdAt(one) < createdAt(to));
-  return createdAt(from) < createdAt(to) && between.length < countAt(look.object, '/spec/rollbackWindow/revisions');
+export const isWithinWindow = (snapshot: ControllerSnapshot, stableHash: string): boolean => {
+  const [from, to] = [replicaSetOf(snapshot, currentHash(snapshot.object)), replicaSetOf(snapshot, stableHash)];
+  const between = ownedBy(snapshot).filter((one) => createdAt(from) < createdAt(one) && createdAt(one) < createdAt(to));
+  return createdAt(from) < createdAt(to) && between.length < countAt(snapshot.object, '/spec/rollbackWindow/revisions');
 };
 
 /**
@@ -58,13 +59,13 @@ export const isWithinWindow = (look: ControllerSnapshot, stableHash: string): bo
  * just the same, and does not record which ones were stable: each new annotation ends in the hash of the one it replaces.
  */
 export const markFor = (
-  look: ControllerSnapshot,
+  snapshot: ControllerSnapshot,
   stableHash: string,
   images: Revision['images'],
   id: string,
 ): string | null => {
-  const all = ownedBy(look);
-  const live = [replicaSetOf(look, stableHash), objectIn(look.seen, holderOf(look))];
+  const all = ownedBy(snapshot);
+  const live = [replicaSetOf(snapshot, stableHash), objectIn(snapshot.seen, holderOf(snapshot))];
   const [earlier] = all
     .filter((one) => all.some((later) => markIn(later)?.endsWith(`.${hashOf(one)}`)))
     .filter((one) => carries(one, { images, mark: null }))

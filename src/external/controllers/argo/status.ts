@@ -86,23 +86,28 @@ const stepping = (rollout: KubeObject, base: ControllerStatus, canary: KubeObjec
   return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, doing: doingOf(rollout) };
 };
 
-const aborted = (look: ControllerSnapshot, base: ControllerStatus, title: string): ControllerStatus => {
-  const reason = abortReason(look, title);
-  if (isUnverified(look.object)) return { ...base, phase: 'returning', weight: null, doing: UNVERIFIED, reason };
+const aborted = (snapshot: ControllerSnapshot, base: ControllerStatus, title: string): ControllerStatus => {
+  const reason = abortReason(snapshot, title);
+  if (isUnverified(snapshot.object)) return { ...base, phase: 'returning', weight: null, doing: UNVERIFIED, reason };
   return { ...base, phase: base.weight === 0 ? 'rolled-back' : 'returning', reason };
 };
 
 /** Until the controller has seen the latest spec, `Healthy` may be about a template with other configuration. */
-const isStale = (look: ControllerSnapshot): boolean => {
-  const isOwn = holderOf(look) === look.ref;
-  const observed = textAt(look.object, isOwn ? '/status/observedGeneration' : '/status/workloadObservedGeneration');
-  return /^\d+$/.test(observed) && Number(observed) < (objectIn(look.seen, holderOf(look))?.metadata.generation ?? 0);
+const isStale = (snapshot: ControllerSnapshot): boolean => {
+  const isOwn = holderOf(snapshot) === snapshot.ref;
+  const observed = textAt(snapshot.object, isOwn ? '/status/observedGeneration' : '/status/workloadObservedGeneration');
+  return (
+    /^\d+$/.test(observed) && Number(observed) < (objectIn(snapshot.seen, holderOf(snapshot))?.metadata.generation ?? 0)
+  );
 };
 
-const unpaused = (look: ControllerSnapshot, revision: Revision, dialect: Dialect): ControllerStatus => {
-  const { object } = look;
-  const holder = objectIn(look.seen, holderOf(look));
-  const [canary, stable] = [replicaSetOf(look, currentHash(object)), replicaSetOf(look, dialect.stableHash(object))];
+const unpaused = (snapshot: ControllerSnapshot, revision: Revision, dialect: Dialect): ControllerStatus => {
+  const { object } = snapshot;
+  const holder = objectIn(snapshot.seen, holderOf(snapshot));
+  const [canary, stable] = [
+    replicaSetOf(snapshot, currentHash(object)),
+    replicaSetOf(snapshot, dialect.stableHash(object)),
+  ];
   // Stable's images do not prove a promotion: a release that changes only configuration has the same ones.
   if (!carries(holder, revision))
     return carries(stable, revision) && dialect.stableHash(object) !== revision.baseline['replaces']
@@ -119,16 +124,21 @@ const unpaused = (look: ControllerSnapshot, revision: Revision, dialect: Dialect
   // Until the current hash is that of this template, every field speaks of the release before.
   if (!carries(canary, revision)) return UNNOTICED;
   const weight = canary === stable ? null : weightOf(object, canary, stable);
-  const base: ControllerStatus = { ...UNNOTICED, weight, checks: checksOf(look) };
-  const isFast = isWithinWindow(look, dialect.stableHash(object));
-  if (canary !== stable && isSet(object, '/status/abort') && !isFast) return aborted(look, base, dialect.title);
+  const base: ControllerStatus = { ...UNNOTICED, weight, checks: checksOf(snapshot) };
+  const isFast = isWithinWindow(snapshot, dialect.stableHash(object));
+  if (canary !== stable && isSet(object, '/status/abort') && !isFast) return aborted(snapshot, base, dialect.title);
   const late = lateness(object, dialect.title);
   if (late !== null) return { ...base, phase: 'stuck', reason: late };
-  if (canary === stable && dialect.isSettled(object)) return isStale(look) ? UNNOTICED : { ...base, phase: 'promoted' };
+  if (canary === stable && dialect.isSettled(object))
+    return isStale(snapshot) ? UNNOTICED : { ...base, phase: 'promoted' };
   return canary === stable || isFast ? { ...base, phase: 'promoting' } : stepping(object, base, canary);
 };
 
-export const statusOfRelease = (look: ControllerSnapshot, revision: Revision, dialect: Dialect): ControllerStatus => {
-  const standing = unpaused(look, revision, dialect);
-  return isSet(look.object, '/spec/paused') ? { ...standing, wait: 'paused' } : standing;
+export const statusOfRelease = (
+  snapshot: ControllerSnapshot,
+  revision: Revision,
+  dialect: Dialect,
+): ControllerStatus => {
+  const standing = unpaused(snapshot, revision, dialect);
+  return isSet(snapshot.object, '/spec/paused') ? { ...standing, wait: 'paused' } : standing;
 };

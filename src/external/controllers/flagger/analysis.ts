@@ -81,8 +81,8 @@ export const eventsOf = ({ ref, object }: ControllerSnapshot): ListRef => ({
 const NO_CAUSE = /^(?:Canary failed!|Rolling back \S+ failed checks threshold|Post-rollout hook)/;
 
 /** Its last complaint since a time of its own clock. Only Events say why, and they get lost: nothing is decided by them. */
-export const complaintSince = (look: ControllerSnapshot, since: Ms): string | null => {
-  const last = listIn(look.seen, eventsOf(look))
+export const complaintSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
+  const last = listIn(snapshot.seen, eventsOf(snapshot))
     .map((event) => ({
       at: Date.parse(textAt(event, '/lastTimestamp')),
       text: textAt(event, '/message').replace('(combined from similar events): ', ''),

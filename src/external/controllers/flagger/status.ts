@@ -12,35 +12,38 @@ import { textAt } from '../shared.ts';
 
 export const targetOf = ({ ref, object }: ControllerSnapshot, suffix = ''): ObjectRef =>
   objectRef(DEPLOYMENT, ref.namespace, `${textAt(object, '/spec/targetRef/name')}${suffix}`);
-export const primaryOf = (look: ControllerSnapshot): ObjectRef => targetOf(look, '-primary');
+export const primaryOf = (snapshot: ControllerSnapshot): ObjectRef => targetOf(snapshot, '-primary');
 export const phaseOf = ({ object }: ControllerSnapshot): string => textAt(object, '/status/phase');
 
-export const isPromoting = (look: ControllerSnapshot): boolean => ['Promoting', 'Finalising'].includes(phaseOf(look));
+export const isPromoting = (snapshot: ControllerSnapshot): boolean =>
+  ['Promoting', 'Finalising'].includes(phaseOf(snapshot));
 
 /** Flagger gives the primary's pods a new id at each promotion, and at no other time. */
-const promotionId = (look: ControllerSnapshot): string =>
-  textOf(valueAt(objectIn(look.seen, primaryOf(look)) ?? {}, '/spec/template/metadata/annotations/flagger-id')) ?? '';
+const promotionId = (snapshot: ControllerSnapshot): string =>
+  textOf(
+    valueAt(objectIn(snapshot.seen, primaryOf(snapshot)) ?? {}, '/spec/template/metadata/annotations/flagger-id'),
+  ) ?? '';
 
 /** The hash cannot be computed outside of Go, only compared. `tick` goes on while the phase is Failed; `turn` does not. */
 export const baseline = (
-  look: ControllerSnapshot,
+  snapshot: ControllerSnapshot,
 ): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
-  hash: textAt(look.object, '/status/lastAppliedSpec'),
-  turn: textOf(conditionOf(look.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
-  tick: textAt(look.object, '/status/lastTransitionTime'),
+  hash: textAt(snapshot.object, '/status/lastAppliedSpec'),
+  turn: textOf(conditionOf(snapshot.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
+  tick: textAt(snapshot.object, '/status/lastTransitionTime'),
   // A promotion that is under way has written its id already, and still counts as one since the baseline.
-  promotion: isPromoting(look) ? 'under way' : promotionId(look),
+  promotion: isPromoting(snapshot) ? 'under way' : promotionId(snapshot),
 });
 
 /** The primary's images do not prove a promotion: a release that changes only configuration has the same ones. */
-export const hasPromoted = (look: ControllerSnapshot, { baseline: then }: Revision): boolean =>
-  promotionId(look) !== then['promotion'];
+export const hasPromoted = (snapshot: ControllerSnapshot, { baseline: then }: Revision): boolean =>
+  promotionId(snapshot) !== then['promotion'];
 
 /** The tick that finds a new revision after a failed one writes the new hash while the phase is still Failed. */
-export const hasFailed = (look: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
-  const now = baseline(look);
+export const hasFailed = (snapshot: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
+  const now = baseline(snapshot);
   const isNewHash = now.hash !== then['hash'];
-  if (phaseOf(look) !== 'Failed') return false;
+  if (phaseOf(snapshot) !== 'Failed') return false;
   return now.turn === then['turn'] ? wasThere && !isNewHash && now.tick !== then['tick'] : isNewHash || wasThere;
 };
 
@@ -48,11 +51,11 @@ export const hasFailed = (look: ControllerSnapshot, { baseline: then, wasThere }
  * The phase stays Failed when the template is reverted to the promoted one. A failed change of a tracked ConfigMap or
  * Secret leaves the same hashes, but there nobody has written the template since the failure.
  */
-export const isReverted = (look: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
-  const { hash, turn } = baseline(look);
-  if (hash !== textAt(look.object, '/status/lastPromotedSpec') || (wasThere && turn !== then['turn'])) return false;
-  if (Object.keys(fieldsOf(valueAt(look.object, '/status/trackedConfigs'))).length === 0) return true;
-  const target = objectIn(look.seen, targetOf(look));
+export const isReverted = (snapshot: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
+  const { hash, turn } = baseline(snapshot);
+  if (hash !== textAt(snapshot.object, '/status/lastPromotedSpec') || (wasThere && turn !== then['turn'])) return false;
+  if (Object.keys(fieldsOf(valueAt(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
+  const target = objectIn(snapshot.seen, targetOf(snapshot));
   const writers = target === null ? [] : entriesOf(target);
   return writers.some(({ at, owns }) => at >= Date.parse(turn) && owns(pathOf('spec.template')));
 };
@@ -61,9 +64,9 @@ export const isReverted = (look: ControllerSnapshot, { baseline: then, wasThere 
  * The primary's pod spec is a copy of the target's, with `-primary` after the names of ConfigMaps, Secrets and the app
  * (pkg/canary/deployment_controller.go). A webhook may change either, so a difference is only a reason to wait.
  */
-export const mayHaveMissed = (look: ControllerSnapshot): boolean => {
-  const [target, primary] = [targetOf(look), primaryOf(look)].map((ref) =>
-    canonical(valueAt(objectIn(look.seen, ref) ?? {}, '/spec/template/spec') ?? null).replaceAll('-primary"', '"'),
+export const mayHaveMissed = (snapshot: ControllerSnapshot): boolean => {
+  const [target, primary] = [targetOf(snapshot), primaryOf(snapshot)].map((ref) =>
+    canonical(valueAt(objectIn(snapshot.seen, ref) ?? {}, '/spec/template/spec') ?? null).replaceAll('-primary"', '"'),
   );
   return target !== primary;
 };

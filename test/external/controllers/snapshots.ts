@@ -26,18 +26,18 @@ export const object = (kind: string, name: string, rest: object, labels = {}): K
 
 /** What the engine asks for, answered from these objects; the first is its own. */
 export const lookAt = (
-  engine: ExternalController,
+  controller: ExternalController,
   own: KubeObject,
   ...others: readonly KubeObject[]
 ): ControllerSnapshot => {
   const seen = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
-  const look = { ref: objectRef(engine.kind, 'shop', 'web'), object: own, seen };
-  for (const ref of [engine.holder(look), ...engine.reads(look), ...engine.details(look)]) {
+  const snapshot = { ref: objectRef(controller.kind, 'shop', 'web'), object: own, seen };
+  for (const ref of [controller.holder(snapshot), ...controller.reads(snapshot), ...controller.details(snapshot)]) {
     const ofKind = [own, ...others].filter(({ kind }) => kind === ref.kind);
     if (isListRef(ref)) seen.lists.set(refKey(ref), ofKind);
     else seen.objects.set(refKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
   }
-  return look;
+  return snapshot;
 };
 
 /** `status: /status/abort=true` for each change, or why there is none. */
