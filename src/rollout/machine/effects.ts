@@ -1,7 +1,7 @@
 import { heldAtLeast, shortestWindow } from '../../analysis/query-windows.ts';
 import type { Ms } from '../../util/units.ts';
 import { hasUsers } from '../model/cohort.ts';
-import type { Effect, Intent, MetricState, Rollout, StageName } from '../model/rollout.ts';
+import { type Effect, type Intent, type MetricState, NEVER, type Rollout, type StageName } from '../model/rollout.ts';
 import type { MetricSpec } from '../model/spec.ts';
 import { arrivalsDue, arrivalsFrom, readsArrivals } from './arrivals.ts';
 import { outsideDue, outsideFrom, outsideMetrics } from './bypass-traffic.ts';
@@ -10,7 +10,7 @@ import { currentStep } from './phases/progressing.ts';
 import { answered } from './phases/smoke.ts';
 import { askings, withAsked, workflowInstants } from './phases/workflows.ts';
 import { depthOf, needsPoll, pollDue } from './polling.ts';
-import { NEVER, SAVE_RETRY_MS } from './record.ts';
+import { SAVE_RETRY_MS } from './record.ts';
 import { isAlone, pointsDue, pointsFrom, valueDue } from './scrapes.ts';
 import { loadReplicas, resizeDue } from './sizing.ts';
 import { isTerminal, ruleOf } from './stage.ts';

@@ -1,7 +1,15 @@
 import type { Ms } from '../../util/units.ts';
 import type { SmokeOutcome } from '../model/checks.ts';
 import { hasUsers } from '../model/cohort.ts';
-import type { Effect, Event, Rollout, Stage, StageName, WriteOutcome } from '../model/rollout.ts';
+import {
+  type Effect,
+  type Event,
+  NEVER,
+  type Rollout,
+  type Stage,
+  type StageName,
+  type WriteOutcome,
+} from '../model/rollout.ts';
 import { foldArrivals, readsArrivals } from './arrivals.ts';
 import { foldOutside, outsideMetrics } from './bypass-traffic.ts';
 import { foldLives, foldSamples } from './metrics.ts';
@@ -24,9 +32,6 @@ export const SAVE_RETRY_MS: Ms = 1_000;
 
 /** Where nobody could ask the canary. */
 const ASK_AGAIN_MS: Ms = 1_000;
-
-/** No retry: asking again cannot help. A number that JSON keeps. */
-export const NEVER: Ms = Number.MAX_SAFE_INTEGER;
 
 type Answer = Extract<Event, { effect: number }>;
 

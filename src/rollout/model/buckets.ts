@@ -1,19 +1,21 @@
+import { z } from 'zod';
 import type { Ms } from '../../util/units.ts';
+import { count, duration, type Infer, pace, text } from './schema.ts';
 
-/** How a store tells time. Buckets begin at multiples of their length since the epoch. */
-export interface Buckets {
-  readonly bucketMs: Ms;
-  /** A bucket is trusted when it closed so long ago. */
-  readonly delayMs: Ms;
-}
-
-/** What a plan keeps of the store that answers a metric. */
-export interface PlannedProvider extends Buckets {
+export const providerSchema = z.object({
   /** As the input `store` has it. */
-  readonly name: string;
-  /** What one look at all metrics of the store costs. */
-  readonly requests: number;
-}
+  name: text,
+  bucketMs: pace,
+  /** A bucket is trusted when it closed so long ago. */
+  delayMs: duration,
+  /** What one poll of all metrics of the provider costs. */
+  requests: count,
+});
+/** What a plan keeps of the provider that answers a metric. */
+export type PlannedProvider = Infer<typeof providerSchema>;
+
+/** A provider's time buckets. They begin at multiples of their length since the epoch. */
+export type Buckets = Pick<PlannedProvider, 'bucketMs' | 'delayMs'>;
 
 /** Where the bucket begins that an instant lies in. */
 export const bucketStart = ({ bucketMs }: Pick<Buckets, 'bucketMs'>, at: Ms): Ms =>

@@ -1,18 +1,26 @@
+import { z } from 'zod';
 import type { Json, Ms } from '../../util/units.ts';
 import type { ReasonCode } from './reason.ts';
+import { count, duration, type Infer, instant, text } from './schema.ts';
+
+export const plannedCheckSchema = z.object({
+  /** With its query. */
+  path: text,
+  /** A number, or the name of a container port. */
+  port: text,
+  scheme: z.enum(['http', 'https']),
+  /** null: any from 200 to 399. */
+  status: count.nullable(),
+  /** A piece of text that the answer must have. */
+  body: text.nullable(),
+  withinMs: duration,
+});
 
 /** A GET that the rollout itself sends to a pod of the canary: what it answers decides before any user's request does. */
-export interface SmokeCheck {
-  /** With its query. */
-  readonly path: string;
-  /** A number, or the name of a container port; null: that of the Service. */
+export interface SmokeCheck extends Omit<Infer<typeof plannedCheckSchema>, 'port' | 'scheme'> {
+  /** null: that of the Service. */
   readonly port: string | null;
   readonly scheme: 'http' | 'https' | null;
-  /** null: any from 200 to 399. */
-  readonly status: number | null;
-  /** A piece of text that the answer must have. */
-  readonly body: string | null;
-  readonly withinMs: Ms;
 }
 
 /** What the canary answered to the paths that it was asked. */
@@ -22,15 +30,22 @@ export type SmokeOutcome =
   /** Nobody could ask: it says nothing about the canary. */
   | { readonly kind: 'unasked'; readonly code: ReasonCode; readonly why: string };
 
-/** A workflow of the repository that tests the canary: how its run ends decides. */
-export interface WorkflowCheck {
-  /** Its name in `.github/workflows`; of a Job its path in the workspace, which always has a slash. */
-  readonly file: string;
-  /** From when it is asked for to its end, whatever it waits for. */
-  readonly withinMs: Ms;
+/** A workflow's name in `.github/workflows`, which goes into URLs. A Job's path in the workspace always has a slash, and is only compared and shown. */
+const workflowFile = z.string().regex(/^[^/\\\p{C}]{1,200}\.ya?ml$|^(?=.*\/)\P{C}{1,202}$/u);
+
+export const plannedWorkflowSchema = z.object({
+  file: workflowFile,
+  /** From when it is requested to its end, whatever it waits for. */
+  withinMs: duration,
   /** `start`: before the first user only; `weights`: again at each weight. */
-  readonly at: 'start' | 'weights';
-}
+  at: z.enum(['start', 'weights']),
+  /** The branch or tag that it runs on; of a Job ''. */
+  ref: text,
+});
+export type PlannedWorkflow = Infer<typeof plannedWorkflowSchema>;
+
+/** A workflow of the repository that tests the canary: how its run ends decides. */
+export type WorkflowCheck = Omit<PlannedWorkflow, 'ref'>;
 
 /** A Job of Kubernetes that tests the canary. It is planned, waited for and given up as a workflow is. */
 export interface JobCheck extends WorkflowCheck {
@@ -47,39 +62,33 @@ export const INPUT_NAMES = ['check-id', 'rollout', 'namespace', 'deployment', 's
 export const JOB_PLACEHOLDERS = [...INPUT_NAMES, 'image'] as const;
 export type JobPlaceholder = (typeof JOB_PLACEHOLDERS)[number];
 
-export interface PlannedWorkflow extends WorkflowCheck {
-  /** The branch or tag that it runs on; of a Job ''. */
-  readonly ref: string;
-}
+const workflowRun = z.object({ id: z.number().int().positive(), url: text });
+/** `url`: the address of its page. */
+export type WorkflowRun = Infer<typeof workflowRun>;
 
-export interface WorkflowRun {
-  readonly id: number;
-  /** The address of its page. */
-  readonly url: string;
-}
-
-/** A planned workflow that was asked for once, and what came of it. */
-export interface AskedWorkflow {
-  readonly file: string;
+export const askedWorkflowSchema = z.object({
+  file: workflowFile,
   /** Index of the step that it tests; -1: it has to pass before the first user. */
-  readonly step: number;
-  readonly askedAt: Ms;
-  readonly endedAt: Ms | null;
+  step: z.number().int().min(-1),
+  askedAt: instant,
+  endedAt: instant.nullable(),
   /**
    * `asked`: nothing is known to run. `started`: GitHub has taken the request. `unheard`: and does not say how it is now.
    * `unasked`: nobody could start it, which says nothing about the canary. `dropped`: it is not wanted any more, and was
    * cancelled.
    */
-  readonly state: 'asked' | 'started' | 'unheard' | 'passed' | 'failed' | 'unasked' | 'dropped';
+  state: z.enum(['asked', 'started', 'unheard', 'passed', 'failed', 'unasked', 'dropped']),
   /** null: none yet, or it is not found yet. */
-  readonly run: WorkflowRun | null;
-  /** What it waits for, how it ended, or why nobody could ask; null: there is nothing to say. */
-  readonly why: string | null;
-  /** GitHub is not asked again before. */
-  readonly nextAt: Ms;
+  run: workflowRun.nullable(),
+  /** What it waits for, how it ended, or why nobody could start it; null: there is nothing to say. */
+  why: text.nullable(),
+  /** GitHub is not polled again before. */
+  nextAt: instant,
   /** Time in which GitHub's rate limit kept the check from being started or polled. It does not count towards `within`. */
-  readonly rateLimitedMs?: Ms;
-}
+  rateLimitedMs: z.number().min(0).exactOptional(),
+});
+/** A planned workflow that was requested once, and what came of it. */
+export type AskedWorkflow = Infer<typeof askedWorkflowSchema>;
 
 /** `asked`: no pod of it runs yet. */
 export interface JobOutcome {

@@ -1,8 +1,17 @@
-import type { Cohort } from './traffic.ts';
+import { z } from 'zod';
+import type { Infer } from './schema.ts';
 
 /** Both are written into matches, patterns and annotations of every router: nothing in them may have a meaning there. */
 export const COHORT_NAME: RegExp = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;
 export const COHORT_VALUE: RegExp = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;
+
+export const cohortSchema = z.object({
+  kind: z.enum(['header', 'cookie']),
+  name: z.string().regex(COHORT_NAME),
+  value: z.string().regex(COHORT_VALUE),
+});
+/** Requests with this header or cookie get the new version, whatever the weight. */
+export type Cohort = Infer<typeof cohortSchema>;
 
 /** Of hosts and paths that people can paste into a shell as they stand. */
 export const PLAIN_ADDRESS: RegExp = /^[A-Za-z0-9][A-Za-z0-9.-]{0,252}(\/[\w./-]{0,500})?$/;

@@ -1,9 +1,14 @@
-/** Where a metric is read that needs no store. */
-export type Endpoint =
+import { z } from 'zod';
+import { type Infer, text } from './schema.ts';
+
+export const endpointSchema = z.union([
   /** `https://…`, `service://…`, or a path below the input `web`. The metric's queries are paths into its JSON. */
-  | { readonly kind: 'web'; readonly url: string }
+  z.object({ kind: z.literal('web'), url: text }),
   /** The cluster's External Metrics API. The metric's query is a name there; `labels` is a label selector. */
-  | { readonly kind: 'external'; readonly labels: string };
+  z.object({ kind: z.literal('external'), labels: text }),
+]);
+/** Where a metric is read that needs no provider. */
+export type Endpoint = Infer<typeof endpointSchema>;
 
 /** The one web address that gets credentials. */
 export interface WebSpec {

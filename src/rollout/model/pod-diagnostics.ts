@@ -1,4 +1,3 @@
-import type { ErrorKind } from '../../analysis/pods/error-lines.ts';
 import type { KubeObject, ResourceKind } from '../../kube/objects/objects.ts';
 import { quantityOf } from '../../kube/objects/quantity.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
@@ -10,6 +9,15 @@ export interface PodDiagnostics {
   readonly weight: BasisPoints;
   readonly usage: Readonly<Record<Arm, Usage | null>>;
   readonly errors: readonly ErrorKind[];
+}
+
+/** Error lines that differ only in numbers, ids and quoted values. Hostile text. */
+export interface ErrorKind {
+  /** The first of them, as it was logged. */
+  readonly line: string;
+  readonly count: number;
+  /** Stable logged none of this kind; null: its log could not be read. */
+  readonly isNew: boolean | null;
 }
 
 /** Of a pod, on average: cores and bytes. */

@@ -1,6 +1,7 @@
 import { conditionOf, isTrue } from '../../kube/objects/conditions.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { countOf, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import type { Watched } from './pods-state.ts';
 
 /** What `preset` and reports call the judgement of pods. */
 export const PODS = 'pods';
@@ -9,15 +10,9 @@ export const PODS = 'pods';
 export const MOST_PODS = 200;
 
 /** What the kubelet says of a pod. */
-export interface PodHealth {
-  readonly name: string;
-  /** By container, sidecars too. */
-  readonly restarts: readonly number[];
-  /** Why each ended last: `OOMKilled`, `exit code 2`; '' where it never did. Hostile text. */
+export interface PodHealth extends Omit<Watched, 'restarted' | 'isDown'> {
+  /** Why each container ended last: `OOMKilled`, `exit code 2`; '' where it never did. Hostile text. */
   readonly ends: readonly string[];
-  readonly isReady: boolean;
-  /** When that last changed, by the node's clock. */
-  readonly changed: string;
 }
 
 const endOf = (status: unknown): string => {

@@ -1,28 +1,39 @@
-import type { Evidence } from '../../analysis/evidence.ts';
-import type { Arm, Ms } from '../../util/units.ts';
-import type { PodHealth } from './pod-health.ts';
+import { z } from 'zod';
+import { evidenceSchema } from './evidence.ts';
+import { count, type Infer, instant, text } from './schema.ts';
 
-/** A pod as it was last seen. */
-export interface Watched extends Omit<PodHealth, 'ends'> {
+const watched = z.object({
+  name: text,
+  /** By container, sidecars too. */
+  restarts: z.array(count).max(1000),
+  isReady: z.boolean(),
+  /** When that last changed, by the node's clock. */
+  changed: text,
   /** Since it was first seen ready. */
-  readonly restarted: number;
+  restarted: count,
   /** It is counted as not ready, and a restart may turn out to be the reason. */
-  readonly isDown: boolean;
-}
+  isDown: z.boolean(),
+});
+/** A pod as it was last seen. */
+export type Watched = Infer<typeof watched>;
 
-/** What happened to the pods of an arm during the rollout. */
-export interface Troubles {
-  readonly pods: readonly Watched[];
-  readonly restarts: number;
+const troubles = z.object({
+  pods: z.array(watched).max(1000),
+  restarts: count,
   /** Without a restart: a readiness probe failed. */
-  readonly unready: number;
+  unready: count,
   /** Why the container ended that restarted last. */
-  readonly end: string;
-}
+  end: text,
+});
+/** What happened to the pods of an arm during the rollout. */
+export type Troubles = Infer<typeof troubles>;
 
-export interface PodsState extends Readonly<Record<Arm, Troubles>> {
+export const podsStateSchema = z.object({
   /** When they were read last, and whether something has happened to them since. */
-  readonly at: Ms;
-  readonly isDue: boolean;
-  readonly evidence: Evidence;
-}
+  at: instant,
+  isDue: z.boolean(),
+  stable: troubles,
+  canary: troubles,
+  evidence: evidenceSchema,
+});
+export type PodsState = Infer<typeof podsStateSchema>;

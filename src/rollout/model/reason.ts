@@ -1,4 +1,6 @@
-import type { Cause } from './signals.ts';
+import { z } from 'zod';
+import { type Infer, text } from './schema.ts';
+import { CAUSES } from './signals.ts';
 
 /** Why a rollout ended as it did. Closed and documented: users write `if:` conditions against these words. */
 export const REASONS = {
@@ -63,14 +65,20 @@ export const REASONS = {
 
 export type ReasonCode = keyof typeof REASONS;
 
-export const isReasonCode = (text: string): text is ReasonCode => Object.hasOwn(REASONS, text);
+export const isReasonCode = (code: string): code is ReasonCode => Object.hasOwn(REASONS, code);
 
-/** A reason with the sentence that the reader sees. */
-export interface Reason {
-  readonly code: ReasonCode;
-  readonly text: string;
+export const reasonCode = z.custom<ReasonCode>(
+  (value) => typeof value === 'string' && isReasonCode(value),
+  'no known reason code',
+);
+
+export const reasonSchema = z.object({
+  code: reasonCode,
+  text,
   /** The metric that failed or had no data. */
-  readonly metric: string | null;
+  metric: text.nullable(),
   /** Which of a preset's signals it was. */
-  readonly cause?: Cause;
-}
+  cause: z.enum(CAUSES).exactOptional(),
+});
+/** A reason with the sentence that the reader sees. */
+export type Reason = Infer<typeof reasonSchema>;

@@ -1,44 +1,63 @@
-import type { Arm, BasisPoints, Ms } from '../../util/units.ts';
-import type { AskedWorkflow, SmokeOutcome, WorkflowOutcome } from './checks.ts';
-import type { Asked, Command } from './command.ts';
+// The state of a rollout, and the events and effects of its state machine.
+import { z } from 'zod';
+import type { Ms } from '../../util/units.ts';
+import { askedWorkflowSchema, type SmokeOutcome, type WorkflowOutcome } from './checks.ts';
+import { type Asked, type Command, ROLLOUT_COMMANDS } from './command.ts';
 import type { Followed } from './external.ts';
-import type { Doubt, MetricState, MetricVerdict, Stream } from './metric.ts';
-import type { ArmStatus, Digests, Observation, Progress } from './observation.ts';
-import type { ContainerImage, Plan } from './plan.ts';
-import type { PodsState } from './pods-state.ts';
-import type { Reason, ReasonCode } from './reason.ts';
+import {
+  type Doubt,
+  type MetricState,
+  type MetricVerdict,
+  metricStateSchema,
+  type Stream,
+  verdictSchema,
+} from './metric.ts';
+import { type ArmStatus, digestsSchema, type Observation, observationSchema, type Progress } from './observation.ts';
+import { type ContainerImage, type Plan, planSchema } from './plan.ts';
+import { podsStateSchema } from './pods-state.ts';
+import { type ReasonCode, reasonCode, reasonSchema } from './reason.ts';
 import type { Question, Sample } from './sample.ts';
-import type { StageName } from './stage-name.ts';
-import type { OutsideTally, Tally } from './tally.ts';
-import type { Traffic, VerificationLevel } from './traffic.ts';
+import { basisPoints, count, duration, elapsed, type Infer, instant, perArm, text, widened } from './schema.ts';
+import { STAGE_NAMES, type StageName } from './stage-name.ts';
+import { outsideTally, type Tally } from './tally.ts';
+import { type Traffic, trafficSchema, verificationLevel } from './traffic.ts';
 
 export type { ArmStatus, Doubt, MetricState, MetricVerdict, Observation, Progress, StageName, Stream, Tally };
 
 // --- phases and stages ------------------------------------------------------
 
-export type Phase = 'preparing' | 'progressing' | 'promoting' | 'rolling-back' | TerminalPhase;
-export type OpenPhase = Exclude<Phase, TerminalPhase>;
-export type TerminalPhase = 'promoted' | 'rolled-back' | 'halted' | 'left';
+const openPhase = z.enum(['preparing', 'progressing', 'promoting', 'rolling-back']);
+const phase = z.enum([...openPhase.options, 'promoted', 'rolled-back', 'halted', 'left']);
+export type Phase = Infer<typeof phase>;
+export type OpenPhase = Infer<typeof openPhase>;
+export type TerminalPhase = Exclude<Phase, OpenPhase>;
 
-export interface Stage {
-  readonly name: StageName;
-  readonly since: Ms;
-  /** The write of this stage: none sent yet, in flight, done (and when), or to be repeated after a failure. */
-  readonly write: { readonly kind: 'none' } | { readonly kind: 'done'; readonly at: Ms };
-  /** Whether the last look began after this stage, and after its write was answered: an order of events, not of instants. */
-  readonly isSeen: boolean;
-  readonly attempts: number;
+/** The `retryAt` of a write that was refused for good: a number that JSON keeps. */
+export const NEVER: Ms = Number.MAX_SAFE_INTEGER;
+
+const stage = z.object({
+  name: z.enum(STAGE_NAMES),
+  since: instant,
+  /** The write of this stage: not done yet, or done (and when). */
+  write: z.discriminatedUnion('kind', [
+    z.object({ kind: z.literal('none') }),
+    z.object({ kind: z.literal('done'), at: instant }),
+  ]),
+  /** Whether the last poll began after this stage, and after its write was answered: an order of events, not of instants. */
+  isSeen: z.boolean().default(false),
+  attempts: count,
   /** Why the last attempt failed. */
-  readonly trouble: string | null;
-  readonly troubleCode: ReasonCode | null;
+  trouble: text.nullable(),
+  troubleCode: reasonCode.nullable(),
   /** No new attempt before. */
-  readonly retryAt: Ms;
+  retryAt: z.union([instant, z.literal(NEVER)]),
   /** Since when the traffic wanted is verified; the clock of a bake starts here. */
-  readonly verifiedAt: Ms | null;
+  verifiedAt: instant.nullable(),
   /** Time that counted so far (waits excluded), and up to when. */
-  readonly heldMs: Ms;
-  readonly countedUntil: Ms;
-}
+  heldMs: elapsed,
+  countedUntil: instant,
+});
+export type Stage = Infer<typeof stage>;
 
 /** What a workload adapter does and reports on. */
 export type WorkloadStage =
@@ -78,145 +97,157 @@ export type Intent =
   | { readonly kind: 'restore-route' }
   | { readonly kind: 'unclaim' };
 
-export type Wait =
-  | { readonly kind: 'evidence'; readonly metric: string; readonly why: string }
-  | { readonly kind: 'no-data'; readonly metric: string; readonly since: Ms; readonly why: string }
-  | { readonly kind: 'paused'; readonly by: string; readonly since: Ms }
-  | { readonly kind: 'approval'; readonly since: Ms };
+const wait = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('evidence'), metric: text, why: text }),
+  z.object({ kind: z.literal('no-data'), metric: text, since: instant, why: text }),
+  z.object({ kind: z.literal('paused'), by: text, since: instant }),
+  z.object({ kind: z.literal('approval'), since: instant }),
+]);
+export type Wait = Infer<typeof wait>;
 
 // --- the rollout ------------------------------------------------------------
 
-/** What is known about one step, for the report. Filled while it runs, closed when the next begins. */
-export interface StepRecord {
-  readonly weight: BasisPoints;
-  readonly intervalMs: Ms;
-  readonly startedAt: Ms;
-  readonly verifiedAt: Ms | null;
-  readonly endedAt: Ms | null;
-  /** Time the weight was held, waits excluded. */
-  readonly heldMs: Ms;
-  readonly verification: VerificationLevel | null;
-  readonly observedShare: BasisPoints | null;
-  readonly verdict: 'running' | 'passed' | 'failed' | 'aborted' | 'skipped';
-  readonly metrics: readonly StepMetric[];
-}
-
-export interface StepMetric {
-  readonly name: string;
-  readonly verdict: MetricVerdict['kind'];
+const stepMetric = z.object({
+  name: text,
+  verdict: verdictSchema.shape.kind,
   /** Failure ratio (0 to 1) or value of each arm. */
-  readonly canary: number | null;
-  readonly stable: number | null;
-  readonly unit: string | null;
-  readonly requests: Readonly<Record<Arm, number>> | null;
-  readonly failures: Readonly<Record<Arm, number>> | null;
-  readonly odds: number | null;
-  readonly explanation: string;
-}
+  canary: z.number().nullable(),
+  stable: z.number().nullable(),
+  unit: text.nullable(),
+  requests: perArm(count).nullable(),
+  failures: perArm(count).nullable(),
+  odds: z.number().nullable(),
+  explanation: text,
+});
+export type StepMetric = Infer<typeof stepMetric>;
 
-export interface TrafficState {
+const stepRecord = z.object({
+  weight: basisPoints,
+  intervalMs: duration,
+  startedAt: instant,
+  verifiedAt: instant.nullable(),
+  endedAt: instant.nullable(),
+  /** Time the weight was held, waits excluded. */
+  heldMs: elapsed,
+  verification: verificationLevel.nullable(),
+  /** In basis points. */
+  observedShare: z.number().nullable(),
+  verdict: z.enum(['running', 'passed', 'failed', 'aborted', 'skipped']),
+  metrics: z.array(stepMetric).max(1000),
+});
+/** What is known about one step, for the report. Filled while it runs, closed when the next begins. */
+export type StepRecord = Infer<typeof stepRecord>;
+
+const trafficState = z.object({
   /** What the route should do now. Changing it is the decision to shift. */
-  readonly wanted: Traffic;
+  wanted: trafficSchema,
   /** Confirmed last. */
-  readonly verified: Traffic | null;
-  readonly rung: VerificationLevel | null;
+  verified: trafficSchema.nullable(),
+  rung: verificationLevel.nullable(),
   /** When the canary first could get a request; null: never. */
-  readonly firstAt: Ms | null;
+  firstAt: instant.nullable(),
   /** Rolling back: when the request that returns traffic was sent, accepted, and seen to have worked. */
-  readonly wayBackSentAt: Ms | null;
-  readonly wayBackDoneAt: Ms | null;
-  readonly wayBackRefusals: number;
-}
+  wayBackSentAt: instant.nullable(),
+  wayBackDoneAt: instant.nullable(),
+  wayBackRefusals: count,
+});
+export type TrafficState = Infer<typeof trafficState>;
 
-/** Somebody, or the plan, stopped the weight where it is. It is judged all the same while anybody looks. */
-export interface Pause {
-  /** `octocat`, `until: 20`, `the cancelled run`. Hostile text. */
-  readonly by: string;
-  readonly since: Ms;
-}
+const asked = widened<Asked>(
+  z.object({
+    name: z.enum(ROLLOUT_COMMANDS),
+    rolloutId: text.nullable(),
+    by: text.nullable(),
+    id: text.nullable(),
+    raw: text,
+    at: instant,
+    refused: text.nullable(),
+    acknowledged: z.boolean(),
+  }),
+);
 
-/** The current step's approval: asked for since, given by. */
-export interface Approval {
-  readonly step: number;
-  readonly since: Ms;
-  readonly by: string | null;
-}
-
-/** A time in which nobody looked at the metrics: the job had ended on purpose, or its runner was lost. */
-export interface Unwatched {
-  readonly from: Ms;
-  readonly to: Ms;
-}
-
-export interface Rollout {
-  readonly schemaVersion: 1;
-  readonly plan: Plan;
-  /** Where the plan has an engine: what that said last. */
-  readonly followed?: Followed;
-  readonly phase: Phase;
-  readonly stage: Stage;
+export const rolloutSchema = z.object({
+  schemaVersion: z.literal(1),
+  plan: widened<Plan>(planSchema),
+  phase,
+  stage,
   /** Index of the current step, or of the last; -1 before the first. */
-  readonly step: number;
-  readonly traffic: TrafficState;
-  readonly metrics: readonly MetricState[];
-  readonly steps: readonly StepRecord[];
-  readonly waits: readonly Wait[];
-  /** Time that steps stood on suspicion so far, which is bounded, and up to when it is counted. */
-  readonly suspectedMs: Ms;
-  readonly suspectedUntil: Ms;
+  step: z.number().int().min(-1),
+  traffic: trafficState,
+  metrics: z.array(widened<MetricState>(metricStateSchema)).max(1000),
+  steps: z.array(stepRecord).max(1000),
+  waits: z.array(wait).max(1000),
+  /** Time that steps were held on suspicion so far, which is bounded, and up to when it is counted. */
+  suspectedMs: elapsed,
+  suspectedUntil: instant,
   /** Why it rolls back, halted, or ended. null while all is well. */
-  readonly reason: Reason | null;
-  readonly observation: Observation | null;
-  /** When the last look was answered, well or not. */
-  readonly lookedAt: Ms;
-  /** When the way-back marks were asked to go: from here on nothing returns traffic by itself to an arm without ready endpoints. */
-  readonly committedAt: Ms | null;
-  readonly startedAt: Ms;
-  readonly finishedAt: Ms | null;
-  readonly warnings: readonly string[];
+  reason: reasonSchema.nullable(),
+  observation: widened<Observation>(observationSchema).nullable(),
+  /** When the last poll was answered, well or not. */
+  lookedAt: instant,
+  /** When removal of the rollback tokens was requested: from here on nothing returns traffic by itself to an arm without ready endpoints. */
+  committedAt: instant.nullable(),
+  startedAt: instant,
+  finishedAt: instant.nullable(),
+  warnings: z.array(text).max(1000),
   /** The pre-flight warnings that it began with; absent: saved by a version that did not record them. */
-  readonly findings?: readonly { readonly rule: string; readonly where: string; readonly message: string }[];
-  readonly paused: Pause | null;
-  readonly approval: Approval | null;
-  /** `promote` was asked for: what is left of the steps is skipped. */
-  readonly skipsSteps: boolean;
+  findings: z
+    .array(z.object({ rule: text, where: text, message: text }))
+    .max(1000)
+    .exactOptional(),
+  /** The weight is stopped where it is, and still analysed while a job runs. `by`: `octocat`, `until: 20`, `the cancelled run`; hostile text. */
+  paused: z.object({ by: text, since: instant }).nullable(),
+  /** The current step's approval: requested since, given by. */
+  approval: z.object({ step: count, since: instant, by: text.nullable() }).nullable(),
+  /** `promote` was requested: what is left of the steps is skipped. */
+  skipsSteps: z.boolean(),
   /** Every command that was found, oldest first: the audit, and what makes each act once. */
-  readonly asked: readonly Asked[];
+  asked: z.array(asked).max(1000),
   /** `until` was reached once: a resumed rollout goes past it. */
-  readonly untilReached: boolean;
+  untilReached: z.boolean(),
   /** Halted or left: the phase that a command or a new run goes on with. */
-  readonly reopensAs: OpenPhase | null;
+  reopensAs: openPhase.nullable(),
   /** Why it halted past the point of no return, while the job that reopened it is at work; absent: it did not. */
-  readonly haltedBy?: Reason;
+  haltedBy: reasonSchema.exactOptional(),
   /** The images that the canary analysis began with; absent: no canary pod was seen ready yet. */
-  readonly analysed?: Digests;
-  /** When the raised minimum of stable's autoscaler is to be written; absent: it stands. */
-  readonly resizeAt?: Ms;
+  analysed: digestsSchema.exactOptional(),
+  /** When the raised minimum of stable's autoscaler is to be written; absent: it is. */
+  resizeAt: instant.exactOptional(),
   /** Past the point of no return, back to a stable without the new version: nothing is analysed, and it ends as rolled back. */
-  readonly undoes: boolean;
-  /** Opened for one look at the metrics only: it is left again when all is well. */
-  readonly checks: boolean;
-  readonly unwatched: readonly Unwatched[];
+  undoes: z.boolean(),
+  /** Opened for one poll of the metrics only: it is left again when all is well. */
+  checks: z.boolean(),
+  /** Times in which nobody analysed the metrics: the job had ended on purpose, or its runner was lost. */
+  unwatched: z.array(z.object({ from: instant, to: instant })).max(1000),
   /** What still reached stable while the canary had everything; null: nobody counted. */
-  readonly outside: OutsideTally | null;
+  outside: outsideTally.nullable(),
   /** Time in which no job was meant to run: it does not count towards `timeout`. */
-  readonly leftMs: Ms;
-  /** What the canary answered last to the user's own checks; `why`: how it failed. Absent: it was not asked. */
-  readonly smoked?: { readonly at: Ms; readonly why: string | null };
-  /** The user's own workflows that were asked for, oldest first; absent: none was. */
-  readonly workflows?: readonly AskedWorkflow[];
-  /** What receivers were told, and where their message is, for the next job; absent: there are none. */
-  readonly memos?: Readonly<Record<string, string>>;
+  leftMs: elapsed,
+  /** What the canary answered last to the user's own checks; `why`: how it failed. Absent: none was sent. */
+  smoked: z.object({ at: instant, why: text.nullable() }).exactOptional(),
+  /** The user's own workflows that were requested, oldest first; absent: none was. */
+  workflows: z.array(askedWorkflowSchema).max(1000).exactOptional(),
+  /** Notifier state for the next job: what was sent, and where the message is; absent: there are no receivers. */
+  memos: z.record(text, text).exactOptional(),
   /** Restarts and failing probes of both arms; absent: no pods were read yet. */
-  readonly pods?: PodsState;
-  /** Effects that are open, and the number of the next. */
-  readonly open: readonly Effect[];
-  readonly nextEffect: number;
+  pods: podsStateSchema.exactOptional(),
+  /** Effects that are open, which are never saved, and the number of the next. */
+  open: widened<readonly Effect[]>(z.tuple([])),
+  nextEffect: count,
   /** Counts what must be saved before a forward write; and what is saved. */
-  readonly revision: number;
-  readonly savedRevision: number;
-  readonly savedAt: Ms;
+  revision: count,
+  savedRevision: count,
+  savedAt: instant,
+});
+
+export interface Rollout extends Infer<typeof rolloutSchema> {
+  /** Where the plan has an external controller: what that said last. Not saved. */
+  readonly followed?: Followed;
 }
+
+export type Pause = NonNullable<Rollout['paused']>;
+export type Approval = NonNullable<Rollout['approval']>;
+export type Unwatched = Rollout['unwatched'][number];
 
 // --- events and effects -----------------------------------------------------
 

@@ -1,12 +1,14 @@
+import { z } from 'zod';
 import { ATTACHED_KINDS } from '../../kube/objects/attached-kinds.ts';
 import type { BasisPoints, Json, Ms } from '../../util/units.ts';
-import type { PlannedProvider } from './buckets.ts';
+import { providerSchema } from './buckets.ts';
 import type { JobCheck, SmokeCheck, WorkflowCheck } from './checks.ts';
 import type { CommandName } from './command.ts';
-import type { Endpoint } from './endpoint.ts';
+import { endpointSchema } from './endpoint.ts';
 import type { FollowedControlSpec, FollowedSpec } from './external-spec.ts';
 import type { SourcesSpec } from './providers-spec.ts';
-import type { Signal, Signals } from './signals.ts';
+import { basisPoints, count, duration, type Infer, name, pace, text, widened } from './schema.ts';
+import { type Signal, signalsSchema } from './signals.ts';
 import type { Cohort } from './traffic.ts';
 
 /** What the user wrote, checked and with defaults. Everything that needs the cluster to be known is still open. */
@@ -58,6 +60,8 @@ export interface Spec extends FollowedSpec {
   readonly jobs?: readonly JobCheck[];
 }
 
+export const promoteAtSchema = z.enum(['all-traffic', 'last-step']);
+
 /** What the release is told about the cluster around it. */
 export interface ClusterOptionsSpec {
   /** Checks that are warned of instead of refused, as `Finding.allow` names them. */
@@ -65,7 +69,7 @@ export interface ClusterOptionsSpec {
   /** Kinds of which the canary gets copies. */
   readonly copy: readonly CopiedKind[];
   /** `last-step`: stable is updated in place while the canary has the last weight. */
-  readonly promoteAt: 'all-traffic' | 'last-step';
+  readonly promoteAt: Infer<typeof promoteAtSchema>;
 }
 
 /** Kinds that can be copied for the canary. */
@@ -113,33 +117,40 @@ export interface ManifestObject {
   readonly content: { readonly [member: string]: Json } | null;
 }
 
-/** What a rollout does where a person, or nobody, is in charge. */
-export interface RolloutPolicy {
-  /** Where the job ends on purpose, as `paused`; null: it goes through. */
-  readonly until: Until | null;
-  /** How long the rollout may be paused, in a run or between two. */
-  readonly holdMs: Ms;
-  readonly onCancel: 'rollback' | 'keep';
-  readonly approval: ApprovalSpec;
-}
+const until = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('weight'), weight: basisPoints }),
+  z.object({ kind: z.literal('promotion') }),
+]);
+export type Until = Infer<typeof until>;
 
-export type Until = { readonly kind: 'weight'; readonly weight: BasisPoints } | { readonly kind: 'promotion' };
-
-export interface ApprovalSpec {
+const approval = z.object({
   /** Logins, lower case. Empty: whoever may send commands. */
-  readonly approvers: readonly string[];
+  approvers: z.array(text).max(1000),
   /** Whether who started the rollout may approve. */
-  readonly selfApproval: boolean;
-  readonly timeoutMs: Ms;
-}
+  selfApproval: z.boolean(),
+  timeoutMs: duration,
+});
+export type ApprovalSpec = Infer<typeof approval>;
 
-/** A Job in the cluster that returns the traffic when the runner has been silent for `afterMs`. */
-export interface WatchdogSpec {
+export const policySchema = z.object({
+  /** Where the job ends on purpose, as `paused`; null: it goes through. */
+  until: until.nullable(),
+  /** How long the rollout may be paused, in a run or between two. */
+  holdMs: duration,
+  onCancel: z.enum(['rollback', 'keep']),
+  approval,
+});
+/** What a rollout does where a person, or nobody, is in charge. */
+export type RolloutPolicy = Infer<typeof policySchema>;
+
+export const watchdogSchema = z.object({
   /** With kubectl and a shell, pinned by digest. */
-  readonly image: string;
-  readonly serviceAccount: string;
-  readonly afterMs: Ms;
-}
+  image: text,
+  serviceAccount: name,
+  afterMs: duration,
+});
+/** A Job in the cluster that returns the traffic when the runner has been silent for `afterMs`. */
+export type WatchdogSpec = Infer<typeof watchdogSchema>;
 
 /** A command on rollouts that are open, as the user wrote it. */
 export interface ControlSpec extends FollowedControlSpec {
@@ -179,54 +190,77 @@ export type MetricSpec = CountedSpec | LatencySpec | MeasuredSpec;
 /** What may stand in `metrics`; presets become metrics when the cluster and the store are known. */
 export type AskedMetric = MetricSpec | PresetSpec;
 
-interface CommonMetric {
-  readonly name: string;
-  readonly onNoData: 'wait' | 'fail' | 'ignore';
-  /** Judged and reported, but never decides. */
-  readonly dryRun: boolean;
-  /** Labels by which the same series differ when several stores scrape the same pods. */
-  readonly replicaLabels: readonly string[];
-  /** The store of buckets that answers it, in its own language; absent: none does. */
-  readonly store?: PlannedProvider;
-  readonly endpoint?: Endpoint;
-}
+const commonMetric = z.object({
+  name: text,
+  onNoData: z.enum(['wait', 'fail', 'ignore']),
+  /** Analysed and reported, but never decides. */
+  dryRun: z.boolean(),
+  /** Labels by which the same series differ when several servers scrape the same pods. */
+  replicaLabels: z.array(text).max(100),
+  endpoint: endpointSchema.exactOptional(),
+  /** The provider with time buckets that answers it, in its own language; absent: none does. */
+  store: providerSchema.exactOptional(),
+});
 
-/** What is judged on evidence: requests of which some fail, or are too slow. Ratios from 0 to 1. */
-interface EvidenceLimits {
-  /** Above this failure ratio it is rolled back, where it is worse than stable too; while both are above it, the weight stands. */
-  readonly ceiling: number | null;
+/** A ratio that is a limit: at 0 or 1 its logarithm has no end. */
+const limit = z.number().gt(0).lt(1);
+const query = z.string().max(64 * 1024);
+
+/** What is analysed on evidence: requests of which some fail, or are too slow. */
+const evidenceMetric = commonMetric.extend({
+  /** Above this failure ratio it is rolled back, where it is worse than stable too; while both are above it, the weight is held. */
+  ceiling: limit.nullable(),
   /** Below this failure ratio nothing is rolled back. */
-  readonly floor: number | null;
+  floor: limit.nullable(),
   /** Where the ceiling comes from: `burnRate` times what the objective (0.999) lets fail. */
-  readonly slo: { readonly objective: number; readonly burnRate: number } | null;
-}
+  slo: z.object({ objective: limit, burnRate: z.number().positive().finite() }).nullable(),
+});
 
-/** Two selectors of cumulative counters, with placeholders. */
-export interface CountedSpec extends CommonMetric, EvidenceLimits {
-  readonly kind: 'counted';
-  readonly requests: string;
-  readonly failures: string;
-  /** Of the canary, where other labels tell it than stable. */
-  readonly canary?: Pick<CountedSpec, 'requests' | 'failures'>;
+const counted = evidenceMetric.extend({
+  kind: z.literal('counted'),
+  requests: query,
+  failures: query,
+  /** Of the canary, where it has other labels than stable. */
+  canary: z.object({ requests: query, failures: query }).exactOptional(),
   /** Absent: the user wrote the selectors, or 8f64e29 made the plan. */
-  readonly signals?: Signals;
-}
+  signals: signalsSchema.exactOptional(),
+});
+/** Two selectors of cumulative counters, with placeholders. */
+export type CountedSpec = Infer<typeof counted>;
 
-/** A selector of the `_bucket` series of a classic histogram, with placeholders. Requests above a bound count as failures. */
-export interface LatencySpec extends CommonMetric, EvidenceLimits {
-  readonly kind: 'latency';
-  readonly histogram: string;
-  /** Of the canary, where other labels tell it than stable. */
-  readonly canaryHistogram?: string;
-  /** One of the histogram's own bounds, in its unit; null: those that tell something by stable's history. */
-  readonly bound: number | null;
-  readonly unit: string | null;
+const latency = evidenceMetric.extend({
+  kind: z.literal('latency'),
+  histogram: query,
+  /** Of the canary, where it has other labels than stable. */
+  canaryHistogram: query.exactOptional(),
   /** As in `CountedSpec`. */
-  readonly signals?: Signals;
-}
+  signals: signalsSchema.exactOptional(),
+  /** One of the histogram's own bounds, in its unit; null: those that are informative by stable's history. */
+  bound: z.number().finite().nullable(),
+  unit: text.nullable(),
+});
+/** A selector of the `_bucket` series of a classic histogram, with placeholders. Requests above a bound count as failures. */
+export type LatencySpec = Infer<typeof latency>;
+
+const measured = commonMetric.extend({
+  kind: z.literal('measured'),
+  query,
+  min: z.number().nullable(),
+  max: z.number().nullable(),
+  /** 0.2 is "20 % above stable". */
+  maxIncrease: z.number().nullable(),
+  unit: text.nullable(),
+  /** Failed measurements tolerated in a step. */
+  failureLimit: count,
+  /** Failed measurements of the whole rollout at which it is rolled back; the weight is held while one fails. null: off. */
+  failedChecks: count.nullable(),
+  everyMs: pace,
+});
+
+export const metricSpecSchema = widened<MetricSpec>(z.discriminatedUnion('kind', [counted, latency, measured]));
 
 /** `auto` or the name of a preset; becomes its metrics, each named `NAME: …`. */
-export interface PresetSpec extends CommonMetric, EvidenceLimits {
+export interface PresetSpec extends Infer<typeof evidenceMetric> {
   readonly kind: 'preset';
   readonly preset: string;
   /** For the preset's latency, in `boundUnit`, else in its histogram's unit. */
@@ -237,19 +271,7 @@ export interface PresetSpec extends CommonMetric, EvidenceLimits {
 }
 
 /** A PromQL expression, with placeholders, that gives one number. At least one limit is set. */
-export interface MeasuredSpec extends CommonMetric {
-  readonly kind: 'measured';
-  readonly query: string;
-  readonly min: number | null;
-  readonly max: number | null;
-  /** 0.2 is "20 % above stable". */
-  readonly maxIncrease: number | null;
-  readonly unit: string | null;
-  /** Failed measurements tolerated in a step. */
-  readonly failureLimit: number;
-  /** Failed measurements of the whole rollout at which it is rolled back; the weight stands while one fails. null: off. */
-  readonly failedChecks: number | null;
-  readonly everyMs: Ms;
+export interface MeasuredSpec extends Infer<typeof measured> {
   /** Limits that were written with a unit, such as `99%`, for the plan. */
   readonly written?: { readonly min?: string; readonly max?: string };
   /** Preflight runs and removes them. */

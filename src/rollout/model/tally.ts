@@ -1,13 +1,10 @@
-import type { Ms } from '../../util/units.ts';
+import { z } from 'zod';
+import { count, elapsed, type Infer } from './schema.ts';
 
+export const tally = z.object({ requests: count, failures: count });
 /** What was counted of one arm. Not whole numbers where a counter has parts. */
-export interface Tally {
-  readonly requests: number;
-  readonly failures: number;
-}
+export type Tally = Infer<typeof tally>;
 
+export const outsideTally = z.object({ requests: z.number().min(0), ms: elapsed });
 /** Requests that stable answered although the route led none of them to it, and in what time. */
-export interface OutsideTally {
-  readonly requests: number;
-  readonly ms: Ms;
-}
+export type OutsideTally = Infer<typeof outsideTally>;

@@ -1,21 +1,16 @@
-import type { BasisPoints, Ms } from '../../util/units.ts';
-import type { ReasonCode } from './reason.ts';
+import { z } from 'zod';
+import type { BasisPoints } from '../../util/units.ts';
+import { cohortSchema } from './cohort-text.ts';
+import { reasonCode } from './reason.ts';
+import { basisPoints, duration, type Infer, text } from './schema.ts';
 
-/** Requests with this header or cookie get the new version, whatever the weight. */
-export interface Cohort {
-  readonly kind: 'header' | 'cookie';
-  readonly name: string;
-  readonly value: string;
-}
+export type { Cohort } from './cohort-text.ts';
 
+export const trafficSchema = z.object({ canary: basisPoints, cohort: cohortSchema.nullable(), mirror: basisPoints });
 /** What the route should do, or does. */
-export interface Traffic {
-  readonly canary: BasisPoints;
-  readonly cohort: Cohort | null;
-  readonly mirror: BasisPoints;
-}
+export type Traffic = Infer<typeof trafficSchema>;
 
-/** Whether two wishes are one: what a look was asked about has to be what is wanted. */
+/** An observation only counts for the traffic that it was made for. */
 export const isSameTraffic = (one: Traffic, other: Traffic): boolean =>
   one.canary === other.canary &&
   one.mirror === other.mirror &&
@@ -25,34 +20,40 @@ export const isSameTraffic = (one: Traffic, other: Traffic): boolean =>
 
 export const weightOnly = (canary: BasisPoints): Traffic => ({ canary, cohort: null, mirror: 0 });
 
+export const verificationLevel = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
 /**
  * How surely a weight is known to be in force. V0 written: a read shows it. V1 accepted: the router's status names it.
- * V2 applied: the data plane is known to have it. V3 seen in traffic. V4 the old path is empty.
+ * V2 programmed: the data plane is known to have it. V3 observed in traffic. V4 drained: the old path is empty.
  */
-export type VerificationLevel = 'V0' | 'V1' | 'V2' | 'V3' | 'V4';
+export type VerificationLevel = Infer<typeof verificationLevel>;
 
-export type Verification =
-  | { readonly kind: 'reached'; readonly rung: 'V0' | 'V1' | 'V2' }
+const levelWithoutTraffic = verificationLevel.extract(['V0', 'V1', 'V2']);
+
+export const verificationSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('reached'), rung: levelWithoutTraffic }),
   /** `taken`: the router works with what was written, and complains of something else (a backend that is not there). */
-  | { readonly kind: 'pending'; readonly waitingFor: string; readonly taken?: boolean | undefined }
+  z.object({ kind: z.literal('pending'), waitingFor: text, taken: z.boolean().optional() }),
   /** The router says that it will not apply this. */
-  | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string };
+  z.object({ kind: z.literal('refused'), code: reasonCode, reason: text }),
+]);
+export type Verification = Infer<typeof verificationSchema>;
 
-/** What a router can do, as data: plan, preflight, tables and tests read it. */
-export interface Capabilities {
+export const capabilitiesSchema = z.object({
   /** `requests` are split by the proxy, `pods` by how many there are. */
-  readonly unit: 'requests' | 'pods';
+  unit: z.enum(['requests', 'pods']),
   /** The smallest difference between two weights that it can express. */
-  readonly granularity: BasisPoints;
-  /** The highest rung it can reach without traffic. */
-  readonly rung: 'V0' | 'V1' | 'V2';
-  /** How long after a write the data plane may need, where it does not tell. */
-  readonly settleMs: Ms;
-  /** Whether an entry with weight 0 for a canary that is up may stand in the route. */
-  readonly zeroWeightEntry: boolean;
+  granularity: basisPoints,
+  /** The highest verification level that it can reach without traffic. */
+  rung: levelWithoutTraffic,
+  /** How long after a write the data plane may need, where it reports no status. */
+  settleMs: duration,
+  /** Whether the route may hold an entry with weight 0 for a canary that is up. */
+  zeroWeightEntry: z.boolean(),
   /** Whether a rollout can end with all traffic on the canary while stable is updated; else stable is updated in place. */
-  readonly allTraffic: boolean;
-  readonly header: boolean;
-  readonly cookie: boolean;
-  readonly mirror: boolean;
-}
+  allTraffic: z.boolean(),
+  header: z.boolean(),
+  cookie: z.boolean(),
+  mirror: z.boolean(),
+});
+/** What a router can do, as data: plan, preflight, tables and tests read it. */
+export type Capabilities = Infer<typeof capabilitiesSchema>;

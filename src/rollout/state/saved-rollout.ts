@@ -5,8 +5,7 @@ import { parseJson } from '../../kube/client/responses.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { groupOf, refText } from '../../kube/objects/objects.ts';
 import type { SavedRollout } from '../../ports/state-store.ts';
-import type { MetricState, Rollout, Stream } from '../model/rollout.ts';
-import { rolloutSchema } from './rollout-schema.ts';
+import { type MetricState, type Rollout, rolloutSchema, type Stream } from '../model/rollout.ts';
 
 /** Half of what a ConfigMap may hold. */
 export const LARGEST_STATE_BYTES = 512 * 1024;

@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { SavedRollout } from '../../../src/ports/state-store.ts';
 import { transition } from '../../../src/rollout/machine/decide.ts';
-import { NEVER } from '../../../src/rollout/machine/record.ts';
-import type { Rollout } from '../../../src/rollout/model/rollout.ts';
+import { NEVER, type Rollout } from '../../../src/rollout/model/rollout.ts';
 import { deserialise, LARGEST_STATE_BYTES, serialise, stepText } from '../../../src/rollout/state/saved-rollout.ts';
 import { anObservation, aPlan, aRollout, aStep, counted } from '../../fakes/rollout.ts';
 
