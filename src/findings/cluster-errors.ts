@@ -1,22 +1,9 @@
+// Turns a failed call of the API server into a finding.
 import type { CallProblem } from '../ports/cluster.ts';
-import type { ReasonCode } from '../rollout/model/reason.ts';
 import type { RuleId } from './catalog/index.ts';
 import { type Finding, finding } from './finding.ts';
 
 export { hasErrors, warningText } from './finding.ts';
-
-export const errorFinding = (
-  code: ReasonCode,
-  where: string,
-  message: string,
-  advice: string | null = null,
-): Finding => ({
-  severity: 'error',
-  code,
-  where,
-  message,
-  advice,
-});
 
 /** What failed on the runner, before the API server was called. */
 export type LocalFault = 'credential-plugin' | 'kubeconfig-file';
