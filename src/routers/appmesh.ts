@@ -10,25 +10,28 @@ import {
   type ResourceKind,
   refText,
 } from '../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../util/shape.ts';
-import { ok, problem } from '../util/units.ts';
+import { problem } from '../util/units.ts';
 import { routeFinding, splitsConnections } from './base/findings.ts';
-import type { Dialect, Route, Rule, Sides } from './base/weighted/dialect.ts';
-import { addAfter, copyOf, type Described, readEntries, removeEntry, roleOf } from './base/weighted/entries.ts';
+import { routeKind } from './base/kinds.ts';
+import type { Dialect, Route, Sides } from './base/weighted/dialect.ts';
+import {
+  addAfter,
+  copyOf,
+  type Described,
+  readEntries,
+  readRules,
+  removeEntry,
+  roleOf,
+} from './base/weighted/entries.ts';
 import { weightedRouter } from './base/weighted/router.ts';
-import { ofRole } from './base/weighted/rules.ts';
+import { hasStable } from './base/weighted/rules.ts';
 
 const API_VERSION = 'appmesh.k8s.aws/v1beta2';
 
-const VIRTUAL_ROUTER: RouteKind = {
-  apiVersion: API_VERSION,
-  kind: 'VirtualRouter',
-  plural: 'virtualrouters',
-  aliases: ['virtualrouter', 'virtualrouters'],
-  versions: ['v1beta2'],
-};
+const VIRTUAL_ROUTER = routeKind(API_VERSION, 'VirtualRouter', 'virtualrouters');
 const VIRTUAL_NODE: ResourceKind = { apiVersion: API_VERSION, kind: 'VirtualNode', plural: 'virtualnodes' };
 
 /** A route has one of these. https://aws.github.io/aws-app-mesh-controller-for-k8s/reference/api_spec/ */
@@ -57,20 +60,18 @@ const rules: Dialect['rules'] = (object, sides) => {
   const list = fieldsOf(object['spec'])['routes'] ?? [];
   if (!Array.isArray(list)) return problem('spec.routes is not a list');
   const namespace = object.metadata.namespace ?? sides.namespace;
-  const found: Rule[] = [];
-  for (const [index, route] of list.entries()) {
+  return readRules(list, (route, index) => {
     const protocol = PROTOCOLS.find((one) => isFields(fieldsOf(route)[one]));
-    if (protocol === undefined) continue;
+    if (protocol === undefined) return null;
     const fields = fieldsOf(fieldsOf(route)[protocol]);
     const text = `spec.routes[${index}].${protocol}`;
     const targets = fieldsOf(fields['action'])['weightedTargets'];
     const at = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
     const backends = readEntries(targets, at, describe(namespace, sides));
-    if (backends === null) return problem(`${text}.action.weightedTargets is not a list of nodes with whole weights`);
+    if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with whole weights`;
     const signature = canonical([fieldsOf(route)['name'], protocol, fields['match']]);
-    found.push({ index, text, signature, backends, form: null });
-  }
-  return ok(found);
+    return { index, text, signature, backends, form: null };
+  });
 };
 
 /** The controller has given this generation to AWS, or could not. */
@@ -97,9 +98,7 @@ const activity = (route: Route): readonly Finding[] =>
       ];
 
 const check: NonNullable<Dialect['check']> = (route, _sides, claimed) => {
-  const isOfConnections = route.rules.some(
-    (rule) => rule.text.includes('.tcpRoute') && ofRole(rule, 'stable').length > 0,
-  );
+  const isOfConnections = route.rules.some((rule) => rule.text.includes('.tcpRoute') && hasStable(rule));
   return claimed ? [] : [...activity(route), ...(isOfConnections ? [splitsConnections(route)] : [])];
 };
 

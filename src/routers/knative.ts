@@ -1,7 +1,7 @@
 import type { Finding } from '../findings/finding.ts';
 import { finding } from '../findings/finding.ts';
 import { isTrue } from '../kube/objects/conditions.ts';
-import { type FencingToken, type Guard, markOn, markPath } from '../kube/objects/fencing-tokens.ts';
+import { type Guard, markOn } from '../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../kube/objects/json-patch.ts';
 import {
   conditionNow,
@@ -32,6 +32,7 @@ import { canonical, fieldsOf, listOf, textOf } from '../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../util/units.ts';
 import { isClaimed, objectFindings, routeFinding } from './base/findings.ts';
 import { kindPermissions } from './base/kinds.ts';
+import { markTest } from './base/preview/joined.ts';
 
 const KIND: TrafficRouter['kinds'][number] = { ...KNATIVE, aliases: ['ksvc', 'kservice'], versions: ['v1'] };
 const LIST = '/spec/traffic';
@@ -82,7 +83,7 @@ const forward = ({ ref, object }: Route, { holder }: Pick<Guard, 'holder'>, list
   jsonPatch(ref, [
     testOf('/metadata/uid', object.metadata.uid ?? ''),
     testOf('/metadata/generation', object.metadata.generation ?? 0),
-    testOf(markPath(ref.kind, holder), holder.value),
+    markTest(ref, holder),
     addAt(LIST, list),
   ]);
 
@@ -119,7 +120,6 @@ const plan: TrafficRouter['plan'] = (seen, target, want, guard, original) => {
   return ok([forward(route.value, guard, withOwn(route.value, own))]);
 };
 
-const markTest = ({ ref }: Route, mark: FencingToken): Operation => testOf(markPath(ref.kind, mark), mark.value);
 const nameTest = (index: number, name: string): Operation => testOf(`${LIST}/${index}/revisionName`, name);
 
 /** What gives stable all that both have, whatever each has when it arrives. */
@@ -136,7 +136,7 @@ const wayBack: TrafficRouter['wayBack'] = (seen, target, guard, original) => {
   const route = found.value;
   const { entries, stable, canary, total, ref } = route;
   if (canary < 0 && !route.isOverrun) return [];
-  const mark = markTest(route, guard.wayBack);
+  const mark = markTest(ref, guard.wayBack);
   const before = entries[stable < 0 ? canary : stable];
   if (before === undefined) return [];
   if (stable >= 0 && canary >= 0 && before.revision !== '')
@@ -151,7 +151,7 @@ const returns: TrafficRouter['returns'] = (seen, target, guard) => {
   if (!route.ok || route.value.stable < 0) return [];
   const { ref, stable, canary } = route.value;
   const place = canary < 0 ? stable + 1 : canary;
-  return [jsonPatch(ref, [markTest(route.value, guard.wayBack), ...backward(route.value, target, place)])];
+  return [jsonPatch(ref, [markTest(ref, guard.wayBack), ...backward(route.value, target, place)])];
 };
 
 /**

@@ -1,4 +1,5 @@
 import type { Finding } from '../findings/finding.ts';
+import { asKind } from '../kube/objects/built-in.ts';
 import { type FencingToken, markPath } from '../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, testOf } from '../kube/objects/json-patch.ts';
 import {
@@ -22,7 +23,7 @@ import type { Target } from '../rollout/model/plan.ts';
 import { podShare, podsFor } from '../rollout/model/pod-share.ts';
 import { type Traffic, type Verification, weightOnly } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
-import { countOf, fieldsOf, listOf, textOf } from '../util/shape.ts';
+import { countOf, fieldsOf } from '../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem } from '../util/units.ts';
 import { routeFinding } from './base/findings.ts';
 
@@ -38,7 +39,7 @@ const slicesRef = (target: Target): ListRef | null =>
 /** The API server defaults an absent count to 1. null: the Deployment does not exist, or the count is none. */
 const replicasOf = (deployment: KubeObject | null): number | null => {
   if (deployment === null) return null;
-  const replicas = fieldsOf(deployment['spec'])['replicas'];
+  const replicas = asKind('Deployment', deployment).spec?.replicas;
   return replicas === undefined ? 1 : countOf(replicas);
 };
 
@@ -108,12 +109,9 @@ const readyEndpoints = (slices: readonly KubeObject[], target: Target): number =
   // A pair may be called `checkout` beside a stable `checkout-primary`.
   const isStables = (pod: string): boolean => stable.length > canary.length && pod.startsWith(stable);
   const ready = slices.flatMap((slice) =>
-    listOf(slice['endpoints'])
-      .map(fieldsOf)
-      .filter(
-        ({ conditions }) => fieldsOf(conditions)['ready'] !== false && fieldsOf(conditions)['terminating'] !== true,
-      )
-      .map(({ targetRef }) => textOf(fieldsOf(targetRef)['name']) ?? '')
+    (asKind('EndpointSlice', slice).endpoints ?? [])
+      .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
+      .map(({ targetRef }) => targetRef?.name ?? '')
       .filter((pod) => pod.startsWith(canary) && !isStables(pod)),
   );
   return new Set(ready).size;
@@ -121,10 +119,10 @@ const readyEndpoints = (slices: readonly KubeObject[], target: Target): number =
 
 const readiness = (seen: ObjectCache, target: Target, canary: KubeObject | null, wanted: number): Verification => {
   const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
-  const status = fieldsOf(canary?.['status']);
-  if (canary !== null && (countOf(status['observedGeneration']) ?? 0) < (canary.metadata.generation ?? 0))
+  const status = canary === null ? undefined : asKind('Deployment', canary).status;
+  if (canary !== null && (status?.observedGeneration ?? 0) < (canary.metadata.generation ?? 0))
     return pending(`the controller to see the change of ${refText(canaryRef(target))}`);
-  const ready = countOf(status['readyReplicas']) ?? 0;
+  const ready = status?.readyReplicas ?? 0;
   if (ready !== wanted) return pending(`${wanted} ready pods of the canary (${ready} are)`);
   const slices = slicesRef(target);
   // A look that left the slices out has only the Deployment's word.
@@ -150,7 +148,7 @@ const serviceWarnings = (seen: ObjectCache, target: Target): readonly Finding[] 
   const ref = serviceRef(target);
   const service = ref === null ? null : objectIn(seen, ref);
   if (ref === null || service === null) return [];
-  const spec = fieldsOf(service['spec']);
+  const spec = asKind('Service', service).spec ?? {};
   const near = (field: string): Finding =>
     routeFinding(
       'replicas-topology',
@@ -159,7 +157,7 @@ const serviceWarnings = (seen: ObjectCache, target: Target): readonly Finding[] 
       `for the share that is planned, remove its \`${field}\` for the release, or split by a route`,
     );
   return [
-    ...(spec['sessionAffinity'] === 'ClientIP'
+    ...(spec.sessionAffinity === 'ClientIP'
       ? [
           routeFinding(
             'route-version-affinity',
@@ -168,9 +166,9 @@ const serviceWarnings = (seen: ObjectCache, target: Target): readonly Finding[] 
           ),
         ]
       : []),
-    ...(spec['internalTrafficPolicy'] === 'Local' ? [near('internalTrafficPolicy: Local')] : []),
-    ...(typeof spec['trafficDistribution'] === 'string' ? [near('trafficDistribution')] : []),
-    ...(spec['publishNotReadyAddresses'] === true && spec['clusterIP'] !== 'None'
+    ...(spec.internalTrafficPolicy === 'Local' ? [near('internalTrafficPolicy: Local')] : []),
+    ...(typeof spec.trafficDistribution === 'string' ? [near('trafficDistribution')] : []),
+    ...(spec.publishNotReadyAddresses === true && spec.clusterIP !== 'None'
       ? [
           routeFinding(
             'replicas-not-ready-addresses',

@@ -121,6 +121,7 @@ describe('what holds for one target group only, and the canary is the second', (
 
     expect(found).toEqual([
       {
+        rule: 'alb-service-auth',
         severity: 'error',
         code: 'route-unsupported',
         where: 'Ingress shop/checkout',

@@ -20,6 +20,7 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
   test.each(['= /pay', '=/pay', '^~ /pay', '^~/pay'])('is refused where all requests would fail: %s', (path) => {
     expect(errors([{ path, action: proxy('/v2') }])).toEqual([
       {
+        rule: 'f5-rewrite-path',
         severity: 'error',
         code: 'route-unsupported',
         where: 'VirtualServer shop/checkout',

@@ -107,6 +107,7 @@ describe('what a second Service would break is refused before the start', () => 
   test('reencrypt without a CA: the certificate of the canary names another Service', () => {
     expect(found(reencrypt())).toEqual([
       {
+        rule: 'openshift-reencrypt',
         severity: 'error',
         code: 'route-unsupported',
         where: 'Route shop/checkout',

@@ -2,10 +2,6 @@
 import { error, type Rule, warning } from './rule.ts';
 
 export const ROUTES_CATALOG = {
-  'route-missing': error(
-    'route-not-found',
-    'The object that `route` names does not exist. Check its kind, name and namespace.',
-  ),
   'route-unreadable': error(
     'route-unsupported',
     "The route's rules or weights are not in a form that the router can read. Fix the field that the message names.",

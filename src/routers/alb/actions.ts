@@ -1,7 +1,9 @@
+import type { IngressBackend } from '../../kube/objects/built-in.ts';
 import { pointerPart } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { canonical, type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import { type PathEntry, pathsOf, specOf } from '../base/ingress.ts';
 import { DECODED, decodedFrom } from '../base/weighted/annotation.ts';
 import type { Backend, Rule, Sides } from '../base/weighted/dialect.ts';
 import { type Described, NONE_IF_ABSENT, readEntries, roleOf } from '../base/weighted/entries.ts';
@@ -28,35 +30,38 @@ export interface Use {
   /** Whether the port says that an annotation of the Service's name has the action. */
   readonly isAction: boolean;
   readonly signature: string;
+  /** undefined: it is the default backend. */
+  readonly path: PathEntry | undefined;
 }
 
-const useOf = (text: string, backend: unknown, match: readonly unknown[]): readonly Use[] => {
-  const { name, port } = fieldsOf(fieldsOf(backend)['service']);
-  const service = textOf(name);
-  if (service === null) return [];
-  const { name: portName, number } = fieldsOf(port);
-  const isAction = portName === USE_ANNOTATION;
-  return [
-    { text, service, port: textOf(portName) ?? countOf(number), isAction, signature: canonical([...match, service]) },
-  ];
+const useOf = (
+  text: string,
+  backend: IngressBackend | undefined,
+  match: readonly unknown[],
+  path?: PathEntry,
+): readonly Use[] => {
+  if (backend?.service === undefined) return [];
+  const { name: service, port: { name, number } = {} } = backend.service;
+  const signature = canonical([...match, service]);
+  return [{ text, service, port: name ?? number ?? null, isAction: name === USE_ANNOTATION, signature, path }];
 };
 
 /** Begins the names of the actions that lead to a preview. */
 export const PREVIEW = 'canary-rollout-preview-';
 
 /** Every backend that the user gave an Ingress, in order. */
-export const usesOf = (object: KubeObject): readonly Use[] => {
-  const { rules, defaultBackend } = fieldsOf(object['spec']);
-  const ofRules = listOf(rules).flatMap((rule, index) => {
-    const { host, http } = fieldsOf(rule);
-    return listOf(fieldsOf(http)['paths']).flatMap((path, at) => {
-      const { path: value, pathType, backend } = fieldsOf(path);
-      return useOf(`spec.rules[${index}].http.paths[${at}]`, backend, [host, value, pathType]);
-    });
-  });
-  const all = [...ofRules, ...useOf('spec.defaultBackend', defaultBackend, [])];
-  return all.filter(({ service }) => !service.startsWith(PREVIEW));
-};
+export const usesOf = (object: KubeObject): readonly Use[] =>
+  [
+    ...pathsOf(object).flatMap((one) =>
+      useOf(one.text, one.fields.backend, [one.host, one.fields.path, one.fields.pathType], one),
+    ),
+    ...useOf('spec.defaultBackend', specOf(object).defaultBackend, []),
+  ].filter(({ service }) => !service.startsWith(PREVIEW));
+
+/** The names of the actions that the Ingress uses, each once. */
+export const actionNames = (object: KubeObject): readonly string[] => [
+  ...new Set(usesOf(object).flatMap(({ isAction, service }) => (isAction ? [service] : []))),
+];
 
 /** The member's own spelling. null: there is none. */
 export const spellingOf = (fields: Fields, name: string): string | null =>

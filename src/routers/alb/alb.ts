@@ -9,29 +9,22 @@ import {
   refText,
   SERVICE,
 } from '../../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isClaimed } from '../base/findings.ts';
+import { hasClass, ingressKind } from '../base/ingress.ts';
+import { existingRoutes } from '../base/kinds.ts';
 import { withPreviewRules } from '../base/preview/within.ts';
 import { DECODED, encodeAnnotation, textBack, weightBack } from '../base/weighted/annotation.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { addAfter, copyOf, removeEntry } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
-import { ACTIONS, actionRule, formOf, pointerOf, spellingOf, type Use, usesOf } from './actions.ts';
+import { ACTIONS, actionNames, actionRule, formOf, pointerOf, spellingOf, type Use, usesOf } from './actions.ts';
 import { carriedBy, carry, putDown } from './carried.ts';
 import { checkActions, portFindings, targetTypeFindings } from './check.ts';
 import { previewRules } from './preview.ts';
 import { losingLogin, singleGroupFindings } from './single-group.ts';
-
-const KIND: RouteKind = {
-  apiVersion: 'networking.k8s.io/v1',
-  kind: 'Ingress',
-  plural: 'ingresses',
-  aliases: ['alb'],
-  versions: ['v1'],
-};
 
 /** A path that leads to stable without an action: there is no place for a weight, and `check` refuses it. */
 const pathRule = ({ text, signature, service }: Use, index: number): Rule => ({
@@ -58,7 +51,7 @@ const pathRule = ({ text, signature, service }: Use, index: number): Rule => ({
 const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string> => {
   const found: Rule[] = [];
   const uses = usesOf(object);
-  for (const name of new Set(uses.filter(({ isAction }) => isAction).map(({ service }) => service))) {
+  for (const name of actionNames(object)) {
     const rule = actionRule(object, name, found.length, sides);
     if (!rule.ok) return rule;
     if (rule.value !== null) found.push(rule.value);
@@ -68,13 +61,8 @@ const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string
   return ok([...found, ...direct.map((use, index) => pathRule(use, found.length + index))]);
 };
 
-const isOf = ({ metadata: { annotations = {} }, ...object }: KubeObject): boolean => {
-  const { ingressClassName } = fieldsOf(object['spec']);
-  return (
-    [ingressClassName, annotations['kubernetes.io/ingress.class']].includes('alb') ||
-    Object.keys(annotations).some((key) => key.startsWith(ACTIONS))
-  );
-};
+const isOf = (object: KubeObject): boolean =>
+  hasClass(object, 'alb') || Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith(ACTIONS));
 
 /** The text as it was, if the annotation is what it was but for the canary's entries and the weights. */
 const close: NonNullable<Dialect['close']> = (rule, record, object) => {
@@ -115,7 +103,7 @@ const encode = (
 
 /** `service`: stable's, as it is seen; null: it was not read. */
 const dialectWith = (service: KubeObject | null): Dialect => ({
-  kind: KIND,
+  kind: ingressKind('alb'),
   // Weights: 0 to 999. A tenth of a percent would need a total of 1000.
   // https://docs.aws.amazon.com/elasticloadbalancing/latest/application/rule-action-types.html#forward-actions
   limits: { relative: { largest: 999, parts: 100 }, maxBackends: 5 },
@@ -152,15 +140,9 @@ const serviceIn = (seen: ObjectCache, { namespace, service }: Target): KubeObjec
 const checkBesideService = (seen: ObjectCache, target: Target): readonly Finding[] => {
   const service = serviceIn(seen, target);
   if (service === null) return [];
-  const started = target.routes.flatMap((ref) => {
-    const object = objectIn(seen, ref);
-    return object === null || isClaimed({ object }, target) ? [] : [{ ref, object }];
-  });
+  const started = existingRoutes(seen, target).filter((route) => !isClaimed(route, target));
   return [
-    ...targetTypeFindings(
-      started.map(({ object }) => object),
-      service,
-    ),
+    ...started.flatMap((route) => targetTypeFindings(route, service)),
     ...started.flatMap(({ ref, object }) => {
       const read = dialectWith(service).rules(object, target);
       return read.ok ? portFindings({ ref, rules: read.value }, service) : [];
@@ -192,13 +174,12 @@ const router: TrafficRouter = {
   plan: (seen, target, ...asked) => {
     const service = serviceIn(seen, target);
     // Somebody may have given the Service a login since the check.
-    const losing = target.routes.find((ref) => {
-      const object = objectIn(seen, ref);
-      return object !== null && service !== null && losingLogin(object, service, target).length > 0;
-    });
+    const losing = existingRoutes(seen, target).find(
+      ({ object }) => service !== null && losingLogin(object, service, target).length > 0,
+    );
     if (losing !== undefined)
       return problem(
-        `${refText(losing)}: a second target group would change the login that Service ${target.service} sets`,
+        `${refText(losing.ref)}: a second target group would change the login that Service ${target.service} sets`,
       );
     return routerWith(service).plan(seen, target, ...asked);
   },

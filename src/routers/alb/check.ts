@@ -1,14 +1,14 @@
 import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { someOf } from '../../util/nearest.ts';
-import { countOf, fieldsOf, listOf } from '../../util/shape.ts';
+import { countOf, fieldsOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
 import { shortened } from '../base/status.ts';
 import { decodedFrom } from '../base/weighted/annotation.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { ofRole } from '../base/weighted/rules.ts';
-import { ACTIONS, formOf, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
+import { hasStable, ofRole } from '../base/weighted/rules.ts';
+import { ACTIONS, actionNames, formOf, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
 
 const TARGET_TYPE = `${PREFIX}target-type`;
 const QUOTED_LIMIT = 100;
@@ -45,7 +45,7 @@ const snippet = (route: Route, { service, port }: Use, isFirstPort: boolean, pat
 };
 
 const pathFindings = (route: Route, { service }: Sides): readonly Finding[] => {
-  const isDirect = (rule: Rule): boolean => formOf(rule.form) === null && ofRole(rule, 'stable').length > 0;
+  const isDirect = (rule: Rule): boolean => formOf(rule.form) === null && hasStable(rule);
   const direct = route.rules.filter(isDirect);
   const uses = usesOf(route.object).filter(({ text }) => direct.some((rule) => rule.text === text));
   const firsts = uses.filter((use) => uses.find(({ port }) => port === use.port) === use);
@@ -63,8 +63,7 @@ const pathFindings = (route: Route, { service }: Sides): readonly Finding[] => {
 /** A path that takes its action from an annotation which is not there, but for its prefix. */
 const prefixFindings = (route: Route): readonly Finding[] => {
   const keys = Object.keys(route.object.metadata.annotations ?? {});
-  const names = new Set(usesOf(route.object).flatMap(({ isAction, service }) => (isAction ? [service] : [])));
-  return [...names].flatMap((name) => {
+  return actionNames(route.object).flatMap((name) => {
     const other = keys.includes(`${ACTIONS}${name}`) ? undefined : keys.find((key) => key.endsWith(`/actions.${name}`));
     if (other === undefined) return [];
     return [
@@ -112,7 +111,7 @@ export const checkActions: NonNullable<Dialect['check']> = (route, sides, claime
   claimed
     ? []
     : [
-        ...(route.rules.some((rule) => ofRole(rule, 'stable').length > 0) ? [] : prefixFindings(route)),
+        ...(route.rules.some(hasStable) ? [] : prefixFindings(route)),
         ...pathFindings(route, sides),
         ...route.rules.flatMap((rule) => stickinessFindings(route, rule)),
         ...groupFindings(route),
@@ -123,28 +122,18 @@ export const checkActions: NonNullable<Dialect['check']> = (route, sides, claime
  * nothing more. The Service's annotation outranks the Ingress's; a Service of type ClusterIP works with `ip` only.
  * https://kubernetes-sigs.github.io/aws-load-balancer-controller/latest/guide/ingress/annotations/#target-type
  */
-export const targetTypeFindings = (ingresses: readonly KubeObject[], service: KubeObject): readonly Finding[] => {
-  if ((fieldsOf(service['spec'])['type'] ?? 'ClusterIP') === 'ClusterIP') return [];
-  return ingresses.flatMap((ingress): readonly Finding[] => {
-    const type = service.metadata.annotations?.[TARGET_TYPE] ?? ingress.metadata.annotations?.[TARGET_TYPE];
-    if (type === 'ip') return [];
-    const { kind, metadata } = ingress;
-    const where = `${kind} ${metadata.namespace}/${metadata.name}`;
-    const found = type === undefined ? 'does not say its target type' : `has target type ${quoted(type)}`;
-    return [
-      finding(
-        'alb-target-type',
-        where,
-        `${where} ${found}, and the canary Service has no node port for \`instance\``,
-        `Set the annotation ${TARGET_TYPE}: ip, so that the load balancer sends requests to pods directly.`,
-      ),
-    ];
-  });
+export const targetTypeFindings = (route: Pick<Route, 'ref' | 'object'>, service: KubeObject): readonly Finding[] => {
+  const type = service.metadata.annotations?.[TARGET_TYPE] ?? route.object.metadata.annotations?.[TARGET_TYPE];
+  if ((asKind('Service', service).spec?.type ?? 'ClusterIP') === 'ClusterIP' || type === 'ip') return [];
+  const found = type === undefined ? 'does not say its target type' : `has target type ${quoted(type)}`;
+  const text = ` ${found}, and the canary Service has no node port for \`instance\``;
+  const advice = `Set the annotation ${TARGET_TYPE}: ip, so that the load balancer sends requests to pods directly.`;
+  return [routeFinding('alb-target-type', route, text, advice)];
 };
 
 /** The controller looks among the Service's own ports, and builds nothing without: pkg/k8s/service_utils.go, `LookupServicePort`. */
 export const portFindings = (route: Pick<Route, 'ref' | 'rules'>, service: KubeObject): readonly Finding[] => {
-  const ports = listOf(fieldsOf(service['spec'])['ports']).map(fieldsOf);
+  const ports = asKind('Service', service).spec?.ports ?? [];
   const asked = route.rules.filter(({ form }) => formOf(form) !== null).flatMap((rule) => ofRole(rule, 'stable'));
   const unknown = asked.find(({ pair }) => !ports.some(({ port, name }) => pair === String(port) || pair === name));
   if (unknown === undefined || ports.length === 0) return [];

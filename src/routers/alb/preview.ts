@@ -1,15 +1,16 @@
 import { fitName } from '../../kube/objects/fencing-tokens.ts';
-import { addAt, annotationPath, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { addAt, annotationPath, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import { type PathEntry, pathsOf } from '../base/ingress.ts';
 import { publicAddress } from '../base/preview/address.ts';
 import type { PreviewRule, PreviewRules } from '../base/preview/dialect.ts';
 import { previewSides } from '../base/preview/sides.ts';
 import { decodedFrom, listFrom } from '../base/weighted/annotation.ts';
 import { copyOf } from '../base/weighted/entries.ts';
-import { ACTIONS, actionRule, memberOf, PREFIX, PREVIEW, type Use, usesOf } from './actions.ts';
+import { ACTIONS, actionNames, actionRule, memberOf, PREFIX, PREVIEW, type Use, usesOf } from './actions.ts';
 import { evaluationsOf, LIMIT } from './evaluations.ts';
 
 const CONDITIONS = `${PREFIX}conditions.`;
@@ -61,14 +62,10 @@ const portOf = (object: KubeObject, name: string, service: string): unknown => {
 
 interface Found {
   readonly use: Use;
-  readonly rule: number;
-  readonly path: number;
+  readonly path: PathEntry;
   readonly port: unknown;
   readonly conditions: readonly Fields[];
 }
-
-const pathIn = (object: KubeObject, rule: number, path: number): Fields =>
-  fieldsOf(listOf(fieldsOf(fieldsOf(listOf(fieldsOf(object['spec'])['rules'])[rule])['http'])['paths'])[path]);
 
 /** Where stable gets requests by an action. The problem: one of these places can have no condition more. */
 const placesIn = (object: KubeObject, service: string, cohort: Cohort): Result<readonly Found[], string> => {
@@ -76,21 +73,17 @@ const placesIn = (object: KubeObject, service: string, cohort: Cohort): Result<r
   for (const use of usesOf(object)) {
     const port = use.isAction ? portOf(object, use.service, service) : null;
     if (port === null) continue;
-    const [, rule, path] = /^spec\.rules\[(\d+)\]\.http\.paths\[(\d+)\]$/.exec(use.text) ?? [];
+    const { path } = use;
     const conditions = conditionsOf(object, use.service);
-    if (rule === undefined || path === undefined)
-      return problem(`${use.text} can have no conditions: write it as a path`);
+    if (path === undefined) return problem(`${use.text} can have no conditions: write it as a path`);
     if (conditions === null) return problem(`the annotation ${CONDITIONS}${use.service} is no list`);
     const [header] = headersFor(cohort);
     const name = String(fieldsOf(header?.['httpHeaderConfig'])['httpHeaderName']);
     if (asksAlready(conditions, name)) return problem(`${use.text} asks for the header ${name} already`);
-    const host = textOf(fieldsOf(listOf(fieldsOf(object['spec'])['rules'])[Number(rule)])['host']);
-    const all = headersFor(cohort).map((one) =>
-      evaluationsOf(host, pathIn(object, Number(rule), Number(path)), [...conditions, one]),
-    );
+    const all = headersFor(cohort).map((one) => evaluationsOf(path, [...conditions, one]));
     if (all.some((count) => count > LIMIT))
       return problem(`${use.text} has so many conditions that AWS would refuse one more, and all further changes`);
-    found.push({ use, rule: Number(rule), path: Number(path), port, conditions });
+    found.push({ use, path, port, conditions });
   }
   return found.length === 0 ? problem(`no action leads to Service ${service}`) : ok(found);
 };
@@ -109,14 +102,9 @@ const pathFor = (path: Fields, name: string): Json =>
 
 /** The paths of ours, from the last on. */
 const pathsRule = (object: KubeObject, service: string): readonly PreviewRule[] => {
-  const all = listOf(fieldsOf(object['spec'])['rules']).flatMap((rule, index) =>
-    listOf(fieldsOf(fieldsOf(rule)['http'])['paths']).flatMap((path, at) => {
-      const name = textOf(fieldsOf(fieldsOf(fieldsOf(path)['backend'])['service'])['name']) ?? '';
-      return isOf(name, service) ? [{ at: `/spec/rules/${index}/http/paths/${at}`, name }] : [];
-    }),
-  );
+  const all = pathsOf(object).filter((path) => isOf(path.service ?? '', service));
   if (all.length === 0) return [];
-  const identity = all.map(({ at, name }) => testOf(`${at}/backend/service/name`, name));
+  const identity = all.map((path) => testOf(`${path.at}/backend/service/name`, path.service ?? ''));
   return [{ service: null, identity, point: () => [], remove: [...all].reverse().map(({ at }) => removeAt(at)) }];
 };
 
@@ -138,18 +126,16 @@ export const previewRules: PreviewRules = {
       headers.flatMap((header, half) => annotationsFor(object, one, nameOf(one, half), to, header)),
     );
     // From the last on, so that no index moves before it is used.
-    const paths = [...found.value].reverse().flatMap((one): readonly Operation[] => {
-      const at = `/spec/rules/${one.rule}/http/paths/${one.path}`;
-      const path = pathIn(object, one.rule, one.path);
-      return headers.map((_header, half) => addAt(at, pathFor(path, nameOf(one, half))));
-    });
+    const paths = [...found.value]
+      .reverse()
+      .flatMap((one) =>
+        headers.map((_header, half) => addAt(one.path.at, pathFor(one.path.fields, nameOf(one, half)))),
+      );
     return ok([...annotations, ...paths]);
   },
   address: (object, service) => {
     const use = usesOf(object).find((one) => one.isAction && portOf(object, one.service, service) !== null);
-    const [, rule = '', path = ''] = /^spec\.rules\[(\d+)\]\.http\.paths\[(\d+)\]$/.exec(use?.text ?? '') ?? [];
-    const { host } = fieldsOf(listOf(fieldsOf(object['spec'])['rules'])[Number(rule)]);
-    return rule === '' ? null : publicAddress(host, pathIn(object, Number(rule), Number(path))['path']);
+    return use?.path === undefined ? null : publicAddress(use.path.host, use.path.fields.path);
   },
   rules: (object, service) => {
     const keys = Object.keys(object.metadata.annotations ?? {});
@@ -176,14 +162,10 @@ export const previewRules: PreviewRules = {
     ];
   },
   fields: (object, service) => {
-    const names = new Set(
-      usesOf(object).flatMap((use) =>
-        use.isAction && portOf(object, use.service, service) !== null ? [use.service] : [],
-      ),
-    );
+    const names = actionNames(object).filter((name) => portOf(object, name, service) !== null);
     return [
       'spec.rules[].http.paths[]',
-      ...[...names].map((_name, index) => `metadata.annotations[${ACTIONS}${baseOf(service)}-${index}]`),
+      ...names.map((_name, index) => `metadata.annotations[${ACTIONS}${baseOf(service)}-${index}]`),
     ];
   },
 };

@@ -4,22 +4,20 @@ import { fieldsOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
 import { decodedFrom } from '../base/weighted/annotation.ts';
 import type { Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { actionRule, formOf, memberOf, PREFIX, usesOf } from './actions.ts';
+import { actionNames, actionRule, formOf, memberOf, PREFIX, usesOf } from './actions.ts';
 import { annotationsOf, carriedLogin, loginBy } from './carried.ts';
 
 /**
  * What holds for an action only as long as it forwards to one target group, and cannot be carried over to two: the canary's is
  * the second, at weight 0 too. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
  */
-const alone = (object: KubeObject, sides: Sides): readonly Rule[] => {
-  const names = usesOf(object).flatMap(({ isAction, service }) => (isAction ? [service] : []));
-  return [...new Set(names)].flatMap((name, index) => {
+const alone = (object: KubeObject, sides: Sides): readonly Rule[] =>
+  actionNames(object).flatMap((name, index) => {
     const rule = actionRule(object, name, index, sides);
     if (!rule.ok || rule.value === null) return [];
     const [only, ...others] = rule.value.backends;
     return only?.role === 'stable' && others.length === 0 ? [rule.value] : [];
   });
-};
 
 /**
  * The actions whose login a second target group would change for everybody: the Service's annotations are merged in for one

@@ -9,18 +9,19 @@ import {
   refKey,
   refText,
 } from '../../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { type Json, ok, problem } from '../../util/units.ts';
+import { type Json, problem } from '../../util/units.ts';
 import { routeFinding } from '../base/findings.ts';
+import { routeKind } from '../base/kinds.ts';
 import { withPreview } from '../base/preview/sibling.ts';
 import { complaint } from '../base/status.ts';
 import { stickyFinding } from '../base/sticky.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { type Described, namedEntries, readEntries, roleOf } from '../base/weighted/entries.ts';
+import { type Described, namedEntries, readEntries, readRules, roleOf } from '../base/weighted/entries.ts';
 import { type WeightedRouter, weightedRouter } from '../base/weighted/router.ts';
-import { ofRole } from '../base/weighted/rules.ts';
+import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { previewRoute } from './preview.ts';
 import { acceptedOf, status } from './status.ts';
 
@@ -29,13 +30,7 @@ import { acceptedOf, status } from './status.ts';
 const GROUP = 'apisix.apache.org';
 const API_VERSION = `${GROUP}/v2`;
 
-const APISIX_ROUTE: RouteKind = {
-  apiVersion: API_VERSION,
-  kind: 'ApisixRoute',
-  plural: 'apisixroutes',
-  aliases: ['apisixroute', 'apisixroutes'],
-  versions: ['v2'],
-};
+const APISIX_ROUTE = routeKind(API_VERSION, 'ApisixRoute', 'apisixroutes');
 /** What the controller applies to a Service of its name: scheme, timeouts, retries, health checks, subsets. */
 const APISIX_UPSTREAM: ResourceKind = { apiVersion: API_VERSION, kind: 'ApisixUpstream', plural: 'apisixupstreams' };
 
@@ -85,13 +80,9 @@ const rules: Dialect['rules'] = (object, sides) => {
   const list = fieldsOf(object['spec'])['http'] ?? [];
   if (!Array.isArray(list)) return problem('spec.http is not a list');
   const namespace = object.metadata.namespace ?? sides.namespace;
-  const found: Rule[] = [];
-  for (const [index, fields] of list.entries()) {
-    const rule = isFields(fields) ? ruleOf(fields, index, namespace, sides) : `spec.http[${index}] is not a rule`;
-    if (typeof rule === 'string') return problem(rule);
-    found.push(rule);
-  }
-  return ok(found);
+  return readRules(list, (fields, index) =>
+    isFields(fields) ? ruleOf(fields, index, namespace, sides) : `spec.http[${index}] is not a rule`,
+  );
 };
 
 /** A backend of the route's own namespace, as those of `http` are. */
@@ -136,7 +127,7 @@ const subsetFindings = (route: Route): readonly Finding[] =>
  */
 const pluginFindings = (route: Route): readonly Finding[] =>
   route.rules
-    .filter((rule) => ofRole(rule, 'stable').length > 0)
+    .filter(hasStable)
     .filter(({ index }) =>
       listOf(fieldsOf(listOf(fieldsOf(route.object['spec'])['http'])[index])['plugins'])
         .map(fieldsOf)

@@ -1,12 +1,38 @@
-import { groupOf, type KubeObject, type ObjectRef, type Permission } from '../../kube/objects/objects.ts';
+import {
+  groupOf,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  objectIn,
+  type Permission,
+} from '../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../kube/objects/service-host.ts';
 import type { RouteKind, UnsplitKind } from '../../ports/traffic-router.ts';
+import type { Target } from '../../rollout/model/plan.ts';
 
 /** A kind without weights, with how it names the Services that it leads to. */
 export interface Unsplit {
   readonly kind: UnsplitKind;
   readonly leads: (object: KubeObject, service: ServiceHost) => boolean;
 }
+
+/** `aliases`: the words for it in `route`. */
+export const routeKind = (
+  apiVersion: string,
+  kind: string,
+  plural: string,
+  aliases: readonly string[] = [kind.toLowerCase(), plural],
+): RouteKind => ({ apiVersion, kind, plural, aliases, versions: apiVersion.split('/').slice(1) });
+
+/** The routes of the target that exist. */
+export const existingRoutes = (
+  seen: ObjectCache,
+  { routes }: Pick<Target, 'routes'>,
+): readonly { readonly ref: ObjectRef; readonly object: KubeObject }[] =>
+  routes.flatMap((ref) => {
+    const object = objectIn(seen, ref);
+    return object === null ? [] : [{ ref, object }];
+  });
 
 export const isOfKind = (object: KubeObject, kind: UnsplitKind): boolean =>
   object.kind === kind.kind && groupOf(object) === groupOf(kind);

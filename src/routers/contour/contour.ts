@@ -1,31 +1,26 @@
 import type { Finding } from '../../findings/finding.ts';
 import { conditionOf } from '../../kube/objects/conditions.ts';
 import { refText } from '../../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { cohortService } from '../../rollout/model/cohort.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { routeFinding, splitsConnections } from '../base/findings.ts';
+import { routeKind } from '../base/kinds.ts';
 import { withPreviewRules } from '../base/preview/within.ts';
 import { shortened } from '../base/status.ts';
 import { stickyFinding } from '../base/sticky.ts';
 import type { Backend, Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { addAfter, copyOf, type Described, namedEntries, readEntries, roleOf } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
-import { ofRole } from '../base/weighted/rules.ts';
+import { hasStable } from '../base/weighted/rules.ts';
 import { isPreviewRoute, previewRules } from './preview.ts';
 import { servedAs } from './services.ts';
 
 // https://projectcontour.io/docs/1.33/config/api/
 
-const HTTP_PROXY: RouteKind = {
-  apiVersion: 'projectcontour.io/v1',
-  kind: 'HTTPProxy',
-  plural: 'httpproxies',
-  aliases: ['httpproxy', 'httpproxies'],
-  versions: ['v1'],
-};
+const HTTP_PROXY = routeKind('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
 
 /** An HTTPProxy leads to Services of its own namespace only. */
 const describe =
@@ -148,7 +143,7 @@ const delegation = (route: Route): readonly Finding[] => {
 };
 
 const check: NonNullable<Dialect['check']> = (route, _sides, claimed) => {
-  const ours = route.rules.filter((rule) => ofRole(rule, 'stable').length > 0);
+  const ours = route.rules.filter(hasStable);
   return [
     ...acceptance(route, claimed),
     ...(claimed ? [] : ours.flatMap((rule) => stickiness(route, rule))),

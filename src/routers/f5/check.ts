@@ -6,7 +6,7 @@ import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
 import { complaint } from '../base/status.ts';
 import type { Dialect, Route, Rule } from '../base/weighted/dialect.ts';
-import { ofRole } from '../base/weighted/rules.ts';
+import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { openedFindings } from './as-splits.ts';
 import { quoting } from './rewriting.ts';
 import { canaryCookie, canaryUpstream, upstreamsOf, usedUpstreams } from './upstreams.ts';
@@ -111,7 +111,7 @@ const delegation = (route: Route): readonly Finding[] => {
 };
 
 export const check: NonNullable<Dialect['check']> = (route, _sides, claimed) => {
-  const ours = route.rules.filter((rule) => ofRole(rule, 'stable').length > 0);
+  const ours = route.rules.filter(hasStable);
   return [
     ...acceptance(route, claimed),
     ...(claimed

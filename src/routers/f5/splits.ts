@@ -2,9 +2,9 @@ import { addAt, removeAt } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { RouteKind } from '../../ports/traffic-router.ts';
 import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+import { problem, type Result } from '../../util/units.ts';
 import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
-import { addAfter, copyOf, type Described, identityTests, readEntries } from '../base/weighted/entries.ts';
+import { addAfter, copyOf, type Described, identityTests, readEntries, readRules } from '../base/weighted/entries.ts';
 import { ofRole } from '../base/weighted/rules.ts';
 import { upstreamAt, withUpstream } from './actions.ts';
 import { check, status } from './check.ts';
@@ -66,13 +66,11 @@ const rulesIn = (object: KubeObject, list: 'routes' | 'subroutes', sides: Sides)
   const places = routes.flatMap((route, index) =>
     placesOf(route, `spec.${list}[${index}]`, `/spec/${list}/${index}`, previews),
   );
-  const found: Rule[] = [];
-  for (const [index, { fields, text, at, signature }] of places.entries()) {
+  return readRules(places, ({ fields, text, at, signature }, index) => {
     const backends = backendsAt(fields, at, sort);
-    if (backends === null) return problem(`${text} has no action and no splits with whole weights`);
-    found.push({ index, text, signature, backends, form: Array.isArray(fields['splits']) ? SPLITS : ACTION });
-  }
-  return ok(found);
+    if (backends === null) return `${text} has no action and no splits with whole weights`;
+    return { index, text, signature, backends, form: Array.isArray(fields['splits']) ? SPLITS : ACTION };
+  });
 };
 
 const insert: Dialect['insert'] = (rule, stable, weights) => {

@@ -1,9 +1,9 @@
 import type { ServiceHost } from '../../kube/objects/service-host.ts';
 import type { RouteKind } from '../../ports/traffic-router.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
-import { ok, problem } from '../../util/units.ts';
-import type { Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
-import { type Described, namedEntries, readEntries, roleOf } from '../base/weighted/entries.ts';
+import { problem } from '../../util/units.ts';
+import type { Dialect, Sides } from '../base/weighted/dialect.ts';
+import { type Described, namedEntries, readEntries, readRules, roleOf } from '../base/weighted/entries.ts';
 import { checkRoute } from './check.ts';
 import { API_LIMITS, limitsOf } from './profiles.ts';
 import { acceptance } from './status.ts';
@@ -37,16 +37,14 @@ export const rules: Dialect['rules'] = (object, sides) => {
   const list = fieldsOf(object['spec'])['rules'] ?? [];
   if (!Array.isArray(list)) return problem('spec.rules is not a list');
   const namespace = object.metadata.namespace ?? sides.namespace;
-  const found: Rule[] = [];
-  for (const [index, fields] of list.entries()) {
+  return readRules(list, (fields, index) => {
     const text = `spec.rules[${index}]`;
     const refs = isFields(fields) ? (fields['backendRefs'] ?? []) : null;
     const backends = readEntries(refs, `/spec/rules/${index}/backendRefs`, describe(namespace, sides));
-    if (backends === null) return problem(`${text}.backendRefs is not a list of backends with whole weights`);
+    if (backends === null) return `${text}.backendRefs is not a list of backends with whole weights`;
     const { name, matches } = fieldsOf(fields);
-    found.push({ index, text, signature: canonical([name, matches]), backends, form: null });
-  }
-  return ok(found);
+    return { index, text, signature: canonical([name, matches]), backends, form: null };
+  });
 };
 
 /** `backendRefs` as all kinds of routes have them. https://gateway-api.sigs.k8s.io/reference/spec/#backendref (weight: 1 when absent) */

@@ -6,7 +6,7 @@ import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding, splitsConnections } from '../base/findings.ts';
 import { complaint } from '../base/status.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { ofRole } from '../base/weighted/rules.ts';
+import { hasStable } from '../base/weighted/rules.ts';
 import { inboundFinding, linkerdFindings } from './linkerd.ts';
 import { profilesOf } from './profiles.ts';
 import { parentsOf } from './status.ts';
@@ -117,7 +117,5 @@ const startFindings = (route: Route, sides: Sides): readonly Finding[] => [
   ...meshFindings(route),
   ...(['TLSRoute', 'TCPRoute'].includes(route.ref.kind) ? [splitsConnections(route)] : []),
   ...linkerdFindings(route),
-  ...route.rules
-    .filter((rule) => ofRole(rule, 'stable').length > 0)
-    .flatMap((rule) => ruleFindings(route, rule, sides)),
+  ...route.rules.filter(hasStable).flatMap((rule) => ruleFindings(route, rule, sides)),
 ];

@@ -2,7 +2,7 @@ import { conditionOf } from '../../kube/objects/conditions.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { complaint } from '../base/status.ts';
+import { complaint, leastSure } from '../base/status.ts';
 import type { Route } from '../base/weighted/dialect.ts';
 import { profileOf, statusesOf } from './profiles.ts';
 
@@ -101,7 +101,5 @@ export const acceptance = (route: Route): Verification | null => {
       ? [{ kind: 'pending', waitingFor: `a status of ${refText(route.ref)} from ${text}` } as const]
       : statuses.flatMap((status) => verdictOf(route, text, status) ?? []),
   );
-  const isOpen = (verdict: Verification): boolean => verdict.kind === 'pending' && verdict.taken !== true;
-  const of = (wanted: Verification['kind']) => verdicts.find(({ kind }) => kind === wanted);
-  return of('refused') ?? verdicts.find(isOpen) ?? of('pending') ?? verdicts[0] ?? null;
+  return leastSure(verdicts) ?? null;
 };

@@ -1,22 +1,15 @@
 import { addAt, removeAt } from '../../kube/objects/json-patch.ts';
-import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical, fieldsOf, isFields } from '../../util/shape.ts';
-import { type Json, ok, problem } from '../../util/units.ts';
+import { type Json, problem } from '../../util/units.ts';
+import { routeKind } from '../base/kinds.ts';
 import { withPreviewRules } from '../base/preview/within.ts';
-import type { Dialect, Rule } from '../base/weighted/dialect.ts';
-import { addAfter, copyOf, removeEntry } from '../base/weighted/entries.ts';
+import type { Dialect } from '../base/weighted/dialect.ts';
+import { addAfter, copyOf, readRules, removeEntry } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
 import { checkOf, status } from './check.ts';
 import { backendsIn, namedBy, routesIn, type Shape, UNDER } from './destinations.ts';
 import { isPreviewRoute, previewRulesOf } from './preview.ts';
-
-const kindOf = (kind: string, plural: string, aliases: readonly string[]): RouteKind => ({
-  apiVersion: 'gateway.solo.io/v1',
-  kind,
-  plural,
-  aliases,
-  versions: ['v1'],
-});
 
 const rulesOf =
   (shape: Shape): Dialect['rules'] =>
@@ -24,19 +17,17 @@ const rulesOf =
     const where = ['spec', ...shape.path];
     const routes = routesIn(shape, object);
     if (!Array.isArray(routes)) return problem(`${where.join('.')} is not a list`);
-    const found: Rule[] = [];
-    for (const [index, route] of routes.entries()) {
-      if (isPreviewRoute(route)) continue;
+    return readRules(routes, (route, index) => {
+      if (isPreviewRoute(route)) return null;
       const text = `${where.join('.')}[${index}]`;
       const { routeAction, matchers, name } = fieldsOf(route);
       const action = fieldsOf(routeAction);
       const backends = backendsIn(action, `/${where.join('/')}/${index}/routeAction`, sides);
       if (backends === null)
-        return problem(`${text}.routeAction.multi.destinations is not a list of destinations with whole weights`);
+        return `${text}.routeAction.multi.destinations is not a list of destinations with whole weights`;
       const form = isFields(action['single']) ? 'single' : null;
-      found.push({ index, text, signature: canonical([name, matchers]), backends, form });
-    }
-    return ok(found);
+      return { index, text, signature: canonical([name, matchers]), backends, form };
+    });
   };
 
 const entryOf = (destination: Json, weight: number): Json => ({ destination, weight });
@@ -96,10 +87,11 @@ const dialectOf = (shape: Shape): Dialect => ({
   },
 });
 
+const API_VERSION = 'gateway.solo.io/v1';
 const SHAPES: readonly Shape[] = [
-  { kind: kindOf('RouteTable', 'routetables', ['routetable', 'routetables']), path: ['routes'] },
+  { kind: routeKind(API_VERSION, 'RouteTable', 'routetables'), path: ['routes'] },
   {
-    kind: kindOf('VirtualService', 'virtualservices', ['gloovirtualservice', 'gloovirtualservices']),
+    kind: routeKind(API_VERSION, 'VirtualService', 'virtualservices', ['gloovirtualservice', 'gloovirtualservices']),
     path: ['virtualHost', 'routes'],
   },
 ];

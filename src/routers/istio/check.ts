@@ -4,7 +4,7 @@ import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shap
 import { routeFinding } from '../base/findings.ts';
 import { shortened } from '../base/status.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { ofRole } from '../base/weighted/rules.ts';
+import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { destinationOf, isOfOthers, mirrorsOf, roleOfHost } from './destinations.ts';
 import { analysisErrors, UNUSABLE } from './status.ts';
 
@@ -14,8 +14,6 @@ const fieldsAt = (route: Route, { text }: Rule): Fields => {
   const [, section = '', index = ''] = /^spec\.(\w+)\[(\d+)\]$/.exec(text) ?? [];
   return fieldsOf(listOf(fieldsOf(route.object['spec'])[section])[Number(index)]);
 };
-
-const leadsToStable = (rule: Rule): boolean => ofRole(rule, 'stable').length > 0;
 
 // --- what is refused ------------------------------------------------------------
 
@@ -31,7 +29,7 @@ const delegated = (route: Route, sides: Sides): readonly Finding[] =>
       namespace === sides.namespace
         ? `If that one leads to Service ${sides.service}, name it in \`route\`: \`virtualservice/${name}\`.`
         : `The weights are in namespace ${namespace}: release from there, or move the delegate into namespace ${sides.namespace}.`;
-    return route.rules.some(leadsToStable)
+    return route.rules.some(hasStable)
       ? [
           routeFinding(
             'istio-delegate',
@@ -217,9 +215,7 @@ export const checkVirtualService: NonNullable<Dialect['check']> = (route, sides,
     ...always,
     ...delegated(route, sides),
     ...route.rules.flatMap((rule) => [...mirrored(route, rule, sides), ...shared(route, rule, sides)]),
-    ...route.rules
-      .filter(leadsToStable)
-      .flatMap((rule) => [...ambiguous(route, rule, sides), ...surprising(route, rule)]),
+    ...route.rules.filter(hasStable).flatMap((rule) => [...ambiguous(route, rule, sides), ...surprising(route, rule)]),
     ...passedOver(route, sides),
   ];
 };

@@ -1,5 +1,6 @@
 import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import {
   DEPLOYMENT,
   type KubeObject,
@@ -11,6 +12,7 @@ import {
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
+import { existingRoutes } from '../base/kinds.ts';
 import { withMirror } from '../base/mirror/router.ts';
 import { withPreviewRules } from '../base/preview/within.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
@@ -22,12 +24,9 @@ const MODE = 'istio.io/dataplane-mode';
 /** Set on each pod that ztunnel has taken over, also where the label is the namespace's (istio.io/api, annotations). */
 const REDIRECTED = 'ambient.istio.io/redirection';
 
-const labelsIn = (value: unknown): ReturnType<typeof fieldsOf> =>
-  fieldsOf(fieldsOf(fieldsOf(value)['metadata'])['labels']);
-
 /** Stable's pods, where a look read any. */
 const podsOf = (seen: ObjectCache, deployment: KubeObject): readonly KubeObject[] => {
-  const selector = Object.entries(fieldsOf(fieldsOf(fieldsOf(deployment['spec'])['selector'])['matchLabels']));
+  const selector = Object.entries(asKind('Deployment', deployment).spec?.selector?.matchLabels ?? {});
   return [...seen.lists.values()]
     .flat()
     .filter(({ kind }) => kind === 'Pod')
@@ -39,7 +38,7 @@ const podsOf = (seen: ObjectCache, deployment: KubeObject): readonly KubeObject[
 const isAmbient = (seen: ObjectCache, target: Target): boolean => {
   const stable = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.deployment));
   if (stable === null) return false;
-  const mode = labelsIn(fieldsOf(stable['spec'])['template'])[MODE];
+  const mode = asKind('Deployment', stable).spec?.template.metadata?.labels?.[MODE];
   if (mode !== undefined) return mode === 'ambient';
   return podsOf(seen, stable).some(({ metadata }) => metadata.annotations?.[REDIRECTED] === 'enabled');
 };
@@ -60,9 +59,8 @@ const isForMesh = (object: KubeObject): 'only' | 'too' | 'not' => {
  */
 const checkAmbient = (seen: ObjectCache, target: Target): readonly Finding[] => {
   if (!isAmbient(seen, target)) return [];
-  return target.routes.flatMap((ref) => {
-    const object = objectIn(seen, ref);
-    const reach = object === null ? 'not' : isForMesh(object);
+  return existingRoutes(seen, target).flatMap(({ ref, object }) => {
+    const reach = isForMesh(object);
     if (reach === 'not') return [];
     const where = refText(ref);
     const fact = `the pods of Deployment ${target.deployment} are in Istio's ambient mode, where calls inside the mesh follow no VirtualService as long as no waypoint supports it`;

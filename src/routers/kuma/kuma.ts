@@ -3,22 +3,25 @@ import { addAt } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical, countOf, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { ok, problem } from '../../util/units.ts';
+import { problem } from '../../util/units.ts';
 import { routeFinding, splitsConnections } from '../base/findings.ts';
+import { routeKind } from '../base/kinds.ts';
 import { withPreview } from '../base/preview/sibling.ts';
-import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { addAfter, copyOf, type Described, readEntries, removeEntry, roleOf } from '../base/weighted/entries.ts';
+import type { Dialect, Route, Sides } from '../base/weighted/dialect.ts';
+import {
+  addAfter,
+  copyOf,
+  type Described,
+  readEntries,
+  readRules,
+  removeEntry,
+  roleOf,
+} from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
 import { NAME, namedBy, TAG } from './names.ts';
 import { previewRoute } from './preview.ts';
 
-const kindOf = (kind: string, plural: string): RouteKind => ({
-  apiVersion: 'kuma.io/v1alpha1',
-  kind,
-  plural,
-  aliases: [kind.toLowerCase(), plural],
-  versions: ['v1alpha1'],
-});
+const kindOf = (kind: string, plural: string): RouteKind => routeKind('kuma.io/v1alpha1', kind, plural);
 
 const describe =
   (namespace: string, sides: Sides) =>
@@ -68,15 +71,13 @@ const rules: Dialect['rules'] = (object, sides) => {
   const places = placesOf(fieldsOf(object['spec']));
   if (places === null) return problem('spec.to is not a list of destinations with a list of rules each');
   const namespace = object.metadata.namespace ?? sides.namespace;
-  const found: Rule[] = [];
-  for (const [index, { text, at, to, rule }] of places.entries()) {
+  return readRules(places, ({ text, at, to, rule }, index) => {
     const refs = fieldsOf(rule['default'])['backendRefs'] ?? [];
     const backends = readEntries(refs, `${at}/default/backendRefs`, describe(namespace, sides));
-    if (backends === null) return problem(`${text}.default.backendRefs is not a list of backends with whole weights`);
+    if (backends === null) return `${text}.default.backendRefs is not a list of backends with whole weights`;
     const signature = canonical([to['targetRef'], to['hostnames'], rule['matches']]);
-    found.push({ index, text, signature, backends, form: null });
-  }
-  return ok(found);
+    return { index, text, signature, backends, form: null };
+  });
 };
 
 const isRedirect = (rule: Fields): boolean =>

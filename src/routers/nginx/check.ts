@@ -170,7 +170,7 @@ const testHosts = (main: Main, { canaryService }: Named): readonly Finding[] =>
 const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
   const { object } = main;
   const blank = pathsTo(object, service).find(({ path }) => path === '');
-  const root = pathsTo(object, service).find(({ path, fields }) => path === '/' && fields['pathType'] !== 'Exact');
+  const root = pathsTo(object, service).find(({ path, fields }) => path === '/' && fields.pathType !== 'Exact');
   return [
     ...(isCanary(object)
       ? [

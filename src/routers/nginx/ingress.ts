@@ -1,8 +1,10 @@
+import type { IngressPath, IngressRule } from '../../kube/objects/built-in.ts';
 import { annotationPath } from '../../kube/objects/json-patch.ts';
 import { annotationsOf, CLASS } from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
+import { canonical, isFields, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import { specOf } from '../base/ingress.ts';
 import type { Place, Tie } from '../base/sibling/dialect.ts';
 import { shortened } from '../base/status.ts';
 
@@ -13,7 +15,7 @@ const LONGEST_TEXT = 80;
 export const classFields = (
   object: KubeObject,
 ): { readonly annotations: Record<string, string>; readonly spec: Json } => {
-  const name = textOf(fieldsOf(object['spec'])['ingressClassName']);
+  const name = specOf(object).ingressClassName ?? null;
   const annotation = textOf(annotationsOf(object)[CLASS]);
   if (name !== null) return { annotations: {}, spec: { ingressClassName: name } };
   return { annotations: annotation === null ? {} : { [CLASS]: annotation }, spec: {} };
@@ -25,7 +27,7 @@ export const classFields = (
  * https://kubernetes.io/docs/concepts/services-networking/ingress/#default-ingress-class
  */
 export const classTies = (object: KubeObject): readonly Tie[] => {
-  const name = textOf(fieldsOf(object['spec'])['ingressClassName']);
+  const name = specOf(object).ingressClassName ?? null;
   const annotation = classFields(object).annotations[CLASS] ?? null;
   return [
     { text: 'spec.ingressClassName', pointer: '/spec/ingressClassName', value: name },
@@ -38,42 +40,41 @@ export interface Path {
   readonly host: string;
   readonly path: string;
   /** As it was read. */
-  readonly fields: Fields;
+  readonly fields: IngressPath;
   /** The Service that it leads to; null: none. */
   readonly service: string | null;
   readonly port: unknown;
 }
 
 export interface Rule {
-  readonly fields: Fields;
+  readonly fields: IngressRule;
   readonly paths: readonly Path[];
 }
 
-const serviceIn = (backend: unknown): Fields => fieldsOf(fieldsOf(backend)['service']);
-
-const pathOf = (host: string, fields: Fields): Path => {
-  const service = serviceIn(fields['backend']);
-  return { host, path: textOf(fields['path']) ?? '', fields, service: textOf(service['name']), port: service['port'] };
+const pathOf = (host: string, fields: IngressPath): Path => {
+  const { name = null, port } = fields.backend?.service ?? {};
+  return { host, path: fields.path ?? '', fields, service: name, port };
 };
+
+const isObjectList = (list: unknown): boolean => Array.isArray(list) && list.every(isFields);
 
 /** The rules of an Ingress. https://kubernetes.io/docs/reference/kubernetes-api/service-resources/ingress-v1/ */
 export const rulesOf = (object: KubeObject): Result<readonly Rule[], string> => {
-  const list = fieldsOf(object['spec'])['rules'] ?? [];
-  if (!Array.isArray(list) || !list.every(isFields)) return problem('spec.rules is not a list of rules');
+  const list = specOf(object).rules ?? [];
+  if (!isObjectList(list)) return problem('spec.rules is not a list of rules');
   const rules: Rule[] = [];
   for (const [index, fields] of list.entries()) {
-    const paths = fieldsOf(fields['http'])['paths'] ?? [];
-    if (!Array.isArray(paths) || !paths.every(isFields))
-      return problem(`spec.rules[${index}].http.paths is not a list of paths`);
-    const host = textOf(fields['host']) ?? '';
-    rules.push({ fields, paths: paths.map((path) => pathOf(host, path)) });
+    const paths = fields.http?.paths ?? [];
+    if (!isObjectList(paths)) return problem(`spec.rules[${index}].http.paths is not a list of paths`);
+
+    rules.push({ fields, paths: paths.map((path) => pathOf(fields.host ?? '', path)) });
   }
   return ok(rules);
 };
 
 /** What the default backend leads to; null: no Service. */
 export const defaultService = (object: KubeObject): string | null =>
-  textOf(serviceIn(fieldsOf(object['spec'])['defaultBackend'])['name']);
+  specOf(object).defaultBackend?.service?.name ?? null;
 
 /** A request is for one host and path; `path` is compared as it is written, with its type. */
 export const locationOf = ({ host, path }: Path): string => canonical([host, path === '' ? '/' : path]);
@@ -99,7 +100,7 @@ export const placesOf = (object: KubeObject, service: string): Result<readonly P
   return ok(
     pathsTo(object, service).map((path) => ({
       text: pathText(path),
-      signature: canonical([path.host, path.path, path.fields['pathType'] ?? null, path.port ?? null]),
+      signature: canonical([path.host, path.path, path.fields.pathType ?? null, path.port ?? null]),
     })),
   );
 };
@@ -113,7 +114,7 @@ export const rulesFor = (object: KubeObject, service: string, other: string): Js
     if (ours.length === 0) return [];
     const copied = ours.map((path) => ({
       ...path.fields,
-      backend: { service: { ...serviceIn(path.fields['backend']), name: other } },
+      backend: { service: { ...path.fields.backend.service, name: other } },
     }));
     return [{ ...fields, http: { paths: copied } }];
   });

@@ -2,8 +2,9 @@ import { pointerPart } from '../../kube/objects/json-patch.ts';
 import { annotationsOf, classOf, isCanary, isOn, nginxValue, PREFIX } from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { copiedLabels } from '../../kube/objects/tracking.ts';
-import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical } from '../../util/shape.ts';
+import { ingressKind } from '../base/ingress.ts';
 import { withPreviewFields } from '../base/preview/fields.ts';
 import type { Held, SiblingDialect } from '../base/sibling/dialect.ts';
 import { siblingRouter } from '../base/sibling/router.ts';
@@ -11,15 +12,6 @@ import { checkIngress, hintedBy, isOfF5, isOfNginx, othersOf } from './check.ts'
 import { classFields, classTies, defaultService, pathsTo, placesOf, quoted, rulesFor, servicesOf } from './ingress.ts';
 import { previewFields } from './preview.ts';
 import { ingressClasses, wholePercents } from './version.ts';
-
-const INGRESS: RouteKind = {
-  apiVersion: 'networking.k8s.io/v1',
-  kind: 'Ingress',
-  plural: 'ingresses',
-  // Other routers work on Ingresses too, so that `ingress` alone says nothing.
-  aliases: ['nginx'],
-  versions: ['v1'],
-};
 
 const TENTHS = 1000;
 
@@ -104,7 +96,7 @@ const isIdle = (object: KubeObject): boolean =>
  * (pkg/provider/kubernetes/ingress-nginx/build.go). Certificates come from the user's Ingress.
  */
 const dialect: SiblingDialect = {
-  kind: INGRESS,
+  kind: ingressKind('nginx'),
   parts: TENTHS,
   nameLimit: 253,
   isOf: isOfNginx,

@@ -109,7 +109,7 @@ const meshNames = (main: Main, { namespace, service }: Named): readonly Finding[
 };
 
 const placeOf = ({ host, path, fields }: Path): string =>
-  canonical([host, path === '' ? '/' : path, fields['pathType'] ?? null]);
+  canonical([host, path === '' ? '/' : path, fields.pathType ?? null]);
 
 /**
  * Of two Ingresses with one path the first has it, and a canary of the path is its Service's (controller.go,

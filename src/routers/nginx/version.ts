@@ -1,3 +1,4 @@
+import { asKind } from '../../kube/objects/built-in.ts';
 import { entriesOf } from '../../kube/objects/field-managers.ts';
 import { classOf } from '../../kube/objects/nginx-ingress.ts';
 import {
@@ -9,7 +10,7 @@ import {
   refText,
 } from '../../kube/objects/objects.ts';
 import type { Coarser, TrafficRouter } from '../../ports/traffic-router.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
+import { existingRoutes } from '../base/kinds.ts';
 import { quoted } from './ingress.ts';
 
 const INGRESS_CLASS: ResourceKind = {
@@ -24,15 +25,12 @@ const classRef = (ingress: KubeObject): ObjectRef | null => {
 };
 
 /** The IngressClasses of the routes: the chart and the manifests of ingress-nginx label theirs with its version. */
-export const ingressClasses: NonNullable<TrafficRouter['hints']> = (seen, { routes }) =>
-  routes.flatMap((ref) => {
-    const ingress = objectIn(seen, ref);
-    return (ingress === null ? null : classRef(ingress)) ?? [];
-  });
+export const ingressClasses: NonNullable<TrafficRouter['hints']> = (seen, target) =>
+  existingRoutes(seen, target).flatMap(({ object }) => classRef(object) ?? []);
 
 /** Of a class that says nothing of ingress-nginx the version is another controller's. */
 const versionOf = (ingressClass: KubeObject | null): string | null =>
-  ingressClass !== null && (textOf(fieldsOf(ingressClass['spec'])['controller']) ?? '').includes('ingress-nginx')
+  ingressClass !== null && asKind('IngressClass', ingressClass).spec?.controller?.includes('ingress-nginx')
     ? (ingressClass.metadata.labels?.['app.kubernetes.io/version'] ?? null)
     : null;
 

@@ -24,11 +24,11 @@ const refusalText = (route: Route, router: string, admitted: Fields): string => 
 };
 
 const admissionFindings = (route: Route): readonly Finding[] => {
-  const seen = admissions(route);
+  const routers = admissions(route);
   const refuse = (message: string): Finding => finding('route-not-accepted', refText(route.ref), message);
-  if (seen.length === 0)
+  if (routers.length === 0)
     return [refuse(`no router says that it has admitted ${refText(route.ref)}: does one serve it?`)];
-  return seen.flatMap(({ router, admitted }) =>
+  return routers.flatMap(({ router, admitted }) =>
     admitted?.['status'] === 'True' ? [] : [refuse(refusalText(route, router, admitted ?? {}))],
   );
 };

@@ -1,21 +1,16 @@
 import { addAt, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
+import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
+import { routeKind } from '../base/kinds.ts';
 import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
 import { copyOf, type Described, type Listing, readEntries, roleOf } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
 import { check, status } from './check.ts';
 
 /** `route` alone is the name of the input, and Knative has a Route too. */
-const KIND: RouteKind = {
-  apiVersion: 'route.openshift.io/v1',
-  kind: 'Route',
-  plural: 'routes',
-  aliases: ['openshiftroute', 'openshiftroutes'],
-  versions: ['v1'],
-};
+const KIND = routeKind('route.openshift.io/v1', 'Route', 'routes', ['openshiftroute', 'openshiftroutes']);
 
 /** The API fills an absent weight in: https://docs.openshift.com/container-platform/latest/rest_api/network_apis/route-route-openshift-io-v1.html */
 const HUNDRED_IF_ABSENT: Listing = { weight: 'weight', absent: () => 100 };

@@ -1,5 +1,6 @@
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { canonical, type Fields } from '../../util/shape.ts';
+import { pathsOf } from '../base/ingress.ts';
 
 /** One path of a rule, with every backend that is written for it. */
 export interface Group {
@@ -17,28 +18,20 @@ const QUOTED_LIMIT = 100;
  * Paths of the same text in one rule are a split, whatever their types are.
  * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/ingressv1.go (computeBackendWeightsV1)
  */
-export const groupsOf = (object: KubeObject): readonly Group[] =>
-  listOf(fieldsOf(object['spec'])['rules']).flatMap((rule, index) => {
-    const { host, http } = fieldsOf(rule);
-    const byPath = new Map<string, Group['entries'][number][]>();
-    for (const [at, value] of listOf(fieldsOf(http)['paths']).entries()) {
-      const fields = fieldsOf(value);
-      const service = textOf(fieldsOf(fieldsOf(fields['backend'])['service'])['name']);
-      if (service === null) continue;
-      const path = textOf(fields['path']) ?? '';
-      const entries = byPath.get(path) ?? [];
-      byPath.set(path, [...entries, { service, at: `/spec/rules/${index}/http/paths/${at}`, fields }]);
-    }
-    return [...byPath].map(([path, entries]) => {
-      const names = entries.map(({ service }) => service);
-      return {
-        text: `spec.rules[${index}].http.paths[${path.slice(0, QUOTED_LIMIT)}]`,
-        signature: canonical([host, path]),
-        entries,
-        twice: names.find((name, at) => names.indexOf(name) !== at) ?? null,
-      };
-    });
+export const groupsOf = (object: KubeObject): readonly Group[] => {
+  const groups = new Map<string, Omit<Group, 'twice'>>();
+  for (const { rule, host, service, at, fields } of pathsOf(object)) {
+    if (service === undefined) continue;
+    const { path = '' } = fields;
+    const entries = [...(groups.get(`${rule} ${path}`)?.entries ?? []), { service, at, fields }];
+    const text = `spec.rules[${rule}].http.paths[${path.slice(0, QUOTED_LIMIT)}]`;
+    groups.set(`${rule} ${path}`, { text, signature: canonical([host, path]), entries });
+  }
+  return [...groups.values()].map((group) => {
+    const names = group.entries.map(({ service }) => service);
+    return { ...group, twice: names.find((name, at) => names.indexOf(name) !== at) ?? null };
   });
+};
 
 /** Stable, the canary and each Service that shares a path with stable, or with one that does: one weight counts for all. */
 export const sharing = (groups: readonly Group[], stable: string, canary: string | null): ReadonlySet<string> => {

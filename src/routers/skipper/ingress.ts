@@ -1,10 +1,10 @@
 import type { Finding } from '../../findings/finding.ts';
 import { addAt, type Operation, pointerPart, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { RouteKind } from '../../ports/traffic-router.ts';
 import { countOf, fieldsOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { routeFinding } from '../base/findings.ts';
+import { hasClass, ingressKind, specOf } from '../base/ingress.ts';
 import { stickyFinding } from '../base/sticky.ts';
 import { DECODED, decodedFrom, textBack, weightBack } from '../base/weighted/annotation.ts';
 import type { Backend, Dialect, Role, Route, Rule, Sides } from '../base/weighted/dialect.ts';
@@ -15,17 +15,8 @@ import { type Group, groupsOf, sharing } from './groups.ts';
 import { outrankedByExtra } from './outranked.ts';
 import { CONSISTENT_HASH, hasTraffic } from './predicates.ts';
 
-const KIND: RouteKind = {
-  apiVersion: 'networking.k8s.io/v1',
-  kind: 'Ingress',
-  plural: 'ingresses',
-  aliases: ['skipper'],
-  versions: ['v1'],
-};
-
 /** https://opensource.zalando.com/skipper/kubernetes/ingress-usage/#blue-green-deployments */
 export const WEIGHTS = 'zalando.org/backend-weights';
-const CLASS = 'kubernetes.io/ingress.class';
 const ALGORITHM = 'zalando.org/skipper-loadbalancer';
 const PREDICATE = 'zalando.org/skipper-predicate';
 /** The text is saved with each path in the state of the rollout. */
@@ -129,10 +120,8 @@ const close: NonNullable<Dialect['close']> = (rule, record, object) => {
   return text === null ? null : [...canaries.map(({ at }) => removeAt(at)), ...text];
 };
 
-const isDefault = (object: KubeObject, { service }: Sides): boolean => {
-  const { defaultBackend } = fieldsOf(object['spec']);
-  return service !== null && fieldsOf(fieldsOf(defaultBackend)['service'])['name'] === service;
-};
+const isDefault = (object: KubeObject, { service }: Sides): boolean =>
+  specOf(object).defaultBackend?.service?.name === service;
 
 const defaultFindings = (route: Route, sides: Sides): readonly Finding[] => {
   const { service } = sides;
@@ -170,13 +159,12 @@ const countOfPath = (object: KubeObject) => {
   return ({ signature }: Rule): number => groups.find((one) => one.signature === signature)?.entries.length ?? 1;
 };
 
-const isOf = ({ metadata: { annotations = {} }, ...object }: KubeObject): boolean =>
-  [fieldsOf(object['spec'])['ingressClassName'], annotations[CLASS]].includes('skipper') ||
-  annotations[WEIGHTS] !== undefined;
+const isOf = (object: KubeObject): boolean =>
+  hasClass(object, 'skipper') || object.metadata.annotations?.[WEIGHTS] !== undefined;
 
 /** Skipper's Ingress: weights by Service in an annotation, for all paths that have several of them. */
 export const skipperIngress: Dialect = {
-  kind: KIND,
+  kind: ingressKind('skipper'),
   // Weights are relative numbers; whole ones are exact.
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,

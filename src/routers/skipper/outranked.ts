@@ -3,7 +3,7 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
 import type { Route, Rule } from '../base/weighted/dialect.ts';
-import { ofRole } from '../base/weighted/rules.ts';
+import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { countPredicates, withoutTexts } from './predicates.ts';
 
 export const EXTRA = 'zalando.org/skipper-routes';
@@ -84,7 +84,7 @@ export const isExtraOutranked = ({ metadata }: KubeObject, more: number): boolea
 
 /** The routes that an annotation adds to each path of an Ingress. */
 export const outrankedByExtra = (route: Route, backendsOf: (rule: Rule) => number): readonly Finding[] => {
-  const most = Math.max(0, ...route.rules.filter((rule) => ofRole(rule, 'stable').length > 0).map(backendsOf));
+  const most = Math.max(0, ...route.rules.filter(hasStable).map(backendsOf));
   return isExtraOutranked(route.object, most)
     ? [findingOf(route, 'the paths', `a route in annotation ${EXTRA}`, most)]
     : [];

@@ -1,7 +1,6 @@
-import type { KubeObject } from '../../kube/objects/objects.ts';
 import { copiedAnnotations, copiedLabels } from '../../kube/objects/tracking.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
+import { pathsOf, specOf } from '../base/ingress.ts';
 import { publicAddress } from '../base/preview/address.ts';
 import type { PreviewRoute } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
@@ -13,10 +12,6 @@ import { asksAlready, predicatesFor } from './predicates.ts';
 /** Routes of the Ingress itself, its weights, and what makes certificates of its own for each Ingress. */
 const NOT_COPIED = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/tls-acme$/;
 
-const rulesOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['rules']).map(fieldsOf);
-const pathsOf = (rule: Fields): readonly Fields[] => listOf(fieldsOf(rule['http'])['paths']).map(fieldsOf);
-const serviceOf = (path: Fields): string | null => textOf(fieldsOf(fieldsOf(path['backend'])['service'])['name']);
-
 /**
  * Predicates in the annotation are for all paths of an Ingress, and Skipper takes the route with most of them, whichever
  * object it is from: https://github.com/zalando/skipper at v0.27.65 (dataclients/kubernetes/ingress.go,
@@ -26,7 +21,7 @@ export const previewIngress: PreviewRoute = {
   isOf: ({ kind }) => kind === 'Ingress',
   boundBy: OWN,
   copy: (object, service, cohort) => {
-    const { tls: _tls, defaultBackend: _default, ...spec } = fieldsOf(object['spec']);
+    const { tls: _tls, defaultBackend: _default, ...spec } = specOf(object);
     const groups = groupsOf(object).filter(({ entries }) => entries.some((entry) => entry.service === service));
     const own = object.metadata.annotations?.[OWN] ?? '';
     const most = Math.max(0, ...groups.map(({ entries }) => entries.length));
@@ -39,9 +34,9 @@ export const previewIngress: PreviewRoute = {
     const annotations = Object.entries(copiedAnnotations(object)).filter(
       ([key]) => ![WEIGHTS, EXTRA].includes(key) && !NOT_COPIED.test(key),
     );
-    const rules = rulesOf(object).flatMap((rule) => {
-      const paths = pathsOf(rule).filter((path) => serviceOf(path) === service);
-      return paths.length === 0 ? [] : [{ ...rule, http: { ...fieldsOf(rule['http']), paths } }];
+    const rules = (spec.rules ?? []).flatMap((rule) => {
+      const paths = (rule.http?.paths ?? []).filter(({ backend }) => backend.service?.name === service);
+      return paths.length === 0 ? [] : [{ ...rule, http: { ...rule.http, paths } }];
     });
     const predicates = [...(own === '' ? [] : [own]), ...predicatesFor(cohort, most)].join(' && ');
     return ok({
@@ -51,13 +46,8 @@ export const previewIngress: PreviewRoute = {
     });
   },
   address: (object, service) => {
-    const rule = rulesOf(object).find((one) => pathsOf(one).some((path) => serviceOf(path) === service));
-    return publicAddress(rule?.['host'], pathsOf(rule ?? {}).find((path) => serviceOf(path) === service)?.['path']);
+    const path = pathsOf(object).find((one) => one.service === service);
+    return publicAddress(path?.host, path?.fields.path);
   },
-  names: (copy) =>
-    rulesOf(copy).flatMap((rule, at) =>
-      pathsOf(rule).map(
-        (path, index) => [`/spec/rules/${at}/http/paths/${index}/backend/service/name`, serviceOf(path) ?? ''] as const,
-      ),
-    ),
+  names: (copy) => pathsOf(copy).map(({ at, service = '' }) => [`${at}/backend/service/name`, service] as const),
 };

@@ -1,26 +1,20 @@
 import type { Finding } from '../../findings/finding.ts';
 import { addAt, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { RouteKind } from '../../ports/traffic-router.ts';
 import { canonical, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+import { problem, type Result } from '../../util/units.ts';
 import { routeFinding } from '../base/findings.ts';
+import { routeKind } from '../base/kinds.ts';
 import { stickyFinding } from '../base/sticky.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { copyOf, type Described, type Listing, readEntries, removeEntry } from '../base/weighted/entries.ts';
-import { ofRole } from '../base/weighted/rules.ts';
+import { copyOf, type Described, type Listing, readEntries, readRules, removeEntry } from '../base/weighted/entries.ts';
+import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { canaryOf, type Definition, definitionsOf, isPreviewRoute, previewNames } from './definitions.ts';
 import { addFirst } from './first.ts';
 import { outrankedInGroup } from './outranked.ts';
 import { CONSISTENT_HASH, hasTraffic } from './predicates.ts';
 
-const KIND: RouteKind = {
-  apiVersion: 'zalando.org/v1',
-  kind: 'RouteGroup',
-  plural: 'routegroups',
-  aliases: ['routegroup', 'routegroups'],
-  versions: ['v1'],
-};
+const KIND = routeKind('zalando.org/v1', 'RouteGroup', 'routegroups');
 
 /**
  * An absent weight is 0, and where all are 0 each gets the same.
@@ -72,13 +66,11 @@ const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string
   if (!Array.isArray(defined) || !defined.every(isFields)) return problem('spec.backends is not a list of backends');
   if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
   const describeEntry = describe(definitionsOf(object, sides));
-  const found: Rule[] = [];
-  for (const [index, [text, list, matches]] of listsOf(object, previewNames(object, sides)).entries()) {
+  return readRules(listsOf(object, previewNames(object, sides)), ([text, list, matches], index) => {
     const backends = readEntries(list, pointerOf(text), describeEntry, EVEN_IF_ALL_ABSENT);
-    if (backends === null) return problem(`${text} is not a list of backends with whole weights`);
-    found.push({ index, text, signature: canonical(matches), backends, form: null });
-  }
-  return ok(found);
+    if (backends === null) return `${text} is not a list of backends with whole weights`;
+    return { index, text, signature: canonical(matches), backends, form: null };
+  });
 };
 
 const define = ({ object, rules: all }: Route, sides: Sides): readonly Operation[] => {
@@ -123,12 +115,10 @@ const nameFindings = (route: Route, sides: Sides): readonly Finding[] => {
 const trafficFindings = (route: Route): readonly Finding[] =>
   listOf(fieldsOf(route.object['spec'])['routes']).flatMap((value, index) => {
     const predicates = listOf(fieldsOf(value)['predicates']).map(textOf);
-    const isOurs = route.rules.some(
-      (rule) => ofRole(rule, 'stable').length > 0 && rule.text === `spec.routes[${index}].backends`,
-    );
+    const isOurs = route.rules.some((rule) => hasStable(rule) && rule.text === `spec.routes[${index}].backends`);
     const isDefault =
       listOf(fieldsOf(value)['backends']).length === 0 &&
-      route.rules.some((rule) => ofRole(rule, 'stable').length > 0 && rule.text === 'spec.defaultBackends');
+      route.rules.some((rule) => hasStable(rule) && rule.text === 'spec.defaultBackends');
     if (!(isOurs || isDefault) || !predicates.some((text) => hasTraffic(text ?? ''))) return [];
     return [
       routeFinding(

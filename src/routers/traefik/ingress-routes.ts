@@ -1,8 +1,8 @@
 import { addAt, removeAt } from '../../kube/objects/json-patch.ts';
 import { canonical, fieldsOf, isFields, listOf } from '../../util/shape.ts';
-import { ok, problem } from '../../util/units.ts';
+import { problem } from '../../util/units.ts';
 import type { Backend, Dialect, Rule } from '../base/weighted/dialect.ts';
-import { readEntries } from '../base/weighted/entries.ts';
+import { readEntries, readRules } from '../base/weighted/entries.ts';
 import { ofRole } from '../base/weighted/rules.ts';
 import { checkIngressRoute, checkIngressRouteTcp } from './check.ts';
 import { describe, kindOf, leadsIn, NO_LIST, shared } from './services.ts';
@@ -32,16 +32,14 @@ const close: NonNullable<Dialect['close']> = (rule) => {
 const rules: Dialect['rules'] = (object, sides) => {
   const list = fieldsOf(object['spec'])['routes'] ?? [];
   if (!Array.isArray(list)) return problem('spec.routes is not a list');
-  const found: Rule[] = [];
-  for (const [index, route] of list.entries()) {
+  return readRules(list, (route, index) => {
     const text = `spec.routes[${index}].services`;
     const services = isFields(route) ? (route['services'] ?? []) : null;
     const backends = readEntries(services, `/spec/routes/${index}/services`, describe(object, sides));
-    if (backends === null) return problem(`${text} ${NO_LIST}`);
+    if (backends === null) return `${text} ${NO_LIST}`;
     const { match, priority } = fieldsOf(route);
-    found.push({ index, text, signature: canonical([match, priority]), ...counted(backends) });
-  }
-  return ok(found);
+    return { index, text, signature: canonical([match, priority]), ...counted(backends) };
+  });
 };
 
 /** Also where the list cannot be read as one of weights. */

@@ -10,16 +10,12 @@ import {
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { listing, mismatch, rowOf } from './mismatch.ts';
+import { listing, mismatch, resource, rowOf, warningRow } from './mismatch.ts';
 
 // To Consul the canary is a service of its own, and what it knows of services goes by their names. Where a file is cited alone,
 // it is of github.com/hashicorp/consul 1.22.0.
 
-const consul = (kind: string, plural: string): ResourceKind => ({
-  apiVersion: 'consul.hashicorp.com/v1alpha1',
-  kind,
-  plural,
-});
+const consul = (kind: string, plural: string): ResourceKind => resource('consul.hashicorp.com/v1alpha1', kind, plural);
 const DEFAULTS = consul('ServiceDefaults', 'servicedefaults');
 const INTENTIONS = consul('ServiceIntentions', 'serviceintentions');
 const RESOLVER = consul('ServiceResolver', 'serviceresolvers');
@@ -27,12 +23,7 @@ const ALL = [DEFAULTS, INTENTIONS, RESOLVER];
 
 export const CONSUL_ROWS: readonly CheckRow[] = [
   rowOf('KIND', `with a route of Consul, for stable's service only: ${ALL.map(({ kind }) => kind).join(', ')}`),
-  {
-    found: 'a ServiceResolver of stable with a `loadBalancer` by hash',
-    handling: 'warns: one caller meets both versions',
-    code: null,
-    override: null,
-  },
+  warningRow('a ServiceResolver of stable with a `loadBalancer` by hash', 'warns: one caller meets both versions'),
 ];
 
 /** Only where Consul splits: nobody else has to have the right. */

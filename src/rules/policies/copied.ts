@@ -14,7 +14,7 @@ import {
   peersRef,
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import { directionsOf, selectsPods } from '../../workloads/deployment/canary/network-policies.ts';
-import { copyAdvice, coveredIn, isMade, listing, mismatch, oneSided, rowOf } from './mismatch.ts';
+import { copyAdvice, coveredIn, isMade, listing, mismatch, oneSided, rowOf, warningRow } from './mismatch.ts';
 import { findLabelsOfStable } from './monitor-labels.ts';
 import { BESIDE_ROW, findScrapedBeside } from './second-service-monitors.ts';
 
@@ -49,7 +49,6 @@ const CONSEQUENCES: Partial<Readonly<Record<CopiedKind, Consequence>>> = {
   PodMonitoring: unscraped,
   VMServiceScrape: unscraped,
   VMPodScrape: unscraped,
-  ApisixUpstream: () => 'requests to the canary would be made with other settings for TLS, balancing and health',
   DestinationRule: () => 'connections to the canary would be made with other settings for TLS, balancing and ejection',
 };
 
@@ -77,7 +76,6 @@ const FACTS: Partial<Readonly<Record<CopiedKind, string>>> = {
   ServiceMonitor: 'selects Service',
   VMServiceScrape: 'selects Service',
   DestinationRule: 'is for the host of Service',
-  ApisixUpstream: 'is for Service',
 };
 
 const lackingFinding = (rule: RuleId, kind: CopiedKind, name: string, target: Target, consequence: string): Finding => {
@@ -149,13 +147,10 @@ export const monitors: ClusterRule = {
   ...check('monitors', 'monitor-misses-canary', MONITOR_KINDS, 'tell monitors that miss the canary', [
     rowOf('ServiceMonitor', 'a ServiceMonitor for stable only'),
     rowOf('PodMonitor', 'a PodMonitor for stable only'),
-    {
-      found:
-        "a PodMonitoring of Google's managed Prometheus, or a VMServiceScrape or VMPodScrape of VictoriaMetrics, for stable only",
-      handling: 'warns without the rights to copy it for the canary; else copies it',
-      code: null,
-      override: null,
-    },
+    warningRow(
+      "a PodMonitoring of Google's managed Prometheus, or a VMServiceScrape or VMPodScrape of VictoriaMetrics, for stable only",
+      'warns without the rights to copy it for the canary; else copies it',
+    ),
     BESIDE_ROW,
   ]),
   reads: ({ target }) =>

@@ -2,7 +2,6 @@ import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
@@ -10,7 +9,7 @@ import { hasService, subsetsLeft } from '../../workloads/deployment/canary/desti
 import { plain } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
 import { findOneSided } from './copied.ts';
-import { mismatch } from './mismatch.ts';
+import { mismatch, warningRow } from './mismatch.ts';
 import { findUndefinedSubsets } from './undefined-subsets.ts';
 
 /** A template with other labels takes stable's pods out of a subset when it is promoted: what is sent there finds nobody. */
@@ -34,12 +33,10 @@ const findLeftSubsets = (seen: ObjectCache, target: Target): readonly Finding[] 
   });
 };
 
-export const HASHED_CALLERS_ROW: CheckRow = {
-  found: 'a DestinationRule of the Service with `consistentHash`',
-  handling: 'warns: one caller meets both versions',
-  code: null,
-  override: null,
-};
+export const HASHED_CALLERS_ROW = warningRow(
+  'a DestinationRule of the Service with `consistentHash`',
+  'warns: one caller meets both versions',
+);
 
 const isHashed = (holder: unknown): boolean => {
   const policy = fieldsOf(fieldsOf(holder)['trafficPolicy']);

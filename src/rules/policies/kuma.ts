@@ -7,17 +7,11 @@ import {
   type ObjectCache,
   type ResourceKind,
 } from '../../kube/objects/objects.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
 import { texts } from '../../workloads/deployment/read/shape.ts';
-import { coveredIn, listing, mismatch } from './mismatch.ts';
-
-interface KumaPolicy {
-  readonly type: ResourceKind;
-  readonly consequence: string;
-}
+import { coveredIn, listing, mismatch, type Policy, warningRow } from './mismatch.ts';
 
 const kuma = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'kuma.io/v1alpha1', kind, plural });
 
@@ -25,7 +19,7 @@ const kuma = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'kum
  * What holds for the connections to one destination, and not for a route: each backend gets that of its own MeshService.
  * https://github.com/kumahq/kuma at 348b652 (pkg/plugins/policies/NAME/plugin/v1alpha1/plugin.go, applyToRealResources)
  */
-const OF_DESTINATIONS: readonly KumaPolicy[] = [
+const OF_DESTINATIONS: readonly Policy[] = [
   {
     type: kuma('MeshCircuitBreaker', 'meshcircuitbreakers'),
     consequence: 'callers would go on asking pods of the canary that fail, and stop asking such pods of stable',
@@ -42,7 +36,7 @@ const OF_DESTINATIONS: readonly KumaPolicy[] = [
 ];
 
 /** What holds for the proxies of the pods that it selects. */
-const OF_PODS: readonly KumaPolicy[] = [
+const OF_PODS: readonly Policy[] = [
   {
     type: kuma('MeshTrafficPermission', 'meshtrafficpermissions'),
     consequence: 'callers of the canary would be let in or refused by other rules than those of stable',
@@ -55,12 +49,10 @@ const OF_PODS: readonly KumaPolicy[] = [
 
 const ALL = [...OF_DESTINATIONS, ...OF_PODS];
 
-export const KUMA_ROW: CheckRow = {
-  found: `with a route of Kuma, for stable only: ${ALL.map(({ type }) => type.kind).join(', ')}`,
-  handling: 'warns',
-  code: null,
-  override: null,
-};
+export const KUMA_ROW = warningRow(
+  `with a route of Kuma, for stable only: ${ALL.map(({ type }) => type.kind).join(', ')}`,
+  'warns',
+);
 
 /** Only where Kuma splits: nobody else has to have the right. */
 export const kumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
@@ -82,15 +74,10 @@ const isFor =
   ({ spec }: KubeObject): boolean =>
     listOf(fieldsOf(spec)['to']).some((to) => names(fieldsOf(fieldsOf(to)['targetRef']), service, namespace));
 
-const warning = (
-  target: Target,
-  { type, consequence }: KumaPolicy,
-  name: string,
-  fact: string,
-  advice: string,
-): Finding => mismatch('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
+const warning = (target: Target, { type, consequence }: Policy, name: string, fact: string, advice: string): Finding =>
+  mismatch('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
 
-const ofDestinations = (seen: ObjectCache, target: Target, policy: KumaPolicy): readonly Finding[] => {
+const ofDestinations = (seen: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
   const { service, canaryService, namespace } = target;
   const objects = listIn(seen, listRef(policy.type, namespace));
   if (service === null || canaryService === null || objects.some(isFor(canaryService, namespace))) return [];
@@ -105,7 +92,7 @@ const ofDestinations = (seen: ObjectCache, target: Target, policy: KumaPolicy): 
 const isDerived = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
 
 /** Proxies have the labels of their pods. */
-const ofPods = (seen: ObjectCache, target: Target, policy: KumaPolicy): readonly Finding[] => {
+const ofPods = (seen: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
   const covered = coveredIn(seen, target);
   const { service, namespace } = target;
   if (covered === null || service === null) return [];

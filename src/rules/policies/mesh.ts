@@ -11,25 +11,20 @@ import { type LabelSelector, selectorOf } from '../../workloads/deployment/read/
 import { CONSUL_PERMISSIONS, CONSUL_ROWS, consulReads, findConsul } from './consul.ts';
 import { findDestinationRules, HASHED_CALLERS_ROW } from './destination-rules.ts';
 import { findKuma, KUMA_PERMISSIONS, KUMA_ROW, kumaReads } from './kuma.ts';
-import { alone, coveredIn, listing, rowOf, rowsOf } from './mismatch.ts';
+import { alone, coveredIn, listing, type Policy, resource, rowOf, rowsOf } from './mismatch.ts';
 import { findServiceProfiles, SERVICE_PROFILE, SERVICE_PROFILE_ROW, serviceProfileReads } from './service-profiles.ts';
 import { onStableAlone } from './services.ts';
 import { findMiddlewares, MIDDLEWARE, MIDDLEWARE_ROW, middlewareReads } from './traefik-middlewares.ts';
 import { findUnappliedRoutes, UNAPPLIED_ROUTE_ROWS } from './unapplied-routes.ts';
 import { UNDEFINED_SUBSETS_ROW } from './undefined-subsets.ts';
 
-interface MeshPolicy {
-  readonly type: ResourceKind;
+interface MeshPolicy extends Policy {
   /** null: it selects no pods of its own: the whole namespace, or a Service. */
   readonly selector: (object: KubeObject) => LabelSelector | null;
-  readonly consequence: string;
 }
 
-const istio = (group: string, kind: string, plural: string): ResourceKind => ({
-  apiVersion: `${group}.istio.io/v1`,
-  kind,
-  plural,
-});
+const istio = (group: string, kind: string, plural: string): ResourceKind =>
+  resource(`${group}.istio.io/v1`, kind, plural);
 
 /** Of Istio: labels alone. */
 const byLabels = (policy: KubeObject): LabelSelector | null => {

@@ -3,6 +3,7 @@ import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
 import { copiedKindOf } from '../../kube/objects/copied-kinds.ts';
 import {
+  groupOf,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
@@ -117,8 +118,27 @@ export const alone = (
     .map(({ object, coverage }) => oneSided(rule, target, kind, object.metadata.name, coverage, consequence));
 };
 
+export const resource = (apiVersion: string, kind: string, plural: string): ResourceKind => ({
+  apiVersion,
+  kind,
+  plural,
+});
+
+/** A kind of policy, and what comes of one that covers stable alone. */
+export interface Policy {
+  readonly type: ResourceKind;
+  readonly consequence: string;
+}
+
+export const warningRow = (found: string, handling: string): CheckRow => ({
+  found,
+  handling,
+  code: null,
+  override: null,
+});
+
 export const listing = (type: ResourceKind, why: string) => ({
-  group: type.apiVersion.includes('/') ? (type.apiVersion.split('/')[0] ?? '') : '',
+  group: groupOf(type),
   resource: type.plural,
   verbs: [],
   optional: ['list'],

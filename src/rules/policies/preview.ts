@@ -24,21 +24,19 @@ import { matches } from '../../workloads/deployment/read/selectors.ts';
 import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';
 import { networkPolicies } from './copied.ts';
 import { meshPolicies } from './mesh.ts';
-import { isMade, listing, mismatch } from './mismatch.ts';
+import { isMade, listing, mismatch, resource } from './mismatch.ts';
 import { networkPlugins } from './network-plugins.ts';
 import { gatewayPolicies } from './services.ts';
-
-const type = (apiVersion: string, kind: string, plural: string): ResourceKind => ({ apiVersion, kind, plural });
 
 /** Those that can put a login before a route of the Gateway API. A newer or older version of a kind is found too. */
 const OF_ROUTES: readonly ResourceKind[] = [
   // https://gateway.envoyproxy.io/v1.9/concepts/gateway_api_extensions/security-policy/: by `targetRefs` or `targetSelectors`
-  type('gateway.envoyproxy.io/v1alpha1', 'SecurityPolicy', 'securitypolicies'),
-  type('gateway.envoyproxy.io/v1alpha1', 'EnvoyExtensionPolicy', 'envoyextensionpolicies'),
+  resource('gateway.envoyproxy.io/v1alpha1', 'SecurityPolicy', 'securitypolicies'),
+  resource('gateway.envoyproxy.io/v1alpha1', 'EnvoyExtensionPolicy', 'envoyextensionpolicies'),
   // https://github.com/kuadrant/kuadrant-operator/blob/main/doc/auth.md: by `targetRef`
-  type('kuadrant.io/v1', 'AuthPolicy', 'authpolicies'),
-  type('gateway.kgateway.dev/v1alpha1', 'TrafficPolicy', 'trafficpolicies'),
-  type('application-networking.k8s.aws/v1alpha1', 'IAMAuthPolicy', 'iamauthpolicies'),
+  resource('kuadrant.io/v1', 'AuthPolicy', 'authpolicies'),
+  resource('gateway.kgateway.dev/v1alpha1', 'TrafficPolicy', 'trafficpolicies'),
+  resource('application-networking.k8s.aws/v1alpha1', 'IAMAuthPolicy', 'iamauthpolicies'),
 ];
 
 const UNREAD = 'unread-policies';

@@ -2,20 +2,17 @@ import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
 import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
-import type { CheckRow, Situation } from '../../ports/rule.ts';
+import type { Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { SCRAPE, type Scraped, scrapedBeside } from '../../workloads/deployment/canary/scraped.ts';
 import { isTaken, monitorsLacking, scrapedCopyRef } from '../../workloads/deployment/canary/scraped-copies.ts';
-import { isMade } from './mismatch.ts';
+import { isMade, warningRow } from './mismatch.ts';
 
-export const BESIDE_ROW: CheckRow = {
-  found: "stable's pods are scraped only through a second Service, such as one for metrics",
-  handling:
-    'warns where [a copy of it](policies.md#a-second-service-for-metrics) cannot be made for the canary; else copies it',
-  code: null,
-  override: null,
-};
+export const BESIDE_ROW = warningRow(
+  "stable's pods are scraped only through a second Service, such as one for metrics",
+  'warns where [a copy of it](policies.md#a-second-service-for-metrics) cannot be made for the canary; else copies it',
+);
 
 export const scrapedIn = (seen: ObjectCache, target: Target): readonly Scraped[] => {
   const stable = deploymentIn(seen, target, 'stable');

@@ -6,19 +6,14 @@ import {
   listRef,
   type ObjectCache,
   objectIn,
-  type ResourceKind,
 } from '../../kube/objects/objects.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { mismatch, rowOf } from './mismatch.ts';
+import { mismatch, resource, rowOf } from './mismatch.ts';
 
 /** https://linkerd.io/2/reference/service-profiles/ */
-export const SERVICE_PROFILE: ResourceKind = {
-  apiVersion: 'linkerd.io/v1alpha2',
-  kind: 'ServiceProfile',
-  plural: 'serviceprofiles',
-};
+export const SERVICE_PROFILE = resource('linkerd.io/v1alpha2', 'ServiceProfile', 'serviceprofiles');
 
 export const SERVICE_PROFILE_ROW: CheckRow = {
   ...rowOf(SERVICE_PROFILE.kind, "a Linkerd ServiceProfile for the route's parent Service"),

@@ -6,57 +6,54 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { targetServices } from '../../workloads/deployment/canary/attached-policies.ts';
 import { findUpstreams, UPSTREAM_ROW, upstreamReads } from './gloo-upstreams.ts';
 import { findHashed, HASHED_ROW } from './hashed-weights.ts';
-import { copyAdvice, hasCopy, listing, mismatch, rowsOf } from './mismatch.ts';
+import { copyAdvice, hasCopy, listing, mismatch, type Policy, resource, rowsOf } from './mismatch.ts';
 import { BALANCERS_ROW, findSharedBalancers } from './traefik-balancers.ts';
 
-interface ServicePolicy {
-  readonly type: ResourceKind;
-  readonly consequence: string;
-}
-
-const type = (apiVersion: string, kind: string, plural: string): ResourceKind => ({ apiVersion, kind, plural });
-
-const BACKEND_TRAFFIC_POLICY = type('gateway.envoyproxy.io/v1alpha1', 'BackendTrafficPolicy', 'backendtrafficpolicies');
+const BACKEND_TRAFFIC_POLICY = resource(
+  'gateway.envoyproxy.io/v1alpha1',
+  'BackendTrafficPolicy',
+  'backendtrafficpolicies',
+);
 
 const SETTINGS = 'the canary would get its traffic with other settings than stable';
 const HEALTH =
   'the load balancer would look for the health of the canary in another way than of stable, or find it ill';
 
 /** Policies that name a Service, by the controllers that have them. A newer or older version of a kind is found too. */
-const POLICIES: readonly ServicePolicy[] = [
+const POLICIES: readonly Policy[] = [
   {
     // https://gateway-api.sigs.k8s.io/api-types/backendtlspolicy/
-    type: type('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
+    type: resource('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
     consequence: 'the gateway would not speak TLS with the canary as it does with stable, so requests to it could fail',
   },
   {
-    type: type('gateway.networking.k8s.io/v1alpha2', 'BackendLBPolicy', 'backendlbpolicies'),
+    type: resource('gateway.networking.k8s.io/v1alpha2', 'BackendLBPolicy', 'backendlbpolicies'),
     consequence: SETTINGS,
   },
   {
-    type: type('gateway.networking.x-k8s.io/v1alpha1', 'XBackendTrafficPolicy', 'xbackendtrafficpolicies'),
+    type: resource('gateway.networking.x-k8s.io/v1alpha1', 'XBackendTrafficPolicy', 'xbackendtrafficpolicies'),
     consequence: SETTINGS,
   },
   { type: BACKEND_TRAFFIC_POLICY, consequence: SETTINGS },
   {
-    type: type('gateway.kgateway.dev/v1alpha1', 'BackendConfigPolicy', 'backendconfigpolicies'),
+    type: resource('gateway.kgateway.dev/v1alpha1', 'BackendConfigPolicy', 'backendconfigpolicies'),
     consequence: SETTINGS,
   },
   {
-    type: type('gateway.nginx.org/v1alpha1', 'UpstreamSettingsPolicy', 'upstreamsettingspolicies'),
+    type: resource('gateway.nginx.org/v1alpha1', 'UpstreamSettingsPolicy', 'upstreamsettingspolicies'),
     consequence: SETTINGS,
   },
-  { type: type('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'), consequence: SETTINGS },
-  { type: type('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'), consequence: HEALTH },
+  { type: resource('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'), consequence: SETTINGS },
+  { type: resource('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'), consequence: HEALTH },
   // https://learn.microsoft.com/azure/application-gateway/for-containers/custom-health-probe
   { type: COPIED.AzureHealthCheckPolicy, consequence: HEALTH },
   { type: COPIED.AzureBackendTLSPolicy, consequence: SETTINGS },
   {
-    type: type('application-networking.k8s.aws/v1alpha1', 'TargetGroupPolicy', 'targetgrouppolicies'),
+    type: resource('application-networking.k8s.aws/v1alpha1', 'TargetGroupPolicy', 'targetgrouppolicies'),
     consequence: HEALTH,
   },
   {
-    type: type('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', 'targetgroupconfigurations'),
+    type: resource('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', 'targetgroupconfigurations'),
     consequence: HEALTH,
   },
 ];
@@ -88,7 +85,7 @@ export const onStableAlone = (
 
 const findIn =
   (seen: ObjectCache, target: Target) =>
-  ({ type: kind, consequence }: ServicePolicy): readonly Finding[] =>
+  ({ type: kind, consequence }: Policy): readonly Finding[] =>
     onStableAlone(target, listIn(seen, listRef(kind, target.namespace)), kind, consequence);
 
 export const gatewayPolicies: ClusterRule = {

@@ -7,17 +7,12 @@ import {
   listRef,
   type ObjectCache,
   objectIn,
-  type ResourceKind,
 } from '../../kube/objects/objects.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { resource, warningRow } from './mismatch.ts';
 
-export const MIDDLEWARE: ResourceKind = {
-  apiVersion: 'traefik.io/v1alpha1',
-  kind: 'Middleware',
-  plural: 'middlewares',
-};
+export const MIDDLEWARE = resource('traefik.io/v1alpha1', 'Middleware', 'middlewares');
 
 /** In its ingress mode Linkerd goes by this header, not by the address that was called: https://linkerd.io/2.9/tasks/using-ingress/ */
 const OVERRIDE = 'l5d-dst-override';
@@ -35,12 +30,10 @@ const namesStable = (middleware: KubeObject, { service, namespace }: Target): bo
     ([name, value]) => name.toLowerCase() === OVERRIDE && (textOf(value) ?? '').startsWith(`${service}.${namespace}.`),
   );
 
-export const MIDDLEWARE_ROW: CheckRow = {
-  found: `a Middleware of the IngressRoute that names stable's Service in \`${OVERRIDE}\``,
-  handling: 'warns: Linkerd may send the canary nothing',
-  code: null,
-  override: null,
-};
+export const MIDDLEWARE_ROW = warningRow(
+  `a Middleware of the IngressRoute that names stable's Service in \`${OVERRIDE}\``,
+  'warns: Linkerd may send the canary nothing',
+);
 
 export const middlewareReads = (target: Target): readonly ListRef[] =>
   routesOf(target).length === 0 ? [] : [listRef(MIDDLEWARE, target.namespace)];

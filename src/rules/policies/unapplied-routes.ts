@@ -2,6 +2,7 @@
 
 import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, objectIn, SERVICE } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
 import type { CheckRow } from '../../ports/rule.ts';
@@ -10,7 +11,7 @@ import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { selects, serviceSelector } from '../../workloads/deployment/read/selectors.ts';
 import { items, plain } from '../../workloads/deployment/read/shape.ts';
-import { mismatch } from './mismatch.ts';
+import { mismatch, warningRow } from './mismatch.ts';
 import { isLinkerd } from './service-profiles.ts';
 import { destinationsIn } from './undefined-subsets.ts';
 
@@ -24,18 +25,14 @@ export const UNAPPLIED_ROUTE_ROWS: readonly CheckRow[] = [
     code: 'policy-mismatch',
     override: '`allow: Service/NAME`',
   },
-  {
-    found: `\`${THROUGH_WAYPOINT}\` on the Service, and routes of both the gateway and the mesh`,
-    handling: "warns: the gateway's requests are split twice",
-    code: null,
-    override: null,
-  },
-  {
-    found: 'a VirtualService of the mesh whose host is the Service of other pods',
-    handling: "warns: calls of stable's own Service are not split",
-    code: null,
-    override: null,
-  },
+  warningRow(
+    `\`${THROUGH_WAYPOINT}\` on the Service, and routes of both the gateway and the mesh`,
+    "warns: the gateway's requests are split twice",
+  ),
+  warningRow(
+    'a VirtualService of the mesh whose host is the Service of other pods',
+    "warns: calls of stable's own Service are not split",
+  ),
 ];
 
 const parentsOf = (route: KubeObject): readonly Fields[] => items(fieldsOf(route['spec'])['parentRefs']);
@@ -50,7 +47,7 @@ const isListed = (list: string, port: unknown): boolean =>
 /** An opaque port is passed on as TCP, without routing: https://linkerd.io/2/features/protocol-detection/ */
 const opaque = (target: Target, service: KubeObject, routes: readonly KubeObject[]): readonly Finding[] => {
   const list = service.metadata.annotations?.[OPAQUE];
-  const all = items(fieldsOf(service['spec'])['ports']).map(({ port }) => port);
+  const all = (asKind('Service', service).spec?.ports ?? []).map(({ port }) => port);
   const isPassedOver = ({ kind, name, port }: Fields): boolean =>
     kind === 'Service' &&
     name === service.metadata.name &&

@@ -3,19 +3,17 @@ import { finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { listRef, type ObjectCache, objectIn, refKey, refText } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { someOf } from '../../util/nearest.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { hasService } from '../../workloads/deployment/canary/destination-rules.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
+import { warningRow } from './mismatch.ts';
 
-export const UNDEFINED_SUBSETS_ROW: CheckRow = {
-  found: "a VirtualService's subset that no DestinationRule of the namespace defines",
-  handling: 'warns: its requests may be answered 503',
-  code: null,
-  override: null,
-};
+export const UNDEFINED_SUBSETS_ROW = warningRow(
+  "a VirtualService's subset that no DestinationRule of the namespace defines",
+  'warns: its requests may be answered 503',
+);
 
 /** The destinations that get requests: one alone needs no weight. */
 export const destinationsIn = (spec: unknown): readonly Fields[] =>

@@ -1,6 +1,7 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import { isCanary } from '../../kube/objects/nginx-ingress.ts';
 import {
@@ -16,11 +17,11 @@ import {
 } from '../../kube/objects/objects.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf, listOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { podLabels } from '../../workloads/deployment/canary/coverage.ts';
 import { getsTraffic, isForMetrics } from '../../workloads/deployment/read/ports.ts';
 import { selects } from '../../workloads/deployment/read/selectors.ts';
+import { warningRow } from '../policies/mismatch.ts';
 import { canariesElsewhere, ELSEWHERE_ROW, ingressesEverywhere } from '../workload/canaries-elsewhere.ts';
 import { LOAD_BALANCER_ROW, ofLoadBalancer } from './load-balancer.ts';
 
@@ -49,12 +50,10 @@ const servicesOf = ({ target }: Situation, seen: ObjectCache): readonly KubeObje
 const isNamed = ({ target }: Situation, { metadata }: KubeObject): boolean => metadata.name === target.service;
 
 /** Whatever the controller is, these fields lead to what they name. */
-const backendsOfIngress = (ingress: KubeObject): readonly unknown[] => {
-  const spec = fieldsOf(ingress['spec']);
-  const paths = listOf(spec['rules']).flatMap((rule) => listOf(fieldsOf(fieldsOf(rule)['http'])['paths']));
-  return [spec['defaultBackend'], ...paths.map((path) => fieldsOf(path)['backend'])].map(
-    (backend) => fieldsOf(fieldsOf(backend)['service'])['name'],
-  );
+const backendsOfIngress = (ingress: KubeObject): readonly (string | undefined)[] => {
+  const { rules = [], defaultBackend } = asKind('Ingress', ingress).spec ?? {};
+  const backends = rules.flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend);
+  return [defaultBackend, ...backends].map((backend) => backend?.service?.name);
 };
 
 type Kind = Pick<KubeObject, 'apiVersion' | 'kind'>;
@@ -230,19 +229,15 @@ const ofJoined = (found: readonly KubeObject[]): readonly Finding[] =>
 // --- the check -----------------------------------------------------------------
 
 const rows: readonly CheckRow[] = [
-  {
-    found: "a second Service that selects stable's pods",
-    handling: 'warns: its callers are not split; not if all its ports have `metrics` in their names',
-    code: null,
-    override: null,
-  },
+  warningRow(
+    "a second Service that selects stable's pods",
+    'warns: its callers are not split; not if all its ports have `metrics` in their names',
+  ),
   LOAD_BALANCER_ROW,
-  {
-    found: "an Ingress that leads to stable's pods past the route",
-    handling: 'warns: its users stay on stable until promotion',
-    code: null,
-    override: null,
-  },
+  warningRow(
+    "an Ingress that leads to stable's pods past the route",
+    'warns: its users stay on stable until promotion',
+  ),
   {
     found: "a route to stable's pods that `route` does not name",
     handling: 'warns, with the `route:` block to paste; refuses if several lead there and none is named',
@@ -257,14 +252,14 @@ const readsOf = (situation: Situation): readonly ListRef[] =>
 
 /**
  * Ways to stable's pods that the route does not split. Who calls the address of the Service itself cannot be seen in any
- * object: that is only measured (`core/outside.ts`).
+ * object: that is only measured.
  */
 export const otherPaths: ClusterRule = {
   name: 'other-paths',
   rows,
   reads: readsOf,
   optional: ({ target }) => ingressesEverywhere(target),
-  // To list the other kinds stands in the Role where the cluster serves them (`drive/path-kinds.ts`).
+  // To list the other kinds stands in the Role where the cluster serves them (`preflight/path-kinds.ts`).
   permissions: [
     {
       group: groupOf(INGRESS),

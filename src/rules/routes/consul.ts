@@ -1,12 +1,13 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import { type KubeObject, type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef, podsIn } from '../../workloads/deployment/canary/arms.ts';
-import { items, texts } from '../../workloads/deployment/read/shape.ts';
+import { texts } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
 
 // How Consul registers pods. Files are of github.com/hashicorp/consul-k8s at a507b1d, below control-plane/.
@@ -64,8 +65,8 @@ const ofAnnotations = (pods: Registered): readonly Finding[] => {
 
 /** Of injected pods, where Consul has ACLs: connect-inject/webhook/container_init.go */
 const logsIn = (pod: KubeObject): boolean =>
-  items(fieldsOf(pod['spec'])['initContainers']).some((container) =>
-    items(container['env']).some(({ name }) => name === 'CONSUL_LOGIN_AUTH_METHOD'),
+  (asKind('Pod', pod).spec?.initContainers ?? []).some(({ env = [] }) =>
+    env.some(({ name }) => name === 'CONSUL_LOGIN_AUTH_METHOD'),
   );
 
 /** A pod whose account has another name than its service ends in its init container: subcommand/connect-init/command.go */

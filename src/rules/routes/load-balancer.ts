@@ -1,21 +1,21 @@
 import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
+import { asKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { AUTONEG } from '../../kube/objects/tracking.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf } from '../../util/shape.ts';
+import { warningRow } from '../policies/mismatch.ts';
 
-export const LOAD_BALANCER_ROW: CheckRow = {
-  found: "the route's Service is of the type LoadBalancer, or autoneg gives it to a balancer",
-  handling: 'warns: who calls its own address stays on stable until promotion',
-  code: null,
-  override: null,
-};
+export const LOAD_BALANCER_ROW = warningRow(
+  "the route's Service is of the type LoadBalancer, or autoneg gives it to a balancer",
+  'warns: who calls its own address stays on stable until promotion',
+);
 
-const ownAddress = ({ spec, metadata }: KubeObject): string | null => {
-  if (fieldsOf(spec)['type'] === 'LoadBalancer') return 'is of the type LoadBalancer';
-  const isGiven = Object.keys(metadata.annotations ?? {}).some((key) => AUTONEG.some((one) => key.startsWith(one)));
+const ownAddress = (service: KubeObject): string | null => {
+  if (asKind('Service', service).spec?.type === 'LoadBalancer') return 'is of the type LoadBalancer';
+  const isGiven = Object.keys(service.metadata.annotations ?? {}).some((key) =>
+    AUTONEG.some((one) => key.startsWith(one)),
+  );
   return isGiven ? 'is given to a balancer of Google by autoneg' : null;
 };
 

@@ -45,6 +45,7 @@ describe('weights that Envoy Gateway does not read beside ConsistentHash', () =>
   test('are refused for a policy on the route, with what makes them count', () => {
     expect(found([policy('HTTPRoute', 'checkout')])).toEqual([
       {
+        rule: 'envoy-gateway-consistent-hash',
         severity: 'error',
         code: 'policy-mismatch',
         where: 'BackendTrafficPolicy shop/for-httproute',

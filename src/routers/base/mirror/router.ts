@@ -1,11 +1,12 @@
 import type { Finding } from '../../../findings/finding.ts';
 import { finding } from '../../../findings/finding.ts';
 import type { Operation } from '../../../kube/objects/json-patch.ts';
-import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, type ObjectRef, refText } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { ok } from '../../../util/units.ts';
+import { existingRoutes } from '../kinds.ts';
 import { joined, markTest, unchanged } from '../preview/joined.ts';
 import type { MirroredRule, MirrorRules } from './dialect.ts';
 
@@ -31,10 +32,10 @@ export const withMirror = (router: TrafficRouter, dialect: MirrorRules): Traffic
   const routes = (seen: ObjectCache, target: Target): readonly Route[] => {
     const { service, canaryService } = target;
     if (target.mirrors !== true || service === null || canaryService === null) return [];
-    return target.routes.flatMap((ref) => {
-      const object = objectIn(seen, ref);
-      return object === null ? [] : [{ ref, object, rules: dialect.rules(object, service, canaryService) }];
-    });
+    return existingRoutes(seen, target).map((route) => ({
+      ...route,
+      rules: dialect.rules(route.object, service, canaryService),
+    }));
   };
   const ended = (rules: readonly MirroredRule[], always: boolean): readonly Operation[] =>
     rules.flatMap((rule) =>
@@ -47,9 +48,8 @@ export const withMirror = (router: TrafficRouter, dialect: MirrorRules): Traffic
       ...router.check(seen, target, original),
       ...(original !== undefined || target.mirrors !== true
         ? []
-        : target.routes.flatMap((ref) => {
-            const object = objectIn(seen, ref);
-            const why = object === null ? null : dialect.cannot(object, target.service ?? '');
+        : existingRoutes(seen, target).flatMap(({ ref, object }) => {
+            const why = dialect.cannot(object, target.service ?? '');
             return why === null ? [] : [refused(ref, why)];
           })),
     ],

@@ -4,7 +4,6 @@ import {
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
   type Request,
   refKey,
   refText,
@@ -14,6 +13,7 @@ import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { isClaimed } from '../findings.ts';
+import { existingRoutes } from '../kinds.ts';
 import type { PreviewRule, PreviewRules } from './dialect.ts';
 import { cannotPreview } from './findings.ts';
 import { joined, markTest, unchanged } from './joined.ts';
@@ -29,10 +29,7 @@ const rulesIn = (dialect: PreviewRules, object: KubeObject, target: Target): Rou
 
 const routesIn = (dialect: PreviewRules, seen: ObjectCache, target: Target): readonly Route[] => {
   if (cohortService(target) === null || target.service === null) return [];
-  return target.routes.flatMap((ref) => {
-    const object = objectIn(seen, ref);
-    return object === null ? [] : [{ ref, object, rules: rulesIn(dialect, object, target) }];
-  });
+  return existingRoutes(seen, target).map((route) => ({ ...route, rules: rulesIn(dialect, route.object, target) }));
 };
 
 const pointed = (rules: readonly PreviewRule[], service: string, always = false): readonly Operation[] =>

@@ -7,7 +7,7 @@ import type { Json } from '../../../util/units.ts';
 import { isClaimed, isShared, leadsElsewhere, objectFindings, routeFinding } from '../findings.ts';
 import { type Dialect, type DialectOf, limitsFor, type Route, type Rule } from './dialect.ts';
 import { fits, isCoarse, locate, recordOf, recordsIn } from './record.ts';
-import { ofRole, readRoute } from './rules.ts';
+import { hasStable, ofRole, readRoute } from './rules.ts';
 
 const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialect): readonly Finding[] => {
   const limits = limitsFor(dialect, route.object);
@@ -101,7 +101,7 @@ const foreignEntry = (route: Route, rule: Rule, { service, canaryService }: Targ
 };
 
 const startFindings = (route: Route, target: Target, dialect: Dialect): readonly Finding[] => {
-  const ours = route.rules.filter((rule) => ofRole(rule, 'stable').length > 0);
+  const ours = route.rules.filter(hasStable);
   const split = route.rules.filter((rule) => ofRole(rule, 'canary').length > 0);
   if (split.length > 0) return split.map((rule) => foreignEntry(route, rule, target));
   if (ours.length === 0)
@@ -122,7 +122,7 @@ const laterFindings = (route: Route, target: Target, original: Json | undefined)
     const { added } = locate(route, recordsIn(original, route));
     return added.map((rule) => warn(rule, 'was added during the rollout; its traffic stays with stable'));
   }
-  const lacks = (rule: Rule): boolean => ofRole(rule, 'stable').length > 0 && ofRole(rule, 'canary').length === 0;
+  const lacks = (rule: Rule): boolean => hasStable(rule) && ofRole(rule, 'canary').length === 0;
   if (!route.rules.some((rule) => ofRole(rule, 'canary').length > 0)) return [];
   return route.rules
     .filter(lacks)
@@ -160,9 +160,7 @@ export const checkRoutes = (
 
 /** The owned fields, as a reader would look for them. */
 export const fieldsIn = (route: Route, dialect: Dialect, target: Target): readonly string[] =>
-  route.rules
-    .filter((rule) => ofRole(rule, 'stable').length > 0)
-    .flatMap((rule) => {
-      const { factor } = recordOf(rule, limitsFor(dialect, route.object));
-      return dialect.fields(rule, target, (factor ?? 1) > 1);
-    });
+  route.rules.filter(hasStable).flatMap((rule) => {
+    const { factor } = recordOf(rule, limitsFor(dialect, route.object));
+    return dialect.fields(rule, target, (factor ?? 1) > 1);
+  });

@@ -46,21 +46,21 @@ const shareText = (share: Share): string => (share === 'absent' ? 'no entry of t
  * that lost something of ours, or the two that disagree.
  */
 export const currentShare = (
-  routes: readonly Route[],
+  routes: readonly { readonly route: Route }[],
   sides: Sides,
   original: Json | undefined,
 ): Result<BasisPoints, string> => {
-  const seen = new Map<Share, string>();
-  for (const route of routes) {
+  const shares = new Map<Share, string>();
+  for (const { route } of routes) {
     const where = refText(route.ref);
     for (const { record, rule } of rulesOf(route, original)) {
       if (rule === null) return problem(`${where}: the rule that was ${record?.text} at the start is gone`);
       const share = ruleShare(rule, record, sides);
       if (!share.ok) return problem(`${where}: ${share.problem}`);
-      if (!seen.has(share.value)) seen.set(share.value, `${where} ${rule.text}`);
+      if (!shares.has(share.value)) shares.set(share.value, `${where} ${rule.text}`);
     }
   }
-  const [first, second] = [...seen];
+  const [first, second] = [...shares];
   if (first === undefined) return problem(`no rule leads to Service ${sides.service}`);
   return second === undefined
     ? ok(first[0] === 'absent' ? 0 : first[0])

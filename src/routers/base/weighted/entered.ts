@@ -5,7 +5,7 @@ import type { BasisPoints } from '../../../util/units.ts';
 import { type Dialect, limitsFor, type Route, type Sides } from './dialect.ts';
 import { changeFor, forwardPatch } from './patch.ts';
 import { recordOf } from './record.ts';
-import { ofRole } from './rules.ts';
+import { hasStable, ofRole } from './rules.ts';
 
 /** Any: an entry's place does not depend on it. */
 const SOME: BasisPoints = 100;
@@ -17,12 +17,10 @@ const SOME: BasisPoints = 100;
 export const entered = (route: Route, dialect: Dialect, sides: Sides, holder: FencingToken): Route => {
   if (sides.canaryService === null || route.rules.some((rule) => ofRole(rule, 'canary').length > 0)) return route;
   const limits = limitsFor(dialect, route.object);
-  const changes = route.rules
-    .filter((rule) => ofRole(rule, 'stable').length > 0)
-    .flatMap((rule) => {
-      const change = changeFor(route, rule, recordOf(rule, limits), { dialect, sides, canary: SOME });
-      return change.ok ? [change.value] : [];
-    });
+  const changes = route.rules.filter(hasStable).flatMap((rule) => {
+    const change = changeFor(route, rule, recordOf(rule, limits), { dialect, sides, canary: SOME });
+    return change.ok ? [change.value] : [];
+  });
   const object: KubeObject = forwardPatch(route, dialect, sides, holder, changes).reduce(
     (now, { body }) => JSON.parse(JSON.stringify(applied(now, body as readonly Operation[]))),
     JSON.parse(JSON.stringify(route.object)),

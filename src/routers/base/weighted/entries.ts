@@ -2,6 +2,7 @@ import { addAt, type Operation, removeAt, testOf, valueAt } from '../../../kube/
 import type { ServiceHost } from '../../../kube/objects/service-host.ts';
 import { type Fields, isFields } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
+import { ok, problem, type Result } from '../../../util/units.ts';
 import type { Backend, Dialect, Role, Rule, Sides } from './dialect.ts';
 import { weightIn } from './weights.ts';
 
@@ -84,6 +85,16 @@ export const readEntries = (
     });
   }
   return backends;
+};
+
+/** The rules of a list. `read` answers with an item's rule, with what is wrong with it, or with null where it is none. */
+export const readRules = <Item>(
+  list: readonly Item[],
+  read: (item: Item, index: number) => Rule | string | null,
+): Result<readonly Rule[], string> => {
+  const all = list.map(read);
+  const wrong = all.find((one) => typeof one === 'string');
+  return wrong === undefined ? ok(all.filter((one): one is Rule => one !== null)) : problem(wrong);
 };
 
 /** JSON as it was read: `Fields` of an API answer hold nothing else. */

@@ -2,7 +2,7 @@ import { refKey } from '../../../kube/objects/objects.ts';
 import { countOf, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
 import type { Backend, Limits, Recorded, Role, Route, Rule, RuleRecord, Weights } from './dialect.ts';
-import { ofRole } from './rules.ts';
+import { hasStable, ofRole } from './rules.ts';
 import { exact, partsOf, stepsOf, weightIn } from './weights.ts';
 
 const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
@@ -79,9 +79,7 @@ export const foreignState = (record: RuleRecord, backend: Backend): 'original' |
 
 /** The form in which a route's part of `original` is saved. */
 export const recordsOf = (route: Route, limits: Limits): Json =>
-  route.rules
-    .filter((rule) => ofRole(rule, 'stable').length > 0)
-    .map((rule) => JSON.parse(JSON.stringify(recordOf(rule, limits))));
+  route.rules.filter(hasStable).map((rule) => JSON.parse(JSON.stringify(recordOf(rule, limits))));
 
 const recordedIn = (value: unknown): Recorded => {
   const { written, counts } = fieldsOf(value);

@@ -24,7 +24,7 @@ import { leadsToWith, sidesOf } from './leads.ts';
 import { backwardPatch, changeFor, fixWeight, forwardPatch, type RuleChange, returnFor } from './patch.ts';
 import { locate, recordsIn, recordsOf } from './record.ts';
 import { restoreFor } from './restore.ts';
-import { namesCanary, ofRole, readRoute } from './rules.ts';
+import { hasStable, namesCanary, readRoute } from './rules.ts';
 import { isExpressible, partsOf } from './weights.ts';
 
 /** What is special about a router whose routes hold weights. */
@@ -115,7 +115,7 @@ const candidatesOf =
       const dialect = dialectOf(object);
       if (dialect === null || dialect.isOf?.(object) === false) return [];
       const rules = dialect.rules(object, sidesOf(service));
-      const leads = rules.ok && rules.value.some((rule) => ofRole(rule, 'stable').length > 0);
+      const leads = rules.ok && rules.value.some(hasStable);
       return leads ? [refIn(object, dialect.kind, service.namespace)] : [];
     });
 
@@ -124,11 +124,7 @@ const verifyWith =
   (seen, target, want, original) => {
     const routes = openAll(dialectOf, seen, target);
     if (!routes.ok) return { kind: 'pending', waitingFor: routes.problem };
-    const share = currentShare(
-      routes.value.map(({ route }) => route),
-      target,
-      original,
-    );
+    const share = currentShare(routes.value, target, original);
     if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
     if (share.value !== want.canary)
       return {
@@ -202,12 +198,7 @@ export const weightedRouter = (definition: WeightedRouter): TrafficRouter => {
       ),
     current: (seen, target, original) => {
       const routes = openAll(dialectOf, seen, target);
-      if (!routes.ok) return routes;
-      const share = currentShare(
-        routes.value.map(({ route }) => route),
-        target,
-        original,
-      );
+      const share = routes.ok ? currentShare(routes.value, target, original) : routes;
       return share.ok ? ok(weightOnly(share.value)) : share;
     },
     plan: planWith(dialectOf, dialects),

@@ -35,6 +35,8 @@ export const namesCanary = ({ spec, metadata }: KubeObject, { canaryService }: S
 export const ofRole = (rule: Rule, role: Role): readonly Backend[] =>
   rule.backends.filter((backend) => backend.role === role);
 
+export const hasStable = (rule: Rule): boolean => ofRole(rule, 'stable').length > 0;
+
 /** Stable's entries, each with its copy for the canary. */
 export interface Pairing {
   readonly pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[];
