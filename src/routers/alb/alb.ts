@@ -22,9 +22,8 @@ import { addAfter, copyOf, removeEntry } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
 import { ACTIONS, actionNames, actionRule, formOf, pointerOf, spellingOf, type Use, usesOf } from './actions.ts';
 import { carriedBy, carry, putDown } from './carried.ts';
-import { checkActions, portFindings, targetTypeFindings } from './check.ts';
+import { checkActions, losingLogin, portFindings, singleGroupFindings, targetTypeFindings } from './check.ts';
 import { previewRules } from './preview.ts';
-import { losingLogin, singleGroupFindings } from './single-group.ts';
 
 /** A path that leads to stable without an action: there is no place for a weight, and `check` refuses it. */
 const pathRule = ({ text, signature, service }: Use, index: number): Rule => ({

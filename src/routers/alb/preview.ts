@@ -2,16 +2,40 @@ import { fitName } from '../../kube/objects/fencing-tokens.ts';
 import { addAt, annotationPath, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
 import { type PathEntry, pathsOf } from '../base/ingress.ts';
-import { publicAddress } from '../base/preview/address.ts';
-import type { PreviewRule, PreviewRules } from '../base/preview/dialect.ts';
-import { previewSides } from '../base/preview/sides.ts';
+import { type PreviewRule, type PreviewRules, previewSides, publicAddress } from '../base/preview/dialect.ts';
 import { decodedFrom, listFrom } from '../base/weighted/annotation.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { ACTIONS, actionNames, actionRule, memberOf, PREFIX, PREVIEW, type Use, usesOf } from './actions.ts';
-import { evaluationsOf, LIMIT } from './evaluations.ts';
+
+/**
+ * Texts that a rule may compare a request with, and signs `*` and `?` in them. One more, and the controller changes nothing for
+ * the whole load balancer. https://docs.aws.amazon.com/elasticloadbalancing/latest/application/load-balancer-limits.html
+ */
+const LIMIT = 5;
+
+/** As the controller makes them of a path (model_build_listener_rules.go, buildPathPatterns). */
+const patternsOf = ({ path: text = '', pathType }: PathEntry['fields']): readonly string[] => {
+  if (text === '') return [];
+  if (pathType !== 'Prefix') return [text];
+  const bare = text.replace(/\/$/, '');
+  return bare === '' ? ['/*'] : [bare, `${bare}/*`];
+};
+
+const textsIn = (condition: Fields): readonly string[] =>
+  Object.values(condition)
+    .filter(isFields)
+    .flatMap((config) => Object.values(config))
+    .flatMap(listOf)
+    .map((value) => textOf(value) ?? JSON.stringify(fieldsOf(value)));
+
+/** The larger of the two counts for one rule. */
+const evaluationsOf = ({ host, fields }: PathEntry, conditions: readonly Fields[]): number => {
+  const texts = [...(host ? [host] : []), ...patternsOf(fields), ...conditions.flatMap(textsIn)];
+  return Math.max(texts.length, texts.join('').replace(/[^*?]/g, '').length);
+};
 
 const CONDITIONS = `${PREFIX}conditions.`;
 const TRANSFORMS = `${PREFIX}transforms.`;

@@ -3,8 +3,8 @@ import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { publicAddress } from '../base/preview/address.ts';
 import type { PreviewRoute } from '../base/preview/dialect.ts';
+import { publicAddress } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { status } from './status.ts';
 

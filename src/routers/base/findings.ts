@@ -1,9 +1,10 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { guardOf, MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, refText } from '../../kube/objects/objects.ts';
+import { cohortText } from '../../rollout/model/cohort-text.ts';
 import type { Target } from '../../rollout/model/plan.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
 import { someOf } from '../../util/nearest.ts';
 
 interface Found {
@@ -88,3 +89,21 @@ export const objectFindings = (route: Found): readonly Finding[] => {
       : [routeFinding('route-terminating', route, ' is being deleted')]),
   ];
 };
+
+/** `what` chooses a pod for each user, and the weights choose the Service before that. */
+export const stickyFinding = (route: { readonly ref: ObjectRef }, what: string): Finding =>
+  routeFinding(
+    'route-pod-affinity',
+    route,
+    `: ${what} holds a user on a pod of one Service; while the traffic is split, the weights choose the Service anew for each request`,
+    'What a session needs has to be there for both versions.',
+  );
+
+/** `why` is a clause about the route. */
+export const cannotPreview = (ref: ObjectRef, why: string, cohort: Cohort): Finding =>
+  finding(
+    'preview-route-unsupported',
+    refText(ref),
+    `${refText(ref)} cannot lead requests with ${cohortText(cohort)} to the new version: ${why}`,
+    'Choose another header or cookie, or leave `preview` or `match` out.',
+  );

@@ -6,17 +6,15 @@ import { cohortService } from '../../rollout/model/cohort.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { routeFinding, splitsConnections } from '../base/findings.ts';
+import { routeFinding, splitsConnections, stickyFinding } from '../base/findings.ts';
 import { routeKind } from '../base/kinds.ts';
 import { withPreviewRules } from '../base/preview/within.ts';
 import { shortened } from '../base/status.ts';
-import { stickyFinding } from '../base/sticky.ts';
 import type { Backend, Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { addAfter, copyOf, type Described, namedEntries, readEntries, roleOf } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
 import { hasStable } from '../base/weighted/rules.ts';
-import { isPreviewRoute, previewRules } from './preview.ts';
-import { servedAs } from './services.ts';
+import { isPreviewRoute, previewRules, servedAs } from './preview.ts';
 
 // https://projectcontour.io/docs/1.33/config/api/
 

@@ -4,10 +4,16 @@ import { cookiePattern } from '../../rollout/model/cohort-text.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
-import { firstText, publicAddress } from '../base/preview/address.ts';
-import type { PreviewRules } from '../base/preview/dialect.ts';
+import { firstText, type PreviewRules, publicAddress } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
-import { servedAs } from './services.ts';
+
+/**
+ * An entry that can name another Service. Headers may hold the name of the Service that they are for
+ * (internal/dag/httpproxy_processor.go at v1.33.8, CONTOUR_SERVICE_NAME): other pods are to get what stable's do, a host above
+ * all.
+ */
+export const servedAs = (entry: Fields): Fields =>
+  fieldsOf(JSON.parse(JSON.stringify(entry).replaceAll('%CONTOUR_SERVICE_NAME%', String(entry['name']))));
 
 const routesOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['routes']).map(fieldsOf);
 const servicesOf = (route: Fields): readonly Fields[] => listOf(route['services']).map(fieldsOf);

@@ -5,14 +5,13 @@ import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical, countOf, type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
-import { routeFinding } from '../base/findings.ts';
+import { routeFinding, stickyFinding } from '../base/findings.ts';
 import type { Unsplit } from '../base/kinds.ts';
 import { withPreview } from '../base/preview/sibling.ts';
 import { cameLater } from '../base/sibling/check.ts';
 import type { Main, SiblingDialect } from '../base/sibling/dialect.ts';
 import { siblingRouter } from '../base/sibling/router.ts';
 import { shortened } from '../base/status.ts';
-import { stickyFinding } from '../base/sticky.ts';
 import { addressFor, addressOf, specOf } from './mapping.ts';
 import { previewRoute } from './preview.ts';
 

@@ -3,8 +3,8 @@ import { cookiePattern } from '../../rollout/model/cohort-text.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import { countOf, type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { publicAddress } from '../base/preview/address.ts';
 import type { PreviewRoute } from '../base/preview/dialect.ts';
+import { publicAddress } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { addressFor, addressOf, specOf } from './mapping.ts';
 

@@ -7,8 +7,7 @@ import { routeFinding } from '../base/findings.ts';
 import { complaint } from '../base/status.ts';
 import type { Dialect, Route, Rule } from '../base/weighted/dialect.ts';
 import { hasStable, ofRole } from '../base/weighted/rules.ts';
-import { openedFindings } from './as-splits.ts';
-import { quoting } from './rewriting.ts';
+import { openedFindings, quoting } from './as-splits.ts';
 import { canaryCookie, canaryUpstream, upstreamsOf, usedUpstreams } from './upstreams.ts';
 
 /** `Valid`, `Warning` or `Invalid`, with what the controller says of it, cut: it quotes what others wrote. */

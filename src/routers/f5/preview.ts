@@ -3,11 +3,9 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
-import { publicAddress } from '../base/preview/address.ts';
 import type { PreviewRule, PreviewRules } from '../base/preview/dialect.ts';
-import { previewSides } from '../base/preview/sides.ts';
+import { previewSides, publicAddress } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
-import { upstreamAt, withUpstream } from './actions.ts';
 import {
   copied,
   leadsTo,
@@ -16,7 +14,9 @@ import {
   previewUpstreams,
   serviceFor,
   sorting,
+  upstreamAt,
   upstreamsOf,
+  withUpstream,
 } from './upstreams.ts';
 
 /** A match has no name: ours are told by the upstream that they lead to. */

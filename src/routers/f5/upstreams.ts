@@ -7,6 +7,22 @@ import type { Dialect, Role, Route, Sides } from '../base/weighted/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { ofRole } from '../base/weighted/rules.ts';
 
+/** Where an action names its upstream; null: it leads to none (a redirect, an answer). */
+export const upstreamAt = (action: Fields): { readonly at: string; readonly name: string } | null => {
+  const pass = textOf(action['pass']);
+  const proxied = textOf(fieldsOf(action['proxy'])['upstream']);
+  if (pass !== null) return { at: '/action/pass', name: pass };
+  return proxied === null ? null : { at: '/action/proxy/upstream', name: proxied };
+};
+
+/** The same action at another upstream. */
+export const withUpstream = (action: unknown, name: string): Json => {
+  const fields = fieldsOf(action);
+  return textOf(fields['pass']) === null
+    ? copyOf(fields, { proxy: copyOf(fieldsOf(fields['proxy']), { upstream: name }) })
+    : copyOf(fields, { pass: name });
+};
+
 /** An upstream's name is a DNS label; https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#upstream */
 const NAME_LIMIT = 63;
 

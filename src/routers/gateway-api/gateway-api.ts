@@ -2,8 +2,7 @@ import type { RouteKind, TrafficRouter, UnsplitKind } from '../../ports/traffic-
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { withMirror } from '../base/mirror/router.ts';
 import { withPreview } from '../base/preview/sibling.ts';
-import { leadsBy } from '../base/weighted/leads.ts';
-import { weightedRouter } from '../base/weighted/router.ts';
+import { leadsBy, weightedRouter } from '../base/weighted/router.ts';
 import { backendRefs, isService, rules } from './backend-refs.ts';
 import { mirrorRules } from './mirror.ts';
 import { previewRoute } from './preview.ts';

@@ -1,7 +1,7 @@
 import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import { groupOf } from '../../kube/objects/objects.ts';
 import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
-import type { MirrorRules } from '../base/mirror/dialect.ts';
+import type { MirrorRules } from '../base/mirror/router.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { leadsTo, rulesOf } from './preview.ts';
 import { profileOf, statusesOf } from './profiles.ts';

@@ -5,7 +5,7 @@ import type { Cohort } from '../../rollout/model/traffic.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { PreviewRoute } from '../base/preview/dialect.ts';
-import { LOSES, matchesIn, wouldLose } from '../base/preview/precedence.ts';
+import { LOSES, matchesIn, wouldLose } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { isService } from './backend-refs.ts';
 import { acceptance } from './status.ts';

@@ -3,9 +3,8 @@ import { finding } from '../../findings/finding.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { routeFinding } from '../base/findings.ts';
+import { routeFinding, stickyFinding } from '../base/findings.ts';
 import { shortened } from '../base/status.ts';
-import { stickyFinding } from '../base/sticky.ts';
 import type { Dialect, Route, Sides } from '../base/weighted/dialect.ts';
 import { routesIn, type Shape } from './destinations.ts';
 

@@ -1,4 +1,6 @@
 import type { Finding } from '../../findings/finding.ts';
+import { refText } from '../../kube/objects/objects.ts';
+import type { Verification } from '../../rollout/model/traffic.ts';
 import { someOf } from '../../util/nearest.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
@@ -6,7 +8,40 @@ import { shortened } from '../base/status.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { destinationOf, isOfOthers, mirrorsOf, roleOfHost } from './destinations.ts';
-import { analysisErrors, UNUSABLE } from './status.ts';
+
+/** `observedGeneration` is a number for Kubernetes, and a 64-bit one, which is a string, in Istio's JSON. */
+const observedIn = (status: Fields): number => Number(status['observedGeneration'] ?? Number.NaN);
+
+/**
+ * What istiod's analysis says of this very generation, by code. It is off by default, writes nothing about what is in order,
+ * and is a moment behind. https://istio.io/latest/docs/reference/config/analysis/
+ */
+const analysisErrors = ({ object }: Pick<Route, 'object'>): readonly string[] => {
+  const status = fieldsOf(object['status']);
+  if (observedIn(status) !== object.metadata.generation) return [];
+  const codes = listOf(status['validationMessages']).flatMap((message) => {
+    const { type, level } = fieldsOf(message);
+    const code = textOf(fieldsOf(type)['code']);
+    return code !== null && /^IST\d{4}$/.test(code) && textOf(level)?.toUpperCase() === 'ERROR' ? [code] : [];
+  });
+  return [...new Set(codes)];
+};
+
+/** The schema of the object is wrong: istiod does not use it (SchemaValidationError). */
+const UNUSABLE = 'IST0106';
+
+/**
+ * Only what makes istiod drop the object is a no. IST0101, a host that is not known, may be about another rule, and is said
+ * of the canary's Service too until istiod has seen it.
+ */
+export const analysis = (route: Route): Verification | null =>
+  analysisErrors(route).includes(UNUSABLE)
+    ? {
+        kind: 'refused',
+        code: 'route-not-accepted',
+        reason: `istiod does not accept ${refText(route.ref)}: ${UNUSABLE}`,
+      }
+    : null;
 
 const bounded = (text: string): string => shortened(text, 100);
 

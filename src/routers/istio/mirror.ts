@@ -1,7 +1,7 @@
 import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import { hostForService } from '../../kube/objects/service-host.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import type { MirrorRules } from '../base/mirror/dialect.ts';
+import type { MirrorRules } from '../base/mirror/router.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { destinationOf } from './destinations.ts';
 import { httpOf, isPreviewRule, stableIn } from './preview.ts';

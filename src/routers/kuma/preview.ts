@@ -5,7 +5,7 @@ import type { Cohort } from '../../rollout/model/traffic.ts';
 import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { PreviewRoute, ServiceName } from '../base/preview/dialect.ts';
-import { LOSES, matchesIn, wouldLose } from '../base/preview/precedence.ts';
+import { LOSES, matchesIn, wouldLose } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { namedBy } from './names.ts';
 

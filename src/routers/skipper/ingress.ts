@@ -1,19 +1,96 @@
 import type { Finding } from '../../findings/finding.ts';
-import { addAt, type Operation, pointerPart, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { addAt, annotationPath, type Operation, pointerPart, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { countOf, fieldsOf, textOf } from '../../util/shape.ts';
+import { canonical, countOf, type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { routeFinding } from '../base/findings.ts';
-import { hasClass, ingressKind, specOf } from '../base/ingress.ts';
-import { stickyFinding } from '../base/sticky.ts';
-import { DECODED, decodedFrom, textBack, weightBack } from '../base/weighted/annotation.ts';
+import { routeFinding, stickyFinding } from '../base/findings.ts';
+import { hasClass, ingressKind, pathsOf, specOf } from '../base/ingress.ts';
+import { DECODED, decodedFrom, encodeAnnotation, textBack, weightBack } from '../base/weighted/annotation.ts';
 import type { Backend, Dialect, Role, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { ofRole } from '../base/weighted/rules.ts';
-import { encodeWeights } from './encode.ts';
-import { type Group, groupsOf, sharing } from './groups.ts';
 import { outrankedByExtra } from './outranked.ts';
 import { CONSISTENT_HASH, hasTraffic } from './predicates.ts';
+
+/** One path of a rule, with every backend that is written for it. */
+interface Group {
+  /** `spec.rules[0].http.paths[/]` */
+  readonly text: string;
+  readonly signature: string;
+  readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: Fields }[];
+  /** A Service that is there more than once: only one of them would get its weight. */
+  readonly twice: string | null;
+}
+
+const QUOTED_LIMIT = 100;
+
+/**
+ * Paths of the same text in one rule are a split, whatever their types are.
+ * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/ingressv1.go (computeBackendWeightsV1)
+ */
+export const groupsOf = (object: KubeObject): readonly Group[] => {
+  const groups = new Map<string, Omit<Group, 'twice'>>();
+  for (const { rule, host, service, at, fields } of pathsOf(object)) {
+    if (service === undefined) continue;
+    const { path = '' } = fields;
+    const entries = [...(groups.get(`${rule} ${path}`)?.entries ?? []), { service, at, fields }];
+    const text = `spec.rules[${rule}].http.paths[${path.slice(0, QUOTED_LIMIT)}]`;
+    groups.set(`${rule} ${path}`, { text, signature: canonical([host, path]), entries });
+  }
+  return [...groups.values()].map((group) => {
+    const names = group.entries.map(({ service }) => service);
+    return { ...group, twice: names.find((name, at) => names.indexOf(name) !== at) ?? null };
+  });
+};
+
+/** Stable, the canary and each Service that shares a path with stable, or with one that does: one weight counts for all. */
+const sharing = (groups: readonly Group[], stable: string, canary: string | null): ReadonlySet<string> => {
+  const found = new Set([stable, ...(canary === null ? [] : [canary])]);
+  for (let before = 0; before < found.size; ) {
+    before = found.size;
+    for (const { entries } of groups)
+      if (entries.some(({ service }) => found.has(service))) for (const { service } of entries) found.add(service);
+  }
+  return found;
+};
+
+const ENTRY = /^\/spec\/rules\/(\d+)\/http\/paths\/(\d+)$/;
+
+/** From the end of each list on, so that places are still those that were read; what goes goes before what comes. */
+const lastFirst = (operations: readonly Operation[]): readonly Operation[] => {
+  const rank = ({ path, op }: Operation): readonly [number, number, number] => {
+    const [, rule, entry] = ENTRY.exec(path) ?? [];
+    return [Number(rule), Number(entry), op === 'remove' ? 1 : 0];
+  };
+  return [...operations].sort((one, other) => {
+    const [a, b] = [rank(one), rank(other)];
+    return b[0] - a[0] || b[1] - a[1] || b[2] - a[2];
+  });
+};
+
+const distinct = (operations: readonly Operation[]): readonly Operation[] => [
+  ...new Map(operations.map((operation) => [canonical(operation), operation])).values(),
+];
+
+/**
+ * The changes of all paths as one patch: paths of one list share its places, and all share the annotation. A text that is
+ * put back outranks changes of single weights.
+ */
+const encodeWeights = (
+  object: KubeObject,
+  key: string,
+  operations: readonly Operation[],
+  exact: boolean,
+): readonly Operation[] => {
+  const isMove = ({ path, op }: Operation): boolean => op !== 'test' && ENTRY.test(path);
+  const isText = ({ path, op }: Operation): boolean => op !== 'test' && path === annotationPath(key);
+  const isWeight = ({ path }: Operation): boolean => path.startsWith(`${DECODED}/`);
+  const moves = lastFirst(distinct(operations.filter(isMove)));
+  const texts = distinct(operations.filter(isText));
+  const weights = texts.length > 0 ? [] : operations.filter(isWeight);
+  const others = distinct(operations.filter((one) => !isMove(one) && !isText(one) && !isWeight(one)));
+  return [...encodeAnnotation(object, key, [...others, ...weights], exact), ...moves, ...texts];
+};
 
 /** https://opensource.zalando.com/skipper/kubernetes/ingress-usage/#blue-green-deployments */
 export const WEIGHTS = 'zalando.org/backend-weights';

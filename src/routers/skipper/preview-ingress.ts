@@ -1,11 +1,10 @@
 import { copiedAnnotations, copiedLabels } from '../../kube/objects/tracking.ts';
 import { ok, problem } from '../../util/units.ts';
 import { pathsOf, specOf } from '../base/ingress.ts';
-import { publicAddress } from '../base/preview/address.ts';
 import type { PreviewRoute } from '../base/preview/dialect.ts';
+import { publicAddress } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
-import { groupsOf } from './groups.ts';
-import { WEIGHTS } from './ingress.ts';
+import { groupsOf, WEIGHTS } from './ingress.ts';
 import { EXTRA, isExtraOutranked, OWN } from './outranked.ts';
 import { asksAlready, predicatesFor } from './predicates.ts';
 

@@ -3,16 +3,14 @@ import { addAt, type Operation, removeAt, testOf } from '../../kube/objects/json
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { canonical, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { problem, type Result } from '../../util/units.ts';
-import { routeFinding } from '../base/findings.ts';
+import { routeFinding, stickyFinding } from '../base/findings.ts';
 import { routeKind } from '../base/kinds.ts';
-import { stickyFinding } from '../base/sticky.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { copyOf, type Described, type Listing, readEntries, readRules, removeEntry } from '../base/weighted/entries.ts';
 import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { canaryOf, type Definition, definitionsOf, isPreviewRoute, previewNames } from './definitions.ts';
-import { addFirst } from './first.ts';
 import { outrankedInGroup } from './outranked.ts';
-import { CONSISTENT_HASH, hasTraffic } from './predicates.ts';
+import { addFirst, CONSISTENT_HASH, hasTraffic } from './predicates.ts';
 
 const KIND = routeKind('zalando.org/v1', 'RouteGroup', 'routegroups');
 

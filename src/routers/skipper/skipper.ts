@@ -1,6 +1,6 @@
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { cannotPreview } from '../base/preview/findings.ts';
+import { cannotPreview } from '../base/findings.ts';
 import { withPreview } from '../base/preview/sibling.ts';
 import { withPreviewRules } from '../base/preview/within.ts';
 import { weightedRouter } from '../base/weighted/router.ts';

@@ -15,8 +15,7 @@ import {
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import { directionsOf, selectsPods } from '../../workloads/deployment/canary/network-policies.ts';
 import { copyAdvice, coveredIn, isMade, listing, mismatch, oneSided, rowOf, warningRow } from './mismatch.ts';
-import { findLabelsOfStable } from './monitor-labels.ts';
-import { BESIDE_ROW, findScrapedBeside } from './second-service-monitors.ts';
+import { BESIDE_ROW, findLabelsOfStable, findScrapedBeside } from './monitor-labels.ts';
 
 type Consequence = (policy: KubeObject, all: readonly KubeObject[], covered: Covered, target: Target) => string;
 

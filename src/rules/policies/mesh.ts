@@ -9,14 +9,22 @@ import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
 import { type LabelSelector, selectorOf } from '../../workloads/deployment/read/shape.ts';
 import { CONSUL_PERMISSIONS, CONSUL_ROWS, consulReads, findConsul } from './consul.ts';
-import { findDestinationRules, HASHED_CALLERS_ROW } from './destination-rules.ts';
+import { findDestinationRules, HASHED_CALLERS_ROW, UNDEFINED_SUBSETS_ROW } from './destination-rules.ts';
 import { findKuma, KUMA_PERMISSIONS, KUMA_ROW, kumaReads } from './kuma.ts';
 import { alone, coveredIn, listing, type Policy, resource, rowOf, rowsOf } from './mismatch.ts';
-import { findServiceProfiles, SERVICE_PROFILE, SERVICE_PROFILE_ROW, serviceProfileReads } from './service-profiles.ts';
 import { onStableAlone } from './services.ts';
-import { findMiddlewares, MIDDLEWARE, MIDDLEWARE_ROW, middlewareReads } from './traefik-middlewares.ts';
-import { findUnappliedRoutes, UNAPPLIED_ROUTE_ROWS } from './unapplied-routes.ts';
-import { UNDEFINED_SUBSETS_ROW } from './undefined-subsets.ts';
+import {
+  findMiddlewares,
+  findServiceProfiles,
+  findUnappliedRoutes,
+  MIDDLEWARE,
+  MIDDLEWARE_ROW,
+  middlewareReads,
+  SERVICE_PROFILE,
+  SERVICE_PROFILE_ROW,
+  serviceProfileReads,
+  UNAPPLIED_ROUTE_ROWS,
+} from './unapplied-routes.ts';
 
 interface MeshPolicy extends Policy {
   /** null: it selects no pods of its own: the whole namespace, or a Service. */

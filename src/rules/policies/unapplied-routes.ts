@@ -1,19 +1,116 @@
 // Where a mesh does not apply a route to stable's Service as its weights say.
 
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
-import { type KubeObject, listIn, listRef, type ObjectCache, objectIn, SERVICE } from '../../kube/objects/objects.ts';
+import {
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  type ObjectCache,
+  objectIn,
+  SERVICE,
+} from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
 import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { type Fields, fieldsOf, listOf } from '../../util/shape.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { selects, serviceSelector } from '../../workloads/deployment/read/selectors.ts';
 import { items, plain } from '../../workloads/deployment/read/shape.ts';
-import { mismatch, warningRow } from './mismatch.ts';
-import { isLinkerd } from './service-profiles.ts';
-import { destinationsIn } from './undefined-subsets.ts';
+import { destinationsIn } from './destination-rules.ts';
+import { mismatch, resource, rowOf, warningRow } from './mismatch.ts';
+
+/** https://linkerd.io/2/reference/service-profiles/ */
+export const SERVICE_PROFILE = resource('linkerd.io/v1alpha2', 'ServiceProfile', 'serviceprofiles');
+
+export const SERVICE_PROFILE_ROW: CheckRow = {
+  ...rowOf(SERVICE_PROFILE.kind, "a Linkerd ServiceProfile for the route's parent Service"),
+  handling: 'refuses: Linkerd then ignores the route',
+};
+
+const serviceParentsOf = (route: KubeObject): readonly Fields[] =>
+  listOf(fieldsOf(route['spec'])['parentRefs'])
+    .map(fieldsOf)
+    .filter(({ kind }) => kind === 'Service');
+
+const isLinkerd = (route: KubeObject): boolean =>
+  listOf(fieldsOf(route['status'])['parents']).some((parent) =>
+    (textOf(fieldsOf(parent)['controllerName']) ?? '').startsWith('linkerd.io/'),
+  );
+
+/** `checkout.shop.`: what the name of a profile begins with; the domain of the cluster follows. */
+const profilePrefixes = (seen: ObjectCache, { routes }: Target): readonly string[] =>
+  routes.flatMap((ref) => {
+    const route = objectIn(seen, ref);
+    if (route === null || !isLinkerd(route)) return [];
+    return serviceParentsOf(route).flatMap(({ name, namespace }) =>
+      typeof name === 'string' ? [`${name}.${textOf(namespace) ?? ref.namespace}.svc.`] : [],
+    );
+  });
+
+/** Only where Linkerd splits: nobody else has to have the right. */
+export const serviceProfileReads = (seen: ObjectCache, target: Target): readonly ListRef[] =>
+  profilePrefixes(seen, target).length === 0 ? [] : [listRef(SERVICE_PROFILE, target.namespace)];
+
+/** https://linkerd.io/2/reference/httproute/: proxies use the profile, rather than the route, as long as it exists. */
+export const findServiceProfiles = (seen: ObjectCache, target: Target): readonly Finding[] => {
+  const prefixes = profilePrefixes(seen, target);
+  return listIn(seen, listRef(SERVICE_PROFILE, target.namespace))
+    .filter(({ metadata }) => prefixes.some((prefix) => metadata.name.startsWith(prefix)))
+    .map(({ metadata }) =>
+      mismatch('linkerd-service-profile', target, {
+        kind: SERVICE_PROFILE.kind,
+        name: metadata.name,
+        fact: 'is for the Service that is the parent of the route',
+        consequence: 'Linkerd reads the profile in place of the route, so no request would be split',
+        advice: 'write its retries and timeouts as annotations of the route, and delete the ServiceProfile',
+      }),
+    );
+};
+
+export const MIDDLEWARE = resource('traefik.io/v1alpha1', 'Middleware', 'middlewares');
+
+/** In its ingress mode Linkerd goes by this header, not by the address that was called: https://linkerd.io/2.9/tasks/using-ingress/ */
+const OVERRIDE = 'l5d-dst-override';
+
+const routesOf = ({ routes }: Target) => routes.filter(({ kind }) => kind === 'IngressRoute');
+
+const middlewaresOf = (route: KubeObject): readonly unknown[] =>
+  listOf(fieldsOf(route['spec'])['routes'])
+    .flatMap((rule) => listOf(fieldsOf(rule)['middlewares']).map(fieldsOf))
+    .filter(({ namespace }) => !namespace || namespace === route.metadata.namespace)
+    .map(({ name }) => name);
+
+const namesStable = (middleware: KubeObject, { service, namespace }: Target): boolean =>
+  Object.entries(fieldsOf(fieldsOf(fieldsOf(middleware['spec'])['headers'])['customRequestHeaders'])).some(
+    ([name, value]) => name.toLowerCase() === OVERRIDE && (textOf(value) ?? '').startsWith(`${service}.${namespace}.`),
+  );
+
+export const MIDDLEWARE_ROW = warningRow(
+  `a Middleware of the IngressRoute that names stable's Service in \`${OVERRIDE}\``,
+  'warns: Linkerd may send the canary nothing',
+);
+
+export const middlewareReads = (target: Target): readonly ListRef[] =>
+  routesOf(target).length === 0 ? [] : [listRef(MIDDLEWARE, target.namespace)];
+
+export const findMiddlewares = (seen: ObjectCache, target: Target): readonly Finding[] => {
+  const used = routesOf(target)
+    .flatMap((ref) => objectIn(seen, ref) ?? [])
+    .flatMap(middlewaresOf);
+  if (used.length === 0) return [];
+  return listIn(seen, listRef(MIDDLEWARE, target.namespace))
+    .filter((one) => used.includes(one.metadata.name) && namesStable(one, target))
+    .map(({ metadata: { name } }) =>
+      finding(
+        'linkerd-override-middleware',
+        `Middleware ${target.namespace}/${name}`,
+        `Middleware ${name} writes Service ${target.service} into \`${OVERRIDE}\` of each request. Where the proxy of Linkerd goes by it, the canary gets none`,
+        'In a mesh, name its own route in place of the IngressRoute (docs/routers/README.md).',
+      ),
+    );
+};
 
 const OPAQUE = 'config.linkerd.io/opaque-ports';
 const THROUGH_WAYPOINT = 'istio.io/ingress-use-waypoint';

@@ -1,6 +1,5 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
 import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import { isCanary } from '../../kube/objects/nginx-ingress.ts';
@@ -15,6 +14,7 @@ import {
   type ResourceKind,
   SERVICE,
 } from '../../kube/objects/objects.ts';
+import { AUTONEG } from '../../kube/objects/tracking.ts';
 import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
@@ -23,7 +23,33 @@ import { getsTraffic, isForMetrics } from '../../workloads/deployment/read/ports
 import { selects } from '../../workloads/deployment/read/selectors.ts';
 import { warningRow } from '../policies/mismatch.ts';
 import { canariesElsewhere, ELSEWHERE_ROW, ingressesEverywhere } from '../workload/canaries-elsewhere.ts';
-import { LOAD_BALANCER_ROW, ofLoadBalancer } from './load-balancer.ts';
+
+const LOAD_BALANCER_ROW = warningRow(
+  "the route's Service is of the type LoadBalancer, or autoneg gives it to a balancer",
+  'warns: who calls its own address stays on stable until promotion',
+);
+
+const ownAddress = (service: KubeObject): string | null => {
+  if (asKind('Service', service).spec?.type === 'LoadBalancer') return 'is of the type LoadBalancer';
+  const isGiven = Object.keys(service.metadata.annotations ?? {}).some((key) =>
+    AUTONEG.some((one) => key.startsWith(one)),
+  );
+  return isGiven ? 'is given to a balancer of Google by autoneg' : null;
+};
+
+/** The Service that the route leads to has an address of its own, whose callers no weight reaches. */
+const ofLoadBalancer = (target: Target, services: readonly KubeObject[]): readonly Finding[] =>
+  services
+    .filter(({ metadata }) => target.canaryService !== null && metadata.name === target.service)
+    .filter((service) => ownAddress(service) !== null)
+    .map((service) =>
+      finding(
+        'bypass-load-balancer',
+        `Service ${target.namespace}/${service.metadata.name}`,
+        `Service ${service.metadata.name} ${ownAddress(service)}: who calls its own address comes past the route, and stays on stable until promotion`,
+        'Send these users by the route, or split by the number of pods: `route: replicas`.',
+      ),
+    );
 
 const INGRESS: ResourceKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 

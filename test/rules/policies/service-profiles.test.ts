@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type KubeObject, type ObjectCache, refKey } from '../../../src/kube/objects/objects.ts';
 import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
-import { SERVICE_PROFILE } from '../../../src/rules/policies/service-profiles.ts';
+import { SERVICE_PROFILE } from '../../../src/rules/policies/unapplied-routes.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { httpRoute, routeOf, targetOf } from '../../routers/routes.ts';
 

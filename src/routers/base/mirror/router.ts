@@ -1,14 +1,30 @@
-import type { Finding } from '../../../findings/finding.ts';
-import { finding } from '../../../findings/finding.ts';
+import { type Finding, finding } from '../../../findings/finding.ts';
 import type { Operation } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, refText } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { formatWeight } from '../../../util/format.ts';
-import { ok } from '../../../util/units.ts';
+import { type BasisPoints, ok } from '../../../util/units.ts';
 import { existingRoutes } from '../kinds.ts';
 import { joined, markTest, unchanged } from '../preview/joined.ts';
-import type { MirroredRule, MirrorRules } from './dialect.ts';
+
+/** A rule that leads to stable, and the copies of its requests that the canary gets. */
+interface MirroredRule {
+  /** null: it has no entry of ours. */
+  readonly share: BasisPoints | null;
+  /** That our entry still is where it was found. */
+  readonly identity: readonly Operation[];
+  /** Puts the entry there, or changes its share. */
+  readonly put: (share: BasisPoints) => readonly Operation[];
+  readonly remove: readonly Operation[];
+}
+
+/** How one kind of route copies requests. Pure. */
+export interface MirrorRules {
+  /** Why it cannot; null: it can. */
+  readonly cannot: (object: KubeObject, service: string) => string | null;
+  readonly rules: (object: KubeObject, service: string, canaryService: string) => readonly MirroredRule[];
+}
 
 interface Route {
   readonly ref: ObjectRef;

@@ -3,8 +3,10 @@ import type { Made } from '../../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
 import type { PreviewCapability } from '../../../ports/traffic-router.ts';
 import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
+import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';
 import type { Main } from '../sibling/dialect.ts';
+import type { Sides } from '../weighted/dialect.ts';
 
 /** Host and path by which users reach the Service through the object; null: it names no host. */
 export type Address = PreviewCapability['address'];
@@ -59,3 +61,46 @@ export interface PreviewRules {
   /** Where they stand, as a reader would look for them: `spec.http[NAME]`. */
   readonly fields: (object: KubeObject, service: string) => readonly string[];
 }
+
+/** What tells the entries of a route apart where it is read for its preview alone. */
+export const previewSides = ({ metadata }: KubeObject, service: string, preview: string): Sides => ({
+  namespace: metadata.namespace ?? '',
+  service,
+  canaryService: null,
+  companions: [],
+  preview: { cohort: { kind: 'header', name: '', value: '' }, own: { deployment: '', service: preview, relabel: {} } },
+});
+
+/** `shop.example/pay`, as people would call it; null: the host is none, or stands for many. */
+export const publicAddress = (host: unknown, path: unknown): string | null => {
+  const name = textOf(host) ?? '';
+  const place = (textOf(path) ?? '').replace(/[*].*$/s, '');
+  return name === '' || name.includes('*') ? null : `${name}${place.startsWith('/') ? place : '/'}`;
+};
+
+/** The first of several members that has a text. */
+export const firstText = (fields: Fields, ...members: readonly string[]): string | null =>
+  members.flatMap((member) => textOf(fields[member]) ?? []).find((text) => text !== '') ?? null;
+
+const EVERYTHING = { type: 'PathPrefix', value: '/' };
+
+export const matchesIn = (rules: readonly Fields[]): readonly Fields[] =>
+  rules.flatMap(({ matches }) => (listOf(matches).length === 0 ? [{}] : listOf(matches).map(fieldsOf)));
+
+const countIn = (match: Fields, list: 'headers' | 'queryParams'): number => listOf(match[list]).length;
+
+/**
+ * Whether a match comes before a user's own, and would not come before its copy with one header more. The order is that of the
+ * Gateway API: path, method, number of headers, number of query parameters, and then the older route.
+ * https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
+ */
+export const wouldLose = (match: Fields, own: Fields, winsTies: boolean): boolean => {
+  const placeOf = ({ path, method }: Fields): string => canonical([path ?? EVERYTHING, method ?? null]);
+  const headers = countIn(match, 'headers') - countIn(own, 'headers');
+  const parameters = countIn(match, 'queryParams') - countIn(own, 'queryParams');
+  const isBefore = headers > 0 || (headers === 0 && parameters > 0);
+  const staysBefore = headers > 1 || (headers === 1 && (parameters > 0 || (parameters === 0 && winsTies)));
+  return placeOf(match) === placeOf(own) && isBefore && !staysBefore;
+};
+
+export const LOSES = 'a rule that leads elsewhere asks for as much, and would lose the requests that meet both';

@@ -13,9 +13,9 @@ import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Cohort } from '../../../rollout/model/traffic.ts';
 import { ok } from '../../../util/units.ts';
+import { cannotPreview } from '../findings.ts';
 import type { Held } from '../sibling/dialect.ts';
 import type { Address } from './dialect.ts';
-import { cannotPreview } from './findings.ts';
 import { joined, markTest } from './joined.ts';
 
 /** Fields of the canary's own part of a route that lead chosen requests to it. Pure. */

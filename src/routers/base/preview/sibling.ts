@@ -19,11 +19,10 @@ import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
-import { isClaimed } from '../findings.ts';
+import { cannotPreview, isClaimed } from '../findings.ts';
 import { mainOf } from '../sibling/copies.ts';
 import { leastSure } from '../status.ts';
 import type { PreviewRoute } from './dialect.ts';
-import { cannotPreview } from './findings.ts';
 
 const NAME_LIMIT = 253;
 

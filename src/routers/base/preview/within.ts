@@ -12,10 +12,9 @@ import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { ok, problem } from '../../../util/units.ts';
-import { isClaimed } from '../findings.ts';
+import { cannotPreview, isClaimed } from '../findings.ts';
 import { existingRoutes } from '../kinds.ts';
 import type { PreviewRule, PreviewRules } from './dialect.ts';
-import { cannotPreview } from './findings.ts';
 import { joined, markTest, unchanged } from './joined.ts';
 
 interface Route {

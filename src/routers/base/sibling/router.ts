@@ -16,7 +16,9 @@ import { type BasisPoints, ok, problem, type Result } from '../../../util/units.
 import { isOfKind, kindPermissions, refIn, type Unsplit } from '../kinds.ts';
 import { checkPairs } from './check.ts';
 import {
+  backward,
   foreignEdit,
+  forward,
   madeRefsOf,
   named,
   otherReader,
@@ -28,7 +30,6 @@ import {
   siblingsRef,
 } from './copies.ts';
 import type { SiblingDialect } from './dialect.ts';
-import { backward, forward } from './write.ts';
 
 /** What is special about a router whose weight is in a second object of the route's kind. */
 export interface SiblingRouter {

@@ -4,7 +4,7 @@ import { type Fields, isFields } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import type { Backend, Dialect, Role, Rule, Sides } from './dialect.ts';
-import { weightIn } from './weights.ts';
+import { weightIn } from './rules.ts';
 
 /** What a dialect knows of one entry of a list of backends. */
 export interface Described {

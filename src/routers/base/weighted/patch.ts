@@ -1,6 +1,6 @@
 import { type FencingToken, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import { addAt, applied, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
-import type { Request } from '../../../kube/objects/objects.ts';
+import type { KubeObject, Request } from '../../../kube/objects/objects.ts';
 import { type BasisPoints, ok, problem, type Result } from '../../../util/units.ts';
 import {
   type Backend,
@@ -12,9 +12,8 @@ import {
   type Sides,
 } from './dialect.ts';
 import { copyOf } from './entries.ts';
-import { foreignState, originalsOf, weightsOf } from './record.ts';
-import { ofRole, pairingOf } from './rules.ts';
-import { exact, totalOf } from './weights.ts';
+import { foreignState, originalsOf, recordOf, weightsOf } from './record.ts';
+import { exact, hasStable, ofRole, pairingOf, totalOf } from './rules.ts';
 
 /** What a patch does to one rule, with the entries whose place it relies on. */
 export interface RuleChange {
@@ -224,4 +223,26 @@ export const returnFor = (
   const operations = [...returned, ...gone];
   const sealed = whole === undefined || operations.length === 0 ? [] : sealOf(rule, operations);
   return { relies: [...ofRole(rule, 'stable'), ...canaries], operations: [...operations, ...sealed], hasCanary };
+};
+
+/** Any: an entry's place does not depend on it. */
+const SOME: BasisPoints = 100;
+
+/**
+ * The route as its first weight will leave it, where none stands in it before: whoever has to return the traffic later is
+ * told how beforehand. As it is where the canary has an entry, or can have none.
+ */
+export const entered = (route: Route, dialect: Dialect, sides: Sides, holder: FencingToken): Route => {
+  if (sides.canaryService === null || route.rules.some((rule) => ofRole(rule, 'canary').length > 0)) return route;
+  const limits = limitsFor(dialect, route.object);
+  const changes = route.rules.filter(hasStable).flatMap((rule) => {
+    const change = changeFor(route, rule, recordOf(rule, limits), { dialect, sides, canary: SOME });
+    return change.ok ? [change.value] : [];
+  });
+  const object: KubeObject = forwardPatch(route, dialect, sides, holder, changes).reduce(
+    (now, { body }) => JSON.parse(JSON.stringify(applied(now, body as readonly Operation[]))),
+    JSON.parse(JSON.stringify(route.object)),
+  );
+  const rules = dialect.rules(object, sides);
+  return rules.ok ? { ...route, object, rules: rules.value } : route;
 };

@@ -1,6 +1,7 @@
 import type { Finding } from '../../../findings/finding.ts';
 import {
   groupOf,
+  type KubeObject,
   type ObjectCache,
   type ObjectRef,
   objectIn,
@@ -9,23 +10,51 @@ import {
   refKey,
   refText,
 } from '../../../kube/objects/objects.ts';
-import type { TrafficRouter } from '../../../ports/traffic-router.ts';
+import { namesService } from '../../../kube/objects/service-host.ts';
+import type { StableService, TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { type Capabilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
-import { kindPermissions, refIn, type Unsplit } from '../kinds.ts';
+import { isOfKind, kindPermissions, refIn, type Unsplit } from '../kinds.ts';
 import { leastSure } from '../status.ts';
 import { checkRoutes, fieldsIn } from './check.ts';
-import { currentShare } from './current.ts';
-import { type Dialect, type DialectOf, limitsFor, type Route } from './dialect.ts';
-import { entered } from './entered.ts';
-import { leadsToWith, sidesOf } from './leads.ts';
-import { backwardPatch, changeFor, fixWeight, forwardPatch, type RuleChange, returnFor } from './patch.ts';
-import { locate, recordsIn, recordsOf } from './record.ts';
+import { type Dialect, type DialectOf, limitsFor, type Route, type Sides } from './dialect.ts';
+import { backwardPatch, changeFor, entered, fixWeight, forwardPatch, type RuleChange, returnFor } from './patch.ts';
+import { currentShare, locate, recordsIn, recordsOf } from './record.ts';
 import { restoreFor } from './restore.ts';
-import { hasStable, namesCanary, readRoute } from './rules.ts';
-import { isExpressible, partsOf } from './weights.ts';
+import { hasStable, isExpressible, namesCanary, ofRole, partsOf, readRoute } from './rules.ts';
+
+/** As a route is read where nothing of a rollout is in it. */
+export const sidesOf = ({ namespace, name, subsets }: StableService): Sides => ({
+  namespace,
+  service: name,
+  canaryService: null,
+  companions: [],
+  ...(subsets && { subsets }),
+});
+
+/** The weights that a plan would be made of count here too; what cannot be split for its form leads to what it names. */
+export const leadsBy = (
+  dialect: Pick<Dialect, 'rules' | 'leads'>,
+  object: KubeObject,
+  service: StableService,
+): boolean => {
+  const sides = sidesOf(service);
+  const rules = dialect.rules(object, sides);
+  const isUsed = rules.ok && rules.value.some((rule) => ofRole(rule, 'stable').some(({ weight }) => weight > 0));
+  const past = dialect.leads?.(object, sides) ?? null;
+  return isUsed || (past ?? (!rules.ok && namesService(object, service)));
+};
+
+const leadsToWith =
+  (dialectOf: DialectOf, unsplit: readonly Unsplit[]): TrafficRouter['leadsTo'] =>
+  (object, service) => {
+    const other = unsplit.find(({ kind }) => isOfKind(object, kind));
+    const dialect = dialectOf(object);
+    if (other !== undefined) return other.leads(object, service);
+    return dialect === null || dialect.isOf?.(object) === false ? null : leadsBy(dialect, object, service);
+  };
 
 /** What is special about a router whose routes hold weights. */
 export interface WeightedRouter {
