@@ -151,12 +151,12 @@ const ended = finding(
   'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
 );
 
-const nodeFindings: NonNullable<Parameters<typeof weightedRouter>[0]['checkSeen']> = (seen, target) => {
+const nodeFindings: NonNullable<Parameters<typeof weightedRouter>[0]['checkRelated']> = (cache, target) => {
   const ref = nodeRef(target, target.canaryService);
-  const node = ref === null ? null : objectIn(seen, ref);
+  const node = ref === null ? null : objectIn(cache, ref);
   const of = nodeRef(target, target.service);
   if (ref === null) return [ended];
-  if (node !== null) return [ended, ...settingFindings(of === null ? null : objectIn(seen, of), node, ref)];
+  if (node !== null) return [ended, ...settingFindings(of === null ? null : objectIn(cache, of), node, ref)];
   const missing = finding(
     'appmesh-node-missing',
     refText(ref),
@@ -184,6 +184,6 @@ export const appmesh: TrafficRouter = weightedRouter({
   ],
   reads: (target) =>
     [nodeRef(target, target.canaryService), nodeRef(target, target.service)].filter((ref) => ref !== null),
-  checkSeen: nodeFindings,
+  checkRelated: nodeFindings,
   writes: ['`spec.routes[].*Route.action.weightedTargets[].weight`', 'an entry of `weightedTargets` for the canary'],
 });

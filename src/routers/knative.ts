@@ -32,7 +32,7 @@ import { canonical, fieldsOf, listOf, textOf } from '../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../util/units.ts';
 import { isClaimed, objectFindings, routeFinding } from './base/findings.ts';
 import { kindPermissions } from './base/kinds.ts';
-import { markTest } from './base/preview/joined.ts';
+import { tokenTest } from './base/patches.ts';
 
 const KIND: TrafficRouter['kinds'][number] = { ...KNATIVE, aliases: ['ksvc', 'kservice'], versions: ['v1'] };
 const LIST = '/spec/traffic';
@@ -52,10 +52,10 @@ interface Route extends Places {
 const foundAt = (original: Json | undefined, ref: ObjectRef): Entry | null =>
   entriesOf(fieldsOf(original)[refKey(ref)] ?? [])?.find(({ percent }) => percent > 0) ?? null;
 
-const routeOf = (seen: ObjectCache, target: Target, original?: Json): Result<Route, string> => {
+const routeOf = (cache: ObjectCache, target: Target, original?: Json): Result<Route, string> => {
   const [ref] = target.routes;
   if (ref === undefined) return problem('no Service of Knative is named');
-  const object = objectIn(seen, ref);
+  const object = objectIn(cache, ref);
   if (object === null) return problem(`${refText(ref)} does not exist`);
   const entries = trafficOf(object);
   if (entries === null) return problem(`${refText(ref)}: spec.traffic is not a list of revisions with whole percents`);
@@ -83,7 +83,7 @@ const forward = ({ ref, object }: Route, { holder }: Pick<Guard, 'holder'>, list
   jsonPatch(ref, [
     testOf('/metadata/uid', object.metadata.uid ?? ''),
     testOf('/metadata/generation', object.metadata.generation ?? 0),
-    markTest(ref, holder),
+    tokenTest(ref, holder),
     addAt(LIST, list),
   ]);
 
@@ -95,8 +95,8 @@ const withOwn = ({ entries, stable, canary }: Route, own: readonly Json[]): read
   return entries.flatMap((entry, index) => (index === first ? own : index === canary ? [] : [jsonOf(entry)]));
 };
 
-const plan: TrafficRouter['plan'] = (seen, target, want, guard, original) => {
-  const route = routeOf(seen, target, original);
+const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
+  const route = routeOf(cache, target, original);
   if (want.cohort !== null || want.mirror > 0) return problem('headers, cookies and mirrors are not in this version');
   if (want.canary % 100 !== 0) return problem(`no percent of a revision can be ${formatWeight(want.canary)}`);
   if (!route.ok) return route;
@@ -130,36 +130,36 @@ const backward = (route: Route, target: Target, canary: number): readonly Operat
   return [nameTest(stable, name), nameTest(canary, target.canaryDeployment), all, removeAt(`${LIST}/${canary}`)];
 };
 
-const wayBack: TrafficRouter['wayBack'] = (seen, target, guard, original) => {
-  const found = routeOf(seen, target, original);
+const wayBack: TrafficRouter['wayBack'] = (cache, target, guard, original) => {
+  const found = routeOf(cache, target, original);
   if (!found.ok) return [];
   const route = found.value;
   const { entries, stable, canary, total, ref } = route;
   if (canary < 0 && !route.isOverrun) return [];
-  const mark = markTest(ref, guard.wayBack);
+  const token = tokenTest(ref, guard.wayBack);
   const before = entries[stable < 0 ? canary : stable];
   if (before === undefined) return [];
   if (stable >= 0 && canary >= 0 && before.revision !== '')
-    return [jsonPatch(ref, [mark, ...backward(route, target, canary)])];
+    return [jsonPatch(ref, [token, ...backward(route, target, canary)])];
   // Somebody has changed the entries: the list is written anew, if it is still the one that was read.
   const list = withOwn(route, [pinned(before, target.succeeds?.stable ?? '', total)]);
-  return [jsonPatch(ref, [mark, testOf(LIST, entries.map(jsonOf)), addAt(LIST, list)])];
+  return [jsonPatch(ref, [token, testOf(LIST, entries.map(jsonOf)), addAt(LIST, list)])];
 };
 
-const returns: TrafficRouter['returns'] = (seen, target, guard) => {
-  const route = routeOf(seen, target);
+const returns: TrafficRouter['returns'] = (cache, target, guard) => {
+  const route = routeOf(cache, target);
   if (!route.ok || route.value.stable < 0) return [];
   const { ref, stable, canary } = route.value;
   const place = canary < 0 ? stable + 1 : canary;
-  return [jsonPatch(ref, [markTest(ref, guard.wayBack), ...backward(route.value, target, place)])];
+  return [jsonPatch(ref, [tokenTest(ref, guard.wayBack), ...backward(route.value, target, place)])];
 };
 
 /**
  * The list as it was found. Past the point of no return, where the way-back mark is gone, an entry that named stable's revision
  * names the new one. Otherwise an entry may follow the latest revision again only when that is not the refused one.
  */
-const restore: TrafficRouter['restore'] = (seen, target, original, guard) => {
-  const found = routeOf(seen, target, original);
+const restore: TrafficRouter['restore'] = (cache, target, original, guard) => {
+  const found = routeOf(cache, target, original);
   if (!found.ok) return [];
   const route = found.value;
   const { entries, object, total } = route;
@@ -230,20 +230,20 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
   return [];
 };
 
-const check: TrafficRouter['check'] = (seen, target) => {
-  const route = routeOf(seen, target);
+const check: TrafficRouter['check'] = (cache, target) => {
+  const route = routeOf(cache, target);
   if (route.ok) {
     if (isClaimed(route.value, target)) return objectFindings(route.value);
     return [...objectFindings(route.value), ...startFindings(route.value, target)];
   }
   const where = target.routes.map(refText).join(', ');
-  const exists = target.routes.some((ref) => objectIn(seen, ref) !== null);
+  const exists = target.routes.some((ref) => objectIn(cache, ref) !== null);
   return [finding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
 };
 
 /** `RoutesReady` follows the probes of all gateways (pkg/reconciler/route, knative.dev/networking/pkg/status). */
-const verify: TrafficRouter['verify'] = (seen, target, want, original) => {
-  const route = routeOf(seen, target, original);
+const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
+  const route = routeOf(cache, target, original);
   const share = route.ok ? shareOf(route.value) : route;
   const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
   if (!route.ok || !share.ok) return pending(share.ok ? 'the Service' : share.problem);
@@ -255,13 +255,13 @@ const verify: TrafficRouter['verify'] = (seen, target, want, original) => {
     const why = [routes?.['reason'], routes?.['message']].map(textOf).filter((text) => text !== null && text !== '');
     return pending(`Knative to route by ${refText(ref)}${why.length === 0 ? '' : ` (${why.join(': ')})`}`);
   }
-  const told = listOf(fieldsOf(object['status'])['traffic'])
+  const reported = listOf(fieldsOf(object['status'])['traffic'])
     .map(fieldsOf)
     .filter(({ revisionName }) => revisionName === target.canaryDeployment)
     .reduce((sum, { percent }) => sum + (typeof percent === 'number' ? percent : 0), 0);
-  return told * 100 === want.canary
+  return reported * 100 === want.canary
     ? { kind: 'reached', rung: 'V2' }
-    : pending(`the status of ${refText(ref)} to tell ${formatWeight(want.canary)} (it tells ${told} %)`);
+    : pending(`the status of ${refText(ref)} to tell ${formatWeight(want.canary)} (it tells ${reported} %)`);
 };
 
 /** A Service of Knative, which splits between its revisions itself. Nothing else is released behind it. */
@@ -287,15 +287,15 @@ export const knative: TrafficRouter = {
   leadsTo: () => null,
   reads: ({ routes }) => routes,
   check,
-  original: (seen, { routes }) =>
+  original: (cache, { routes }) =>
     Object.fromEntries(
       routes.map((ref) => [
         refKey(ref),
-        JSON.parse(JSON.stringify(fieldsOf(objectIn(seen, ref)?.['spec'])['traffic'] ?? null)),
+        JSON.parse(JSON.stringify(fieldsOf(objectIn(cache, ref)?.['spec'])['traffic'] ?? null)),
       ]),
     ),
-  current: (seen, target, original) => {
-    const route = routeOf(seen, target, original);
+  current: (cache, target, original) => {
+    const route = routeOf(cache, target, original);
     const share = route.ok ? shareOf(route.value) : route;
     return share.ok ? ok(weightOnly(share.value)) : share;
   },
@@ -304,6 +304,6 @@ export const knative: TrafficRouter = {
   returns,
   restore,
   verify,
-  fields: (_seen, { routes }) =>
+  fields: (_cache, { routes }) =>
     Object.fromEntries(routes.map((ref) => [refKey(ref), ['spec.traffic', 'spec.template.spec.containers[].image']])),
 };

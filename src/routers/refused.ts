@@ -1,3 +1,4 @@
+// Routers that are not supported, and words for `route` that name none.
 import type { RefusedRoute } from '../ports/refused-route.ts';
 
 /** Refused with the way out. A word of a router must not be one of these: a test holds it. */

@@ -50,8 +50,8 @@ const canaryPods = (target: Target, canary: KubeObject | null): number =>
 const startOf = (original: Json | undefined): number => countOf(fieldsOf(original)['stableReplicas']) ?? 0;
 
 /** Pods of stable that shares are measured against: never fewer than at the start. */
-const baseOf = (seen: ObjectCache, target: Target, original: Json | undefined): number =>
-  Math.max(startOf(original), replicasOf(objectIn(seen, stableRef(target))) ?? 0);
+const baseOf = (cache: ObjectCache, target: Target, original: Json | undefined): number =>
+  Math.max(startOf(original), replicasOf(objectIn(cache, stableRef(target))) ?? 0);
 
 /**
  * The share as the plan counts it. Where stable has grown since the start, the plan's step that asks for just so many
@@ -69,31 +69,31 @@ const plannedShare = (canary: number, stable: number, original: Json | undefined
   return podShare(canary, stable);
 };
 
-const current: TrafficRouter['current'] = (seen, target, original) => {
-  const stable = replicasOf(objectIn(seen, stableRef(target)));
+const current: TrafficRouter['current'] = (cache, target, original) => {
+  const stable = replicasOf(objectIn(cache, stableRef(target)));
   if (stable === null) return problem(`${refText(stableRef(target))} does not exist`);
-  return ok(weightOnly(plannedShare(canaryPods(target, objectIn(seen, canaryRef(target))), stable, original)));
+  return ok(weightOnly(plannedShare(canaryPods(target, objectIn(cache, canaryRef(target))), stable, original)));
 };
 
 const unsupported = ({ cohort, mirror }: Traffic): string | null =>
   cohort === null && mirror === 0 ? null : 'replicas can neither follow headers or cookies nor mirror';
 
-const scale = (canary: KubeObject, target: Target, replicas: number, mark: FencingToken): readonly Operation[] => [
-  testOf(markPath('Deployment', mark), mark.value),
+const scale = (canary: KubeObject, target: Target, replicas: number, token: FencingToken): readonly Operation[] => [
+  testOf(markPath('Deployment', token), token.value),
   ...(canary.metadata.uid === undefined ? [] : [testOf('/metadata/uid', canary.metadata.uid)]),
   testOf('/metadata/name', target.canaryDeployment),
   addAt('/spec/replicas', replicas),
 ];
 
-const plan: TrafficRouter['plan'] = (seen, target, want, guard, original) => {
+const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
   const wrong = unsupported(want);
   if (wrong !== null) return problem(wrong);
-  const stable = baseOf(seen, target, original);
+  const stable = baseOf(cache, target, original);
   if (stable === 0) return problem(`${refText(stableRef(target))} has no replicas to share traffic with`);
   const replicas = podsFor(want.canary, stable);
   if (replicas === null)
     return problem(`with replicas, ${formatWeight(want.canary)} is out of reach: stable keeps all its pods`);
-  const canary = objectIn(seen, canaryRef(target));
+  const canary = objectIn(cache, canaryRef(target));
   if (canary === null) return replicas === 0 ? ok([]) : problem(`${refText(canaryRef(target))} does not exist`);
   return canaryPods(target, canary) === replicas
     ? ok([])
@@ -117,7 +117,7 @@ const readyEndpoints = (slices: readonly KubeObject[], target: Target): number =
   return new Set(ready).size;
 };
 
-const readiness = (seen: ObjectCache, target: Target, canary: KubeObject | null, wanted: number): Verification => {
+const readiness = (cache: ObjectCache, target: Target, canary: KubeObject | null, wanted: number): Verification => {
   const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
   const status = canary === null ? undefined : asKind('Deployment', canary).status;
   if (canary !== null && (status?.observedGeneration ?? 0) < (canary.metadata.generation ?? 0))
@@ -125,28 +125,28 @@ const readiness = (seen: ObjectCache, target: Target, canary: KubeObject | null,
   const ready = status?.readyReplicas ?? 0;
   if (ready !== wanted) return pending(`${wanted} ready pods of the canary (${ready} are)`);
   const slices = slicesRef(target);
-  // A look that left the slices out has only the Deployment's word.
-  if (slices !== null && !seen.lists.has(refKey(slices))) return { kind: 'reached', rung: 'V1' };
-  const endpoints = slices === null ? wanted : readyEndpoints(listIn(seen, slices), target);
+  // A poll that left the slices out has only the Deployment's word.
+  if (slices !== null && !cache.lists.has(refKey(slices))) return { kind: 'reached', rung: 'V1' };
+  const endpoints = slices === null ? wanted : readyEndpoints(listIn(cache, slices), target);
   return endpoints === wanted
     ? { kind: 'reached', rung: 'V2' }
     : pending(`${wanted} endpoints of the canary in Service ${target.service} (${endpoints} are)`);
 };
 
-const verify: TrafficRouter['verify'] = (seen, target, want, original) => {
-  const canary = objectIn(seen, canaryRef(target));
-  const wanted = podsFor(want.canary, baseOf(seen, target, original));
+const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
+  const canary = objectIn(cache, canaryRef(target));
+  const wanted = podsFor(want.canary, baseOf(cache, target, original));
   const replicas = canaryPods(target, canary);
   if (wanted === 0 && canary !== null && isUntouched(target, canary)) return { kind: 'reached', rung: 'V2' };
   return wanted === null || replicas !== wanted
     ? { kind: 'pending', waitingFor: `${refText(canaryRef(target))} to have ${wanted} replicas (it has ${replicas})` }
-    : readiness(seen, target, canary, wanted);
+    : readiness(cache, target, canary, wanted);
 };
 
 /** What makes a share of pods another one than the share of requests. */
-const serviceWarnings = (seen: ObjectCache, target: Target): readonly Finding[] => {
+const serviceWarnings = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const ref = serviceRef(target);
-  const service = ref === null ? null : objectIn(seen, ref);
+  const service = ref === null ? null : objectIn(cache, ref);
   if (ref === null || service === null) return [];
   const spec = asKind('Service', service).spec ?? {};
   const near = (field: string): Finding =>
@@ -181,14 +181,14 @@ const serviceWarnings = (seen: ObjectCache, target: Target): readonly Finding[] 
   ];
 };
 
-const check: TrafficRouter['check'] = (seen, target) => {
+const check: TrafficRouter['check'] = (cache, target) => {
   const ref = stableRef(target);
-  const stable = objectIn(seen, ref);
+  const stable = objectIn(cache, ref);
   const replicas = replicasOf(stable);
   if (stable === null) return [routeFinding('replicas-stable-missing', { ref }, ' does not exist')];
   if (replicas === null) return [routeFinding('route-unreadable', { ref }, ': spec.replicas is not a number of pods')];
   if (replicas === 0) return [routeFinding('replicas-stable-empty', { ref }, ' has no replicas to share traffic with')];
-  return serviceWarnings(seen, target);
+  return serviceWarnings(cache, target);
 };
 
 /** The ratio of pods behind one Service, or behind none: what is split is connections, or what workers take from a queue. */
@@ -229,22 +229,22 @@ export const replicas: TrafficRouter = {
   reads: (target) =>
     [stableRef(target), canaryRef(target), serviceRef(target), slicesRef(target)].filter((ref) => ref !== null),
   check,
-  original: (seen, target) => ({ stableReplicas: replicasOf(objectIn(seen, stableRef(target))) ?? 0 }),
+  original: (cache, target) => ({ stableReplicas: replicasOf(objectIn(cache, stableRef(target))) ?? 0 }),
   current,
   plan,
-  wayBack: (seen, target, guard) => {
-    const canary = objectIn(seen, canaryRef(target));
+  wayBack: (cache, target, guard) => {
+    const canary = objectIn(cache, canaryRef(target));
     return canaryPods(target, canary) === 0 || canary === null
       ? []
       : [jsonPatch(canaryRef(target), scale(canary, target, 0, guard.wayBack))];
   },
-  returns: (seen, target, guard) => {
-    const canary = objectIn(seen, canaryRef(target));
+  returns: (cache, target, guard) => {
+    const canary = objectIn(cache, canaryRef(target));
     return canary === null ? [] : [jsonPatch(canaryRef(target), scale(canary, target, 0, guard.wayBack))];
   },
   restore: () => [],
   verify,
-  fields: (_seen, target) => ({
+  fields: (_cache, target) => ({
     [refKey(canaryRef(target))]: [
       'spec.replicas',
       // The user's own gets the new version by the patch that takes its pods out of the Service.

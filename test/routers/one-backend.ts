@@ -46,7 +46,7 @@ export const httpRouteSettings: OneBackend = {
   'timeouts and buffers': untouched(`${HTTP_TYPES}, HTTPRouteRule.Timeouts`),
   retries: untouched(`${HTTP_TYPES}, HTTPRouteRule.Retry`),
   'rate limits': untouched(`${HTTP_TYPES} has none; ${ON_THE_SERVICE}`),
-  'choice of a pod': untouched(`src/rules/policies/hashed-weights.ts refuses Envoy Gateway's ConsistentHash`),
+  'choice of a pod': untouched(`src/rules/policies/envoy-gateway.ts refuses Envoy Gateway's ConsistentHash`),
 };
 
 // --- Istio ------------------------------------------------------------------------------

@@ -15,15 +15,15 @@ import { ok, problem, type Result } from '../../util/units.ts';
 import { isClaimed } from '../base/findings.ts';
 import { hasClass, ingressKind } from '../base/ingress.ts';
 import { existingRoutes } from '../base/kinds.ts';
-import { withPreviewRules } from '../base/preview/within.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import { DECODED, encodeAnnotation, textBack, weightBack } from '../base/weighted/annotation.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { addAfter, copyOf, removeEntry } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
 import { ACTIONS, actionNames, actionRule, formOf, pointerOf, spellingOf, type Use, usesOf } from './actions.ts';
-import { carriedBy, carry, putDown } from './carried.ts';
-import { checkActions, losingLogin, portFindings, singleGroupFindings, targetTypeFindings } from './check.ts';
+import { checkActions, losingAuth, portFindings, singleGroupFindings, targetTypeFindings } from './check.ts';
 import { previewRules } from './preview.ts';
+import { carriedBy, carry, removeCarried } from './service-annotations.ts';
 
 /** A path that leads to stable without an action: there is no place for a weight, and `check` refuses it. */
 const pathRule = ({ text, signature, service }: Use, index: number): Rule => ({
@@ -123,7 +123,7 @@ const dialectWith = (service: KubeObject | null): Dialect => ({
     return service === null || name === null ? [] : [addAt(`${at}/${name}`, service)];
   },
   define: (route, sides) => carry(route, service, sides),
-  undefine: putDown,
+  undefine: removeCarried,
   encode,
   check: checkActions,
   fields: ({ form }: Rule) => {
@@ -132,14 +132,14 @@ const dialectWith = (service: KubeObject | null): Dialect => ({
   },
 });
 
-const serviceIn = (seen: ObjectCache, { namespace, service }: Target): KubeObject | null =>
-  service === null ? null : objectIn(seen, objectRef(SERVICE, namespace, service));
+const serviceIn = (cache: ObjectCache, { namespace, service }: Target): KubeObject | null =>
+  service === null ? null : objectIn(cache, objectRef(SERVICE, namespace, service));
 
 /** Before the first write: what the controller reads from the Service as well. */
-const checkBesideService = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  const service = serviceIn(seen, target);
+const checkService = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const service = serviceIn(cache, target);
   if (service === null) return [];
-  const started = existingRoutes(seen, target).filter((route) => !isClaimed(route, target));
+  const started = existingRoutes(cache, target).filter((route) => !isClaimed(route, target));
   return [
     ...started.flatMap((route) => targetTypeFindings(route, service)),
     ...started.flatMap(({ ref, object }) => {
@@ -161,7 +161,7 @@ const routerWith = (service: KubeObject | null): TrafficRouter =>
     // https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/3588
     settleMs: 120_000,
     reads: ({ namespace, service: name }) => (name === null ? [] : [objectRef(SERVICE, namespace, name)]),
-    checkSeen: checkBesideService,
+    checkRelated: checkService,
     writes: [
       'the JSON of the annotations `alb.ingress.kubernetes.io/actions.<name>` that forward to the Service',
       "meanwhile, annotations `auth-…` and `target-control-port.…` that count for stable's Service alone",
@@ -170,23 +170,23 @@ const routerWith = (service: KubeObject | null): TrafficRouter =>
 
 const router: TrafficRouter = {
   ...routerWith(null),
-  plan: (seen, target, ...asked) => {
-    const service = serviceIn(seen, target);
+  plan: (cache, target, ...rest) => {
+    const service = serviceIn(cache, target);
     // Somebody may have given the Service a login since the check.
-    const losing = existingRoutes(seen, target).find(
-      ({ object }) => service !== null && losingLogin(object, service, target).length > 0,
+    const losing = existingRoutes(cache, target).find(
+      ({ object }) => service !== null && losingAuth(object, service, target).length > 0,
     );
     if (losing !== undefined)
       return problem(
         `${refText(losing.ref)}: a second target group would change the login that Service ${target.service} sets`,
       );
-    return routerWith(service).plan(seen, target, ...asked);
+    return routerWith(service).plan(cache, target, ...rest);
   },
-  fields: (seen, target) => {
-    const service = serviceIn(seen, target);
-    const all = routerWith(service).fields(seen, target);
+  fields: (cache, target) => {
+    const service = serviceIn(cache, target);
+    const all = routerWith(service).fields(cache, target);
     const carried = target.routes.flatMap((ref) => {
-      const object = objectIn(seen, ref);
+      const object = objectIn(cache, ref);
       const keys = object === null ? [] : Object.keys(carriedBy(object, service, target));
       return [
         [refKey(ref), [...(all[refKey(ref)] ?? []), ...keys.map((key) => `metadata.annotations[${key}]`)]] as const,

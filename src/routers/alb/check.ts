@@ -9,7 +9,7 @@ import { decodedFrom } from '../base/weighted/annotation.ts';
 import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { ACTIONS, actionNames, actionRule, formOf, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
-import { annotationsOf, carriedLogin, loginBy } from './carried.ts';
+import { annotationsOf, authConfigOf, carriedAuth } from './service-annotations.ts';
 
 const TARGET_TYPE = `${PREFIX}target-type`;
 const QUOTED_LIMIT = 100;
@@ -135,8 +135,8 @@ export const targetTypeFindings = (route: Pick<Route, 'ref' | 'object'>, service
 /** The controller looks among the Service's own ports, and builds nothing without: pkg/k8s/service_utils.go, `LookupServicePort`. */
 export const portFindings = (route: Pick<Route, 'ref' | 'rules'>, service: KubeObject): readonly Finding[] => {
   const ports = asKind('Service', service).spec?.ports ?? [];
-  const asked = route.rules.filter(({ form }) => formOf(form) !== null).flatMap((rule) => ofRole(rule, 'stable'));
-  const unknown = asked.find(({ pair }) => !ports.some(({ port, name }) => pair === String(port) || pair === name));
+  const backends = route.rules.filter(({ form }) => formOf(form) !== null).flatMap((rule) => ofRole(rule, 'stable'));
+  const unknown = backends.find(({ pair }) => !ports.some(({ port, name }) => pair === String(port) || pair === name));
   if (unknown === undefined || ports.length === 0) return [];
   return [
     routeFinding(
@@ -164,21 +164,21 @@ const alone = (object: KubeObject, sides: Sides): readonly Rule[] =>
  * The actions whose login a second target group would change for everybody: the Service's annotations are merged in for one
  * only (enhanced_backend_builder.go, buildAuthConfig), and the Ingress cannot have them too.
  */
-export const losingLogin = (object: KubeObject, service: KubeObject, sides: Sides): readonly Rule[] =>
-  carriedLogin(object, service, sides) === null ? alone(object, sides) : [];
+export const losingAuth = (object: KubeObject, service: KubeObject, sides: Sides): readonly Rule[] =>
+  carriedAuth(object, service, sides) === null ? alone(object, sides) : [];
 
 /**
  * Annotations of an Ingress are for all of its paths: those that have a login already must keep theirs. An Ingress that gets a
  * `group.name` for this would get a new load balancer too (docs/guide/ingress/annotations.md, "Rename behavior").
  */
-const loginAdvice = (hasIngressLogin: boolean): string =>
-  hasIngressLogin
+const authAdvice = (hasIngressAuth: boolean): string =>
+  hasIngressAuth
     ? `Use \`route: replicas\`. Or, where the Ingress has the annotation ${PREFIX}group.name already, give the path an Ingress of its own in that group, with the login that it shall have.`
     : `Write the same annotations on the Ingress, where they count always. They are for all of its paths then: one without a login keeps that by ${PREFIX}auth-type: none on its own Service. Or use \`route: replicas\`.`;
 
-const loginFinding = (route: Route, { text }: Rule, service: KubeObject): Finding => {
-  const ofBoth = loginBy(annotationsOf(service), annotationsOf(route.object));
-  const ofIngress = loginBy(annotationsOf(route.object));
+const authFinding = (route: Route, { text }: Rule, service: KubeObject): Finding => {
+  const ofBoth = authConfigOf(annotationsOf(service), annotationsOf(route.object));
+  const ofIngress = authConfigOf(annotationsOf(route.object));
   const change = ofBoth === null ? 'everybody would have to log in' : 'users would have to log in otherwise';
   const outcome = ofIngress === null ? 'nobody would have to log in any more' : change;
   const why =
@@ -187,7 +187,7 @@ const loginFinding = (route: Route, { text }: Rule, service: KubeObject): Findin
     'alb-service-auth',
     route,
     `: the login of ${text} is set by the annotations ${PREFIX}auth-… of Service ${service.metadata.name}, which count only while the action has one target group: with the canary's beside it, ${outcome}, on stable too. The rollout cannot write them on the Ingress: ${why}`,
-    loginAdvice(ofIngress !== null),
+    authAdvice(ofIngress !== null),
   );
 };
 
@@ -256,7 +256,7 @@ export const singleGroupFindings = (
   const isDirect = usesOf(route.object).some((use) => !use.isAction && use.service === sides.service);
   const actions = rules.length === 0 && isDirect ? [{ text: 'the action to be written', form: null }] : rules;
   return [
-    ...losingLogin(route.object, service, sides).map((rule) => loginFinding(whole, rule, service)),
+    ...losingAuth(route.object, service, sides).map((rule) => authFinding(whole, rule, service)),
     ...actions.flatMap((rule) => stickyFindings(whole, rule, service)),
   ];
 };

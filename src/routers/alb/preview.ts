@@ -68,7 +68,7 @@ const headersFor = ({ kind, name, value }: Cohort): readonly Fields[] => {
 const conditionsOf = (object: KubeObject, name: string): readonly Fields[] | null =>
   listFrom(object, `${CONDITIONS}${name}`)?.map(fieldsOf) ?? null;
 
-const asksAlready = (conditions: readonly Fields[], header: string): boolean =>
+const alreadyMatches = (conditions: readonly Fields[], header: string): boolean =>
   conditions.some((condition) => {
     const name = textOf(memberOf(fieldsOf(memberOf(condition, 'httpHeaderConfig')), 'httpHeaderName'));
     return name?.toLowerCase() === header.toLowerCase();
@@ -103,7 +103,7 @@ const placesIn = (object: KubeObject, service: string, cohort: Cohort): Result<r
     if (conditions === null) return problem(`the annotation ${CONDITIONS}${use.service} is no list`);
     const [header] = headersFor(cohort);
     const name = String(fieldsOf(header?.['httpHeaderConfig'])['httpHeaderName']);
-    if (asksAlready(conditions, name)) return problem(`${use.text} asks for the header ${name} already`);
+    if (alreadyMatches(conditions, name)) return problem(`${use.text} asks for the header ${name} already`);
     const all = headersFor(cohort).map((one) => evaluationsOf(path, [...conditions, one]));
     if (all.some((count) => count > LIMIT))
       return problem(`${use.text} has so many conditions that AWS would refuse one more, and all further changes`);

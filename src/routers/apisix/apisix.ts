@@ -183,10 +183,10 @@ const isSticky = (upstream: KubeObject): boolean =>
   );
 
 /** The canary's Service would be spoken to in another way than stable's. */
-const upstreamFindings: NonNullable<WeightedRouter['checkSeen']> = (seen, target) => {
+const upstreamFindings: NonNullable<WeightedRouter['checkRelated']> = (cache, target) => {
   const [stable] = upstreamRef(target, target.service);
   const [canary] = upstreamRef(target, target.canaryService);
-  const [of, copy] = [stable, canary].map((ref) => (ref === undefined ? null : objectIn(seen, ref)));
+  const [of, copy] = [stable, canary].map((ref) => (ref === undefined ? null : objectIn(cache, ref)));
   if (stable === undefined || canary === undefined || of == null) return [];
 
   const sticky = isSticky(of) ? [stickyFinding({ ref: stable }, 'loadbalancer chash')] : [];
@@ -210,11 +210,11 @@ const upstreamFindings: NonNullable<WeightedRouter['checkSeen']> = (seen, target
 };
 
 /** The pod of the preview has a Service of its own as well. */
-const previewFindings: NonNullable<WeightedRouter['checkSeen']> = (seen, target) => {
+const previewFindings: NonNullable<WeightedRouter['checkRelated']> = (cache, target) => {
   const [stable] = upstreamRef(target, target.service);
   const [preview] = upstreamRef(target, target.preview?.own?.service);
-  if (stable === undefined || preview === undefined || objectIn(seen, stable) === null) return [];
-  if (objectIn(seen, preview) !== null) return [];
+  if (stable === undefined || preview === undefined || objectIn(cache, stable) === null) return [];
+  if (objectIn(cache, preview) !== null) return [];
   return [
     finding(
       'apisix-upstream-mismatch',
@@ -254,7 +254,7 @@ const router = weightedRouter({
   ],
   reads: (target) =>
     [target.service, target.canaryService, target.preview?.own?.service].flatMap((name) => upstreamRef(target, name)),
-  checkSeen: (seen, target) => [...upstreamFindings(seen, target), ...previewFindings(seen, target)],
+  checkRelated: (cache, target) => [...upstreamFindings(cache, target), ...previewFindings(cache, target)],
   writes: ['`spec.http[].backends[].weight`', 'an entry of `spec.http[].backends` for the canary'],
 });
 

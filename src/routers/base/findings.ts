@@ -1,3 +1,4 @@
+// Findings that all routers share.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, finding } from '../../findings/finding.ts';
 import { guardOf, MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
@@ -63,7 +64,7 @@ const ownerOf = ({ object }: Pick<Found, 'object'>): string | null => {
   return owner === undefined ? null : `it belongs to ${owner.kind} ${owner.name}`;
 };
 
-const marksOf = ({ object }: Pick<Found, 'object'>): readonly string[] =>
+const tokenKeysOf = ({ object }: Pick<Found, 'object'>): readonly string[] =>
   Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(MARK_PREFIX));
 
 const ownKeys = (target: Target): readonly string[] => {
@@ -73,11 +74,11 @@ const ownKeys = (target: Target): readonly string[] => {
 
 /** Whether this rollout has claimed the route: entries of the canary are its own then. */
 export const isClaimed = (route: Pick<Found, 'object'>, target: Target): boolean =>
-  marksOf(route).some((key) => ownKeys(target).includes(key));
+  tokenKeysOf(route).some((key) => ownKeys(target).includes(key));
 
 /** Whether another rollout of this action has claimed it. */
 export const isShared = (route: Pick<Found, 'object'>, target: Target): boolean =>
-  marksOf(route).some((key) => !ownKeys(target).includes(key));
+  tokenKeysOf(route).some((key) => !ownKeys(target).includes(key));
 
 /** What is wrong with a route whatever it holds: another controller writes it, or it is going. */
 export const objectFindings = (route: Found): readonly Finding[] => {

@@ -26,11 +26,11 @@ export const routeKind = (
 
 /** The routes of the target that exist. */
 export const existingRoutes = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   { routes }: Pick<Target, 'routes'>,
 ): readonly { readonly ref: ObjectRef; readonly object: KubeObject }[] =>
   routes.flatMap((ref) => {
-    const object = objectIn(seen, ref);
+    const object = objectIn(cache, ref);
     return object === null ? [] : [{ ref, object }];
   });
 

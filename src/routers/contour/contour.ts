@@ -8,7 +8,7 @@ import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } f
 import { ok, problem } from '../../util/units.ts';
 import { routeFinding, splitsConnections, stickyFinding } from '../base/findings.ts';
 import { routeKind } from '../base/kinds.ts';
-import { withPreviewRules } from '../base/preview/within.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import { shortened } from '../base/status.ts';
 import type { Backend, Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { addAfter, copyOf, type Described, namedEntries, readEntries, roleOf } from '../base/weighted/entries.ts';

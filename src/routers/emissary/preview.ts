@@ -17,7 +17,7 @@ const withCondition = (spec: Fields, cohort: Cohort): Fields => {
   return { ...spec, [member]: { ...fieldsOf(spec[member]), [name]: value } };
 };
 
-const asksAlready = ({ headers, regex_headers }: Fields, name: string): boolean =>
+const alreadyMatches = ({ headers, regex_headers }: Fields, name: string): boolean =>
   [headers, regex_headers]
     .flatMap((all) => Object.keys(fieldsOf(all)))
     .some((header) => header.toLowerCase() === name.toLowerCase());
@@ -64,7 +64,7 @@ export const previewRoute: PreviewRoute = {
   copy: (object, _service, cohort) => {
     const { weight: _weight, stats_name, ...spec } = specOf(object);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
-    if (asksAlready(spec, header)) return problem(`it asks for the header ${header} already`);
+    if (alreadyMatches(spec, header)) return problem(`it asks for the header ${header} already`);
     // Two clusters of one name would be counted as one.
     const stats = typeof stats_name === 'string' ? { stats_name: `${stats_name}_preview` } : {};
     const copy = copyOf({ ...withCondition(spec, cohort), ...stats });

@@ -1,3 +1,4 @@
+// What NGINX does differently, for stable too, once an `action` is rewritten as `splits`.
 import type { Finding } from '../../findings/finding.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';

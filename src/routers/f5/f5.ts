@@ -4,7 +4,7 @@ import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
 import { problem, type Result } from '../../util/units.ts';
 import type { Unsplit } from '../base/kinds.ts';
-import { withPreviewRules } from '../base/preview/within.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
 import { addAfter, copyOf, type Described, identityTests, readEntries, readRules } from '../base/weighted/entries.ts';
 import { sidesOf, weightedRouter } from '../base/weighted/router.ts';

@@ -26,7 +26,7 @@ export const isPreviewMatch = (match: unknown, previews: ReadonlySet<string>): b
 /** pkg/apis/configuration/validation/virtualserver.go (cookieNameFmt): the controller takes the host off otherwise. */
 const COOKIE = /^[_A-Za-z0-9]+$/;
 
-const cannotAsk = ({ kind, name }: Cohort): string | null => {
+const cannotMatch = ({ kind, name }: Cohort): string | null => {
   if (kind === 'cookie')
     return COOKIE.test(name) ? null : 'the controller takes cookies with a name of letters, digits and `_` only';
   // https://nginx.org/en/docs/http/ngx_http_core_module.html#underscores_in_headers
@@ -67,7 +67,7 @@ const matchesFor = (route: Fields, at: string, sort: ReturnType<typeof sorting>,
   return [...end, ...before.reverse()];
 };
 
-const asksAlready = (route: Fields, { kind, name }: Cohort): boolean =>
+const alreadyMatches = (route: Fields, { kind, name }: Cohort): boolean =>
   listOf(route['matches'])
     .flatMap((match) => listOf(fieldsOf(match)['conditions']))
     .some((condition) => textOf(fieldsOf(condition)[kind])?.toLowerCase() === name.toLowerCase());
@@ -95,14 +95,14 @@ export const previewRules: PreviewRules = {
   open: (object, service, to, cohort) => {
     const sides = previewSides(object, service, to);
     const [taken] = previewUpstreams(object, sides);
-    const why = cannotAsk(cohort);
+    const why = cannotMatch(cohort);
     const routes = routesOf(object);
     if (why !== null) return problem(why);
     if (taken !== undefined) return problem(`spec.upstreams defines ${taken} already`);
     const sort = sorting(object, sides);
     const leads = (route: Fields): boolean =>
       [route, ...listOf(route['matches']).map(fieldsOf)].some((place) => previewAction(place, sort) !== null);
-    if (routes.some((route) => leads(route) && asksAlready(route, cohort)))
+    if (routes.some((route) => leads(route) && alreadyMatches(route, cohort)))
       return problem(`its matches ask for the ${cohort.kind} ${cohort.name} already`);
     const matches = routes.flatMap((route, index) =>
       matchesFor(route, `/spec/${listIn(object)}/${index}`, sort, cohort),

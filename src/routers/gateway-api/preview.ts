@@ -27,7 +27,7 @@ export const leadsTo =
     isService(entry) && entry['name'] === service && entry['weight'] !== 0;
 
 /** Of headers that are named twice only the first counts (HTTPRouteMatch.headers), so a route's own would be lost. */
-const asksAlready = (rule: Fields, name: string): boolean =>
+const alreadyMatches = (rule: Fields, name: string): boolean =>
   listOf(rule['matches'])
     .flatMap((match) => listOf(fieldsOf(match)['headers']))
     .some((header) => textOf(fieldsOf(header)['name'])?.toLowerCase() === name.toLowerCase());
@@ -60,7 +60,7 @@ export const previewRoute: PreviewRoute = {
     const all = rulesOf(object);
     const rules = all.filter((rule) => listOf(rule['backendRefs']).map(fieldsOf).some(leadsTo(service)));
     if (rules.length === 0) return problem(`no rule leads to Service ${service}`);
-    const taken = rules.some((rule) => asksAlready(rule, String(condition['name'])));
+    const taken = rules.some((rule) => alreadyMatches(rule, String(condition['name'])));
     if (taken) return problem(`its rules ask for the header ${condition['name']} already`);
     const others = matchesIn(all.filter((rule) => !rules.includes(rule)));
     if (others.some((match) => matchesIn(rules).some((own) => wouldLose(match, own, true)))) return problem(LOSES);

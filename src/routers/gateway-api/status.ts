@@ -85,11 +85,11 @@ const verdictOf = (route: Route, parent: string, status: Fields): Verification |
 const appliedVerdict = (route: Route, parent: string, status: Fields, accepted: Fields): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
   const { accepted: rung, applied } = profileOf(status['controllerName']);
-  const told = applied.map((type) => conditionOf(status, type)).filter((one) => one !== null);
-  const missing = told.find((condition) => condition['status'] !== 'True' || isOld(condition, generation));
+  const reported = applied.map((type) => conditionOf(status, type)).filter((one) => one !== null);
+  const missing = reported.find((condition) => condition['status'] !== 'True' || isOld(condition, generation));
   if (missing !== undefined)
     return { kind: 'pending', waitingFor: `${parent} to apply ${refText(route.ref)} (${complaint(missing)})` };
-  const isProven = rung === 'V1' && isTaken(accepted, generation) && told.length === applied.length;
+  const isProven = rung === 'V1' && isTaken(accepted, generation) && reported.length === applied.length;
   return isProven ? null : { kind: 'reached', rung: 'V0' };
 };
 

@@ -3,7 +3,7 @@ import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical, fieldsOf, isFields } from '../../util/shape.ts';
 import { type Json, problem } from '../../util/units.ts';
 import { routeKind } from '../base/kinds.ts';
-import { withPreviewRules } from '../base/preview/within.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import type { Dialect } from '../base/weighted/dialect.ts';
 import { addAfter, copyOf, readRules, removeEntry } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';

@@ -74,7 +74,7 @@ const routeFor = (route: Fields, entry: Fields, names: Names, cohort: Cohort): J
   });
 };
 
-const asksAlready = (route: Fields, name: unknown): boolean =>
+const alreadyMatches = (route: Fields, name: unknown): boolean =>
   listOf(route['matchers'])
     .flatMap((matcher) => listOf(fieldsOf(matcher)['headers']))
     .some((header) => textOf(fieldsOf(header)['name'])?.toLowerCase() === String(name).toLowerCase());
@@ -99,7 +99,7 @@ export const previewRulesOf = (shapes: readonly Shape[]): PreviewRules => {
     });
     const { name } = conditionOf(cohort);
     if (found.length === 0) return problem(`no route leads to Service ${names.service}`);
-    if (found.some(({ route }) => asksAlready(route, name)))
+    if (found.some(({ route }) => alreadyMatches(route, name)))
       return problem(`its routes ask for the header ${name} already`);
     if (!found.every(({ entry }) => hasKnownName(pointed(fieldsOf(entry['destination']), names))))
       return problem('it names an Upstream, and that of the preview has a name too long to know');

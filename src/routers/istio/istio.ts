@@ -16,7 +16,7 @@ import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../util/s
 import { ok, problem } from '../../util/units.ts';
 import { existingRoutes } from '../base/kinds.ts';
 import { withMirror } from '../base/mirror/router.ts';
-import { withPreviewRules } from '../base/preview/within.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
 import {
   addAfter,
@@ -132,10 +132,10 @@ const MODE = 'istio.io/dataplane-mode';
 /** Set on each pod that ztunnel has taken over, also where the label is the namespace's (istio.io/api, annotations). */
 const REDIRECTED = 'ambient.istio.io/redirection';
 
-/** Stable's pods, where a look read any. */
-const podsOf = (seen: ObjectCache, deployment: KubeObject): readonly KubeObject[] => {
+/** Stable's pods, if the poll read any. */
+const podsOf = (cache: ObjectCache, deployment: KubeObject): readonly KubeObject[] => {
   const selector = Object.entries(asKind('Deployment', deployment).spec?.selector?.matchLabels ?? {});
-  return [...seen.lists.values()]
+  return [...cache.lists.values()]
     .flat()
     .filter(({ kind }) => kind === 'Pod')
     .filter(
@@ -143,12 +143,12 @@ const podsOf = (seen: ObjectCache, deployment: KubeObject): readonly KubeObject[
     );
 };
 
-const isAmbient = (seen: ObjectCache, target: Target): boolean => {
-  const stable = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.deployment));
+const isAmbient = (cache: ObjectCache, target: Target): boolean => {
+  const stable = objectIn(cache, objectRef(DEPLOYMENT, target.namespace, target.deployment));
   if (stable === null) return false;
   const mode = asKind('Deployment', stable).spec?.template.metadata?.labels?.[MODE];
   if (mode !== undefined) return mode === 'ambient';
-  return podsOf(seen, stable).some(({ metadata }) => metadata.annotations?.[REDIRECTED] === 'enabled');
+  return podsOf(cache, stable).some(({ metadata }) => metadata.annotations?.[REDIRECTED] === 'enabled');
 };
 
 /** Gateways apply a VirtualService themselves; the proxies of the mesh (`mesh`, the default) do so where there are any. */
@@ -165,9 +165,9 @@ const isForMesh = (object: KubeObject): 'only' | 'too' | 'not' => {
  * https://istio.io/latest/docs/ambient/usage/waypoint/: without a sidecar, and without a waypoint, nobody reads weights for
  * calls inside the mesh; VirtualService with waypoints is alpha.
  */
-const checkAmbient = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  if (!isAmbient(seen, target)) return [];
-  return existingRoutes(seen, target).flatMap(({ ref, object }) => {
+const checkAmbient = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  if (!isAmbient(cache, target)) return [];
+  return existingRoutes(cache, target).flatMap(({ ref, object }) => {
     const reach = isForMesh(object);
     if (reach === 'not') return [];
     const where = refText(ref);
@@ -198,7 +198,7 @@ const router = weightedRouter({
     'an entry of that `route` for the canary',
   ],
   reads: (target) => [objectRef(DEPLOYMENT, target.namespace, target.deployment)],
-  checkSeen: checkAmbient,
+  checkRelated: checkAmbient,
 });
 
 /** Istio's own API: the weights of destinations in VirtualServices. */

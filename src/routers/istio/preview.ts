@@ -60,7 +60,7 @@ const ruleFor = (
 };
 
 /** For its presence or its absence: a copy with our condition too would match nothing. */
-const asksAlready = (rule: Fields, name: string): boolean =>
+const alreadyMatches = (rule: Fields, name: string): boolean =>
   listOf(rule['match'])
     .map(fieldsOf)
     .flatMap(({ headers, withoutHeaders }) => Object.keys({ ...fieldsOf(headers), ...fieldsOf(withoutHeaders) }))
@@ -76,7 +76,7 @@ export const previewRules: PreviewRules = {
       return entry === null ? [] : [{ rule, index, entry }];
     });
     if (found.length === 0) return problem(`no rule of spec.http leads to Service ${service}`);
-    if (found.some(({ rule }) => asksAlready(rule, name)))
+    if (found.some(({ rule }) => alreadyMatches(rule, name)))
       return problem(`its rules ask for the header ${name} already`);
     // From the last on, so that no index moves before it is used.
     return ok(

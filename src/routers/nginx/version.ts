@@ -25,8 +25,8 @@ const classRef = (ingress: KubeObject): ObjectRef | null => {
 };
 
 /** The IngressClasses of the routes: the chart and the manifests of ingress-nginx label theirs with its version. */
-export const ingressClasses: NonNullable<TrafficRouter['hints']> = (seen, target) =>
-  existingRoutes(seen, target).flatMap(({ object }) => classRef(object) ?? []);
+export const ingressClasses: NonNullable<TrafficRouter['hints']> = (cache, target) =>
+  existingRoutes(cache, target).flatMap(({ object }) => classRef(object) ?? []);
 
 /** Of a class that says nothing of ingress-nginx the version is another controller's. */
 const versionOf = (ingressClass: KubeObject | null): string | null =>
@@ -65,12 +65,12 @@ const coarse = (known: string): Coarser => ({
 });
 
 /** Tenths are ten times as much to a controller that does not read the total: they need one that is known to. */
-export const wholePercents: NonNullable<TrafficRouter['coarser']> = (seen, { routes }) => {
+export const wholePercents: NonNullable<TrafficRouter['coarser']> = (cache, { routes }) => {
   for (const ref of routes) {
-    const ingress = objectIn(seen, ref);
+    const ingress = objectIn(cache, ref);
     if (ingress === null || isOfTraefik(ingress)) continue;
     const at = classRef(ingress);
-    const version = versionOf(at === null ? null : objectIn(seen, at));
+    const version = versionOf(at === null ? null : objectIn(cache, at));
     if (version === null) return coarse(`nothing that can be read tells which version serves ${refText(ref)}`);
     if (!readsTotal(version))
       return coarse(`IngressClass ${quoted(at?.name ?? '')} is labelled with version ${quoted(version)}`);

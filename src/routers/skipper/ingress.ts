@@ -9,8 +9,8 @@ import { DECODED, decodedFrom, encodeAnnotation, textBack, weightBack } from '..
 import type { Backend, Dialect, Role, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { ofRole } from '../base/weighted/rules.ts';
-import { outrankedByExtra } from './outranked.ts';
 import { CONSISTENT_HASH, hasTraffic } from './predicates.ts';
+import { outrankedByExtra } from './route-priority.ts';
 
 /** One path of a rule, with every backend that is written for it. */
 interface Group {

@@ -37,7 +37,7 @@ export const predicatesFor = ({ kind, name, value }: Cohort, backends: number): 
 ];
 
 /** Skipper keeps one value for each header, so that a route's own would be lost (eskip, Canonical). */
-export const asksAlready = (predicates: string, { kind, name }: Cohort): boolean =>
+export const alreadyMatches = (predicates: string, { kind, name }: Cohort): boolean =>
   kind === 'header' && new RegExp(`Header\\s*\\(\\s*["\`]${name}["\`]`, 'i').test(predicates);
 
 /**

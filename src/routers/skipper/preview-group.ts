@@ -7,8 +7,8 @@ import type { PreviewRule, PreviewRules } from '../base/preview/dialect.ts';
 import { firstText, previewSides, publicAddress } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { backendsOf, definitionsOf, isPreviewRoute, previewNames, previewOf } from './definitions.ts';
-import { isOutranked, rivalIn } from './outranked.ts';
-import { asksAlready, predicatesFor } from './predicates.ts';
+import { alreadyMatches, predicatesFor } from './predicates.ts';
+import { isOutranked, rivalIn } from './route-priority.ts';
 
 const specOf = (object: KubeObject): Fields => fieldsOf(object['spec']);
 const routesOf = (object: KubeObject): readonly Fields[] => listOf(specOf(object)['routes']).map(fieldsOf);
@@ -90,7 +90,7 @@ export const previewGroup: PreviewRules = {
     const led = all.filter(({ backend }) => backend !== null);
     if (taken !== undefined) return problem(`spec.backends defines ${taken} already`);
     if (led.length === 0) return problem(`no route leads to Service ${service}`);
-    if (led.some(({ route }) => predicatesIn(route).some((text) => asksAlready(text, cohort))))
+    if (led.some(({ route }) => predicatesIn(route).some((text) => alreadyMatches(text, cohort))))
       return problem(`its routes ask for the header ${cohort.name} already`);
     const passed = led.flatMap((one) => passedBy(all, one) ?? []).at(0);
     if (passed !== undefined)

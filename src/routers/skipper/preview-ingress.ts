@@ -5,8 +5,8 @@ import type { PreviewRoute } from '../base/preview/dialect.ts';
 import { publicAddress } from '../base/preview/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { groupsOf, WEIGHTS } from './ingress.ts';
-import { EXTRA, isExtraOutranked, OWN } from './outranked.ts';
-import { asksAlready, predicatesFor } from './predicates.ts';
+import { alreadyMatches, predicatesFor } from './predicates.ts';
+import { EXTRA, isExtraOutranked, OWN } from './route-priority.ts';
 
 /** Routes of the Ingress itself, its weights, and what makes certificates of its own for each Ingress. */
 const NOT_COPIED = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/tls-acme$/;
@@ -25,7 +25,7 @@ export const previewIngress: PreviewRoute = {
     const own = object.metadata.annotations?.[OWN] ?? '';
     const most = Math.max(0, ...groups.map(({ entries }) => entries.length));
     if (groups.length === 0) return problem(`no path leads to Service ${service}`);
-    if (asksAlready(own, cohort)) return problem(`annotation ${OWN} asks for the header ${cohort.name} already`);
+    if (alreadyMatches(own, cohort)) return problem(`annotation ${OWN} asks for the header ${cohort.name} already`);
     if (isExtraOutranked(object, most + 1))
       return problem(
         `a route in annotation ${EXTRA} has hardly more predicates, and would lose the requests that meet both: add \`Weight(${most + 1})\` to it`,

@@ -9,8 +9,8 @@ import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
 import { copyOf, type Described, type Listing, readEntries, readRules, removeEntry } from '../base/weighted/entries.ts';
 import { hasStable, ofRole } from '../base/weighted/rules.ts';
 import { canaryOf, type Definition, definitionsOf, isPreviewRoute, previewNames } from './definitions.ts';
-import { outrankedInGroup } from './outranked.ts';
 import { addFirst, CONSISTENT_HASH, hasTraffic } from './predicates.ts';
+import { outrankedInGroup } from './route-priority.ts';
 
 const KIND = routeKind('zalando.org/v1', 'RouteGroup', 'routegroups');
 

@@ -1,8 +1,8 @@
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { cannotPreview } from '../base/findings.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import { withPreview } from '../base/preview/sibling.ts';
-import { withPreviewRules } from '../base/preview/within.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
 import { skipperIngress } from './ingress.ts';
 import { previewGroup } from './preview-group.ts';
@@ -29,11 +29,11 @@ const byGroup = withPreviewRules(router, previewGroup);
 /** No preview is led by both at once. */
 const byBoth: TrafficRouter = {
   ...router,
-  check: (seen, target, original) => {
+  check: (cache, target, original) => {
     const cohort = original === undefined ? target.preview?.cohort : undefined;
     const why = 'the release has an Ingress and a RouteGroup';
     const refused = cohort === undefined ? [] : target.routes.map((ref) => cannotPreview(ref, why, cohort));
-    return [...router.check(seen, target, original), ...refused];
+    return [...router.check(cache, target, original), ...refused];
   },
 };
 
@@ -56,12 +56,12 @@ export const skipper: TrafficRouter = {
       }),
   creates: (target) => of(target).creates?.(target) ?? [],
   reads: (target) => of(target).reads(target),
-  check: (seen, target, ...more) => of(target).check(seen, target, ...more),
-  current: (seen, target, ...more) => of(target).current(seen, target, ...more),
-  plan: (seen, target, ...more) => of(target).plan(seen, target, ...more),
-  wayBack: (seen, target, ...more) => of(target).wayBack(seen, target, ...more),
-  returns: (seen, target, ...more) => of(target).returns(seen, target, ...more),
-  restore: (seen, target, ...more) => of(target).restore(seen, target, ...more),
-  verify: (seen, target, ...more) => of(target).verify(seen, target, ...more),
-  fields: (seen, target) => of(target).fields(seen, target),
+  check: (cache, target, ...more) => of(target).check(cache, target, ...more),
+  current: (cache, target, ...more) => of(target).current(cache, target, ...more),
+  plan: (cache, target, ...more) => of(target).plan(cache, target, ...more),
+  wayBack: (cache, target, ...more) => of(target).wayBack(cache, target, ...more),
+  returns: (cache, target, ...more) => of(target).returns(cache, target, ...more),
+  restore: (cache, target, ...more) => of(target).restore(cache, target, ...more),
+  verify: (cache, target, ...more) => of(target).verify(cache, target, ...more),
+  fields: (cache, target) => of(target).fields(cache, target),
 };

@@ -49,12 +49,12 @@ const holdOf = ({ sticky, strategy }: Fields): string | null => {
  * the service, and one with a name is overwritten by whichever version answers (pkg/server/cookie,
  * pkg/server/service/loadbalancer/sticky.go).
  */
-const scattered = ({ text }: Rule, stables: readonly Backend[], says: Report): readonly Finding[] => {
+const scattered = ({ text }: Rule, stables: readonly Backend[], report: Report): readonly Finding[] => {
   const hold = stables.map(({ fields }) => holdOf(fields)).find((one) => one !== null) ?? null;
   return hold === null
     ? []
     : [
-        says(
+        report(
           'traefik-pod-affinity',
           `${text} holds each user on one pod by ${hold}, and nothing holds them on one version: beside the canary, requests of one user go to both, and may come back to another pod`,
           `Let a TraefikService with \`weighted.sticky.cookie\` hold them: ${PAGE} has one to paste.`,
@@ -63,10 +63,10 @@ const scattered = ({ text }: Rule, stables: readonly Backend[], says: Report): r
 };
 
 /** The canary's Service has no node ports: Traefik calls its pods by their own addresses then. */
-const outside = ({ text }: Rule, stables: readonly Backend[], says: Report): readonly Finding[] =>
+const outside = ({ text }: Rule, stables: readonly Backend[], report: Report): readonly Finding[] =>
   stables.some(({ fields }) => fields['nodePortLB'] === true)
     ? [
-        says(
+        report(
           'traefik-node-port',
           `${text} has nodePortLB, and the Service of the canary has no node ports: a Traefik outside the cluster could not reach it`,
           'Let Traefik run where it reaches the addresses of pods, or split by another route.',
@@ -110,7 +110,7 @@ interface Reached {
  * A service that is alone in its route is called after the route; one beside others after Service and port, however many
  * routes have it, and the last one's settings are those of all (fullServiceName).
  */
-const merged = (route: Route, says: Report): readonly Finding[] => {
+const merged = (route: Route, report: Report): readonly Finding[] => {
   const reached: readonly Reached[] = route.rules.flatMap((rule) =>
     ofRole(rule, 'stable').map((backend) => ({ rule, backend })),
   );
@@ -120,7 +120,7 @@ const merged = (route: Route, says: Report): readonly Finding[] => {
     const fields = before === undefined ? [] : differingSettings(before.backend.fields, one.backend.fields);
     if (before === undefined || !isNew || fields.length === 0) return [];
     return [
-      says(
+      report(
         'traefik-conflicting-settings',
         `${before.rule.text} and ${one.rule.text} reach Service ${one.backend.name} with another ${fields.join(', ')}: beside the canary, Traefik takes the settings of one of them for both`,
         APART,

@@ -51,9 +51,9 @@ const CONSEQUENCES: Readonly<Record<string, string>> = {
   [RESOLVER.kind]: 'requests to the canary would have other timeouts, another failover and another choice of pods',
 };
 
-const ofStableAlone = (seen: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
+const ofStableAlone = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
   ALL.flatMap((type) => {
-    const objects = listIn(seen, listRef(type, target.namespace));
+    const objects = listIn(cache, listRef(type, target.namespace));
     if (objects.some(isFor(canary))) return [];
     return objects.filter(isFor(stable)).map(({ metadata: { name } }) =>
       mismatch('consul-config-mismatch', target, {
@@ -69,8 +69,8 @@ const ofStableAlone = (seen: ObjectCache, target: Target, { stable, canary }: Se
 /** One that names no protocol is for tcp, whatever ProxyDefaults say: agent/consul/discoverychain/compile.go (recordServiceProtocol). */
 const protocolOf = ({ spec }: KubeObject): string => (textOf(fieldsOf(spec)['protocol']) || 'tcp').toLowerCase();
 
-const otherProtocol = (seen: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] => {
-  const defaults = listIn(seen, listRef(DEFAULTS, target.namespace));
+const otherProtocol = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] => {
+  const defaults = listIn(cache, listRef(DEFAULTS, target.namespace));
   const [own, copy] = [defaults.find(isFor(stable)), defaults.find(isFor(canary))];
   if (own === undefined || copy === undefined || protocolOf(own) === protocolOf(copy)) return [];
   return [
@@ -87,8 +87,8 @@ const otherProtocol = (seen: ObjectCache, target: Target, { stable, canary }: Se
 const sourcesOf = ({ spec }: KubeObject): readonly Fields[] => listOf(fieldsOf(spec)['sources']).map(fieldsOf);
 
 /** What the canary calls knows it by its own name: agent/structs/config_entry_intentions.go (SourceIntention). */
-const asCaller = (seen: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
-  listIn(seen, listRef(INTENTIONS, target.namespace)).flatMap((intentions) => {
+const asCaller = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
+  listIn(cache, listRef(INTENTIONS, target.namespace)).flatMap((intentions) => {
     const names = sourcesOf(intentions).map(({ name }) => name);
     if (!names.includes(stable) || names.includes(canary)) return [];
     return [
@@ -106,8 +106,8 @@ const asCaller = (seen: ObjectCache, target: Target, { stable, canary }: Service
  * The hash chooses among the pods of one service, after the weights have chosen the service: agent/xds/routes.go
  * (makeRouteActionForSplitter) does not tell Envoy to use it for both.
  */
-const hashed = (seen: ObjectCache, target: Target, { stable }: Services): readonly Finding[] =>
-  listIn(seen, listRef(RESOLVER, target.namespace))
+const hashed = (cache: ObjectCache, target: Target, { stable }: Services): readonly Finding[] =>
+  listIn(cache, listRef(RESOLVER, target.namespace))
     .filter(isFor(stable))
     .filter(({ spec }) =>
       ['ring_hash', 'maglev'].includes(textOf(fieldsOf(fieldsOf(spec)['loadBalancer'])['policy']) ?? ''),
@@ -123,9 +123,9 @@ const hashed = (seen: ObjectCache, target: Target, { stable }: Services): readon
     );
 
 /** Settings of Consul that name stable's service. */
-export const findConsul = (seen: ObjectCache, target: Target): readonly Finding[] => {
+export const findConsul = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const { router, service, canaryService } = target;
   if (router !== 'consul' || service === null || canaryService === null) return [];
   const services = { stable: service, canary: canaryService };
-  return [ofStableAlone, otherProtocol, asCaller, hashed].flatMap((find) => find(seen, target, services));
+  return [ofStableAlone, otherProtocol, asCaller, hashed].flatMap((find) => find(cache, target, services));
 };

@@ -1,3 +1,4 @@
+// NetworkPolicies, PodDisruptionBudgets and monitors of stable that are not copied for the canary.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { COPIED, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
@@ -15,7 +16,7 @@ import {
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import { directionsOf, selectsPods } from '../../workloads/deployment/canary/network-policies.ts';
 import { copyAdvice, coveredIn, isMade, listing, mismatch, oneSided, rowOf, warningRow } from './mismatch.ts';
-import { BESIDE_ROW, findLabelsOfStable, findScrapedBeside } from './monitor-labels.ts';
+import { findLabelsOfStable, findSecondServiceMonitors, SECOND_SERVICE_ROW } from './monitors.ts';
 
 type Consequence = (policy: KubeObject, all: readonly KubeObject[], covered: Covered, target: Target) => string;
 
@@ -85,10 +86,15 @@ const lackingFinding = (rule: RuleId, kind: CopiedKind, name: string, target: Ta
 };
 
 /** Objects of a copied kind that cover one arm, and of which no copy is made. */
-export const findOneSided = (rule: RuleId, kind: CopiedKind, target: Target, seen: ObjectCache): readonly Finding[] => {
-  const covered = coveredIn(seen, target);
+export const findOneSided = (
+  rule: RuleId,
+  kind: CopiedKind,
+  target: Target,
+  cache: ObjectCache,
+): readonly Finding[] => {
+  const covered = coveredIn(cache, target);
   if (covered === null) return [];
-  const objects = listIn(seen, listRef(COPIED[kind], target.namespace));
+  const objects = listIn(cache, listRef(COPIED[kind], target.namespace));
   const lacking = lackingCopies(kind, objects, covered)
     .filter((object) => !isMade(target, copyRef(kind, object, covered)))
     .map((object) =>
@@ -118,7 +124,7 @@ const check = (
   rows,
   reads: ({ target }) => kinds.map((kind) => listRef(COPIED[kind], target.namespace)),
   permissions: kinds.map((kind) => listing(COPIED[kind], why)),
-  find: ({ target }, seen) => kinds.flatMap((kind) => findOneSided(rule, kind, target, seen)),
+  find: ({ target }, cache) => kinds.flatMap((kind) => findOneSided(rule, kind, target, cache)),
 });
 
 export const networkPolicies = check(
@@ -150,17 +156,17 @@ export const monitors: ClusterRule = {
       "a PodMonitoring of Google's managed Prometheus, or a VMServiceScrape or VMPodScrape of VictoriaMetrics, for stable only",
       'warns without the rights to copy it for the canary; else copies it',
     ),
-    BESIDE_ROW,
+    SECOND_SERVICE_ROW,
   ]),
   reads: ({ target }) =>
     [...MONITOR_KINDS.map((kind) => COPIED[kind]), SERVICE].map((type) => listRef(type, target.namespace)),
-  find: (situation, seen) => [
+  find: (situation, cache) => [
     ...MONITOR_KINDS.flatMap((kind) =>
-      findOneSided('monitor-misses-canary', kind, situation.target, seen).map((one) =>
+      findOneSided('monitor-misses-canary', kind, situation.target, cache).map((one) =>
         WARNED.includes(kind) ? asWarning(one) : one,
       ),
     ),
-    ...findScrapedBeside(situation, seen),
-    ...findLabelsOfStable(situation, seen),
+    ...findSecondServiceMonitors(situation, cache),
+    ...findLabelsOfStable(situation, cache),
   ],
 };

@@ -38,10 +38,10 @@ export const destinationsIn = (spec: unknown): readonly Fields[] =>
  * needs none: it would seem the cure until the release ends. Only a warning, as rules of other namespaces are not seen.
  */
 const findUndefinedSubsets = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   { namespace, service, routes, router }: Target,
 ): readonly Finding[] => {
-  const rules = seen.lists.get(refKey(listRef(COPIED.DestinationRule, namespace)));
+  const rules = cache.lists.get(refKey(listRef(COPIED.DestinationRule, namespace)));
   if (router !== 'istio' || service === null || rules === undefined) return [];
   const isStable = (host: unknown): boolean => {
     const found = serviceOfHost(textOf(host) ?? '', namespace);
@@ -51,7 +51,7 @@ const findUndefinedSubsets = (
     .filter((rule) => hasService(rule, service, namespace))
     .flatMap(({ spec }) => listOf(fieldsOf(spec)['subsets']).map((subset) => fieldsOf(subset)['name']));
   return routes.flatMap((ref): readonly Finding[] => {
-    const missing = destinationsIn(objectIn(seen, ref)?.['spec']).flatMap(({ host, subset }) =>
+    const missing = destinationsIn(objectIn(cache, ref)?.['spec']).flatMap(({ host, subset }) =>
       subset && isStable(host) && !defined.includes(subset) ? [plain(String(subset))] : [],
     );
     if (missing.length === 0) return [];
@@ -64,12 +64,12 @@ const findUndefinedSubsets = (
 };
 
 /** A template with other labels takes stable's pods out of a subset when it is promoted: what is sent there finds nobody. */
-const findLeftSubsets = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  const stable = deploymentIn(seen, target, 'stable');
+const findLeftSubsets = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const stable = deploymentIn(cache, target, 'stable');
   const { service, namespace } = target;
   if (stable === null || service === null || target.template === null) return [];
   const pods = { service, namespace, now: stable.labels, next: withNewTemplate(stable, target).labels };
-  return listIn(seen, listRef(COPIED.DestinationRule, namespace)).flatMap((rule) => {
+  return listIn(cache, listRef(COPIED.DestinationRule, namespace)).flatMap((rule) => {
     const names = subsetsLeft(rule, pods).slice(0, 5).map(plain);
     if (names.length === 0) return [];
     return [
@@ -102,10 +102,10 @@ const holdsCallers = ({ spec }: KubeObject): boolean => [spec, ...listOf(fieldsO
  * A hash chooses among the pods of one host, after the weights have chosen the host (istio.io/api,
  * networking/v1alpha3/destination_rule.proto): who was always on one pod is on two from the first weight on.
  */
-const findHashedCallers = (seen: ObjectCache, target: Target): readonly Finding[] => {
+const findHashedCallers = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const { service, canaryService, namespace, router } = target;
   if (router !== 'istio' || service === null || canaryService === null) return [];
-  return listIn(seen, listRef(COPIED.DestinationRule, namespace))
+  return listIn(cache, listRef(COPIED.DestinationRule, namespace))
     .filter((rule) => hasService(rule, service, namespace) && holdsCallers(rule))
     .map(({ metadata: { name } }) =>
       finding(
@@ -118,9 +118,9 @@ const findHashedCallers = (seen: ObjectCache, target: Target): readonly Finding[
 };
 
 /** Settings for connections to stable's host that miss the canary's, and subsets that the new version leaves. */
-export const findDestinationRules = (seen: ObjectCache, target: Target): readonly Finding[] => [
-  ...findOneSided('istio-destination-rule-mismatch', 'DestinationRule', target, seen),
-  ...findLeftSubsets(seen, target),
-  ...findHashedCallers(seen, target),
-  ...findUndefinedSubsets(seen, target),
+export const findDestinationRules = (cache: ObjectCache, target: Target): readonly Finding[] => [
+  ...findOneSided('istio-destination-rule-mismatch', 'DestinationRule', target, cache),
+  ...findLeftSubsets(cache, target),
+  ...findHashedCallers(cache, target),
+  ...findUndefinedSubsets(cache, target),
 ];

@@ -52,9 +52,9 @@ const upstreamsIn = (value: unknown): readonly Fields[] => {
 };
 
 /** Those that the routes name for stable: `shop-checkout-80`. */
-const discovered = (seen: ObjectCache, { router, routes, namespace, service }: Target): readonly ListRef[] => {
+const discovered = (cache: ObjectCache, { router, routes, namespace, service }: Target): readonly ListRef[] => {
   if (router !== 'gloo') return [];
-  const found = routes.flatMap((ref) => upstreamsIn(objectIn(seen, ref)?.['spec']));
+  const found = routes.flatMap((ref) => upstreamsIn(objectIn(cache, ref)?.['spec']));
   return found.flatMap((upstream) => {
     const [name, home] = [textOf(upstream['name']) ?? '', textOf(upstream['namespace'])];
     const isStables = /^[0-9]+$/.test(name.replace(`${namespace}-${service}-`, ''));
@@ -63,8 +63,8 @@ const discovered = (seen: ObjectCache, { router, routes, namespace, service }: T
 };
 
 /** In the namespace of Gloo, mostly: a Role for the rollout's cannot give the right, and docs/routers/gloo.md has it. */
-export const upstreamReads = (seen: ObjectCache, target: Target): readonly ListRef[] =>
-  target.canaryService === null || target.pair !== null ? [] : discovered(seen, target);
+export const upstreamReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
+  target.canaryService === null || target.pair !== null ? [] : discovered(cache, target);
 
 /** What Gloo makes of the Service itself, and so of the canary's too (serviceconverter/): by annotations, and names of ports. */
 const isOfService = (service: KubeObject | null, field: string): boolean => {
@@ -90,10 +90,10 @@ const findingOf = (target: Target, name: string, fields: readonly string[]): Fin
 };
 
 /** Settings of stable's Upstream that the canary's will not have. */
-export const findUpstreams = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  const service = target.service === null ? null : objectIn(seen, serviceRef(target, target.service));
-  return upstreamReads(seen, target)
-    .flatMap((ref) => listIn(seen, ref).map((upstream) => ({ upstream, home: ref.namespace })))
+export const findUpstreams = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const service = target.service === null ? null : objectIn(cache, serviceRef(target, target.service));
+  return upstreamReads(cache, target)
+    .flatMap((ref) => listIn(cache, ref).map((upstream) => ({ upstream, home: ref.namespace })))
     .flatMap(({ upstream: { metadata, spec }, home }) => {
       const isWritten = (value: unknown): boolean => value != null && !(Array.isArray(value) && value.length === 0);
       const fields = KEPT.filter((field) => isWritten(fieldsOf(spec)[field]) && !isOfService(service, field));

@@ -77,9 +77,9 @@ const isFor =
 const warning = (target: Target, { type, consequence }: Policy, name: string, fact: string, advice: string): Finding =>
   mismatch('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
 
-const ofDestinations = (seen: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
+const ofDestinations = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
   const { service, canaryService, namespace } = target;
-  const objects = listIn(seen, listRef(policy.type, namespace));
+  const objects = listIn(cache, listRef(policy.type, namespace));
   if (service === null || canaryService === null || objects.some(isFor(canaryService, namespace))) return [];
   const fact = `is for MeshService ${service} and not the canary's`;
   const advice = `add an entry to \`to\` for MeshService ${canaryService}; it can stay`;
@@ -92,11 +92,11 @@ const ofDestinations = (seen: ObjectCache, target: Target, policy: Policy): read
 const isDerived = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
 
 /** Proxies have the labels of their pods. */
-const ofPods = (seen: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
-  const covered = coveredIn(seen, target);
+const ofPods = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
+  const covered = coveredIn(cache, target);
   const { service, namespace } = target;
   if (covered === null || service === null) return [];
-  return listIn(seen, listRef(policy.type, namespace)).flatMap(({ metadata, spec }) => {
+  return listIn(cache, listRef(policy.type, namespace)).flatMap(({ metadata, spec }) => {
     const ref = fieldsOf(fieldsOf(spec)['targetRef']);
     const wanted = Object.entries(texts(ref['labels'] ?? ref['tags'])).filter(([key]) => !isDerived(key));
     const coverage = coverageOf((labels) => wanted.every(([key, value]) => labels[key] === value), covered.pods);
@@ -108,10 +108,10 @@ const ofPods = (seen: ObjectCache, target: Target, policy: Policy): readonly Fin
 };
 
 /** Settings of Kuma that name stable. */
-export const findKuma = (seen: ObjectCache, target: Target): readonly Finding[] =>
+export const findKuma = (cache: ObjectCache, target: Target): readonly Finding[] =>
   target.router === 'kuma'
     ? [
-        ...OF_DESTINATIONS.flatMap((policy) => ofDestinations(seen, target, policy)),
-        ...OF_PODS.flatMap((policy) => ofPods(seen, target, policy)),
+        ...OF_DESTINATIONS.flatMap((policy) => ofDestinations(cache, target, policy)),
+        ...OF_PODS.flatMap((policy) => ofPods(cache, target, policy)),
       ]
     : [];

@@ -82,13 +82,13 @@ const POLICIES: readonly MeshPolicy[] = [
 const DESTINATION_RULE = COPIED.DestinationRule;
 
 const findSelected = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   { type, selector, consequence }: MeshPolicy,
 ): readonly Finding[] => {
-  const covered = coveredIn(seen, target);
+  const covered = coveredIn(cache, target);
   if (covered === null) return [];
-  const objects = listIn(seen, listRef(type, target.namespace));
+  const objects = listIn(cache, listRef(type, target.namespace));
   const selecting = objects.map((object) => {
     const labels = selector(object);
     const coverage = labels === null ? 'neither' : coverageOf((one) => matches(labels, one), covered.pods);
@@ -121,9 +121,9 @@ export const meshPolicies: ClusterRule = {
     KUMA_ROW,
     ...CONSUL_ROWS,
   ],
-  reads: ({ target }, seen) => [
+  reads: ({ target }, cache) => [
     ...[DESTINATION_RULE, ...POLICIES.map(({ type }) => type)].map((type) => listRef(type, target.namespace)),
-    ...serviceProfileReads(seen, target),
+    ...serviceProfileReads(cache, target),
     ...middlewareReads(target),
     ...kumaReads(target),
     ...consulReads(target),
@@ -137,13 +137,13 @@ export const meshPolicies: ClusterRule = {
     ...KUMA_PERMISSIONS,
     ...CONSUL_PERMISSIONS,
   ],
-  find: ({ target }, seen) => [
-    ...findDestinationRules(seen, target),
-    ...POLICIES.flatMap((policy) => findSelected(seen, target, policy)),
-    ...findServiceProfiles(seen, target),
-    ...findUnappliedRoutes(seen, target),
-    ...findMiddlewares(seen, target),
-    ...findKuma(seen, target),
-    ...findConsul(seen, target),
+  find: ({ target }, cache) => [
+    ...findDestinationRules(cache, target),
+    ...POLICIES.flatMap((policy) => findSelected(cache, target, policy)),
+    ...findServiceProfiles(cache, target),
+    ...findUnappliedRoutes(cache, target),
+    ...findMiddlewares(cache, target),
+    ...findKuma(cache, target),
+    ...findConsul(cache, target),
   ],
 };

@@ -1,3 +1,4 @@
+// Helpers for findings about a policy that covers one version only.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { finding } from '../../findings/finding.ts';
@@ -20,14 +21,14 @@ import { type Covered, copyRef, isCounterpart } from '../../workloads/deployment
 import { type Coverage, podLabels } from '../../workloads/deployment/canary/coverage.ts';
 
 /** What policies can select by; null while there is no stable. */
-export const coveredIn = (seen: ObjectCache, target: Target): Covered | null => {
-  const pods = podLabels(seen, target);
+export const coveredIn = (cache: ObjectCache, target: Target): Covered | null => {
+  const pods = podLabels(cache, target);
   const { service, canaryService, namespace } = target;
   const hosts = service === null || canaryService === null ? null : { stable: service, canary: canaryService };
-  const stable = service === null ? null : objectIn(seen, serviceRef(target, service));
+  const stable = service === null ? null : objectIn(cache, serviceRef(target, service));
   if (pods === null) return null;
   if (stable === null || canaryService === null) return { namespace, pods, services: null, hosts };
-  const existing = target.pair === null ? null : objectIn(seen, serviceRef(target, canaryService));
+  const existing = target.pair === null ? null : objectIn(cache, serviceRef(target, canaryService));
   const canary = existing?.metadata.labels ?? copiedLabels(stable);
   return { namespace, pods, services: { stable: stable.metadata.labels ?? {}, canary }, hosts };
 };

@@ -19,14 +19,14 @@ const CALICO: readonly ResourceKind[] = [
 /** As `allow` names it: Kubernetes has a kind of the same name. */
 const CALICO_NAME = 'CalicoNetworkPolicy';
 
-const findCilium = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  const covered = coveredIn(seen, target);
+const findCilium = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const covered = coveredIn(cache, target);
   if (covered === null) return [];
   return alone(
     'network-policy-mismatch',
     target,
     COPIED.CiliumNetworkPolicy.kind,
-    listIn(seen, listRef(COPIED.CiliumNetworkPolicy, target.namespace)).map((object) => ({
+    listIn(cache, listRef(COPIED.CiliumNetworkPolicy, target.namespace)).map((object) => ({
       object,
       coverage: ciliumCoverage(object, covered.pods),
     })),
@@ -41,10 +41,10 @@ const notUnderstood = (target: Target, name: string): Finding =>
     `the selector of Calico's NetworkPolicy ${target.namespace}/${name} is not understood, so whether it covers the canary was not checked`,
   );
 
-const findCalico = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  const covered = coveredIn(seen, target);
+const findCalico = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const covered = coveredIn(cache, target);
   if (covered === null) return [];
-  const all = CALICO.flatMap((type) => listIn(seen, listRef(type, target.namespace)));
+  const all = CALICO.flatMap((type) => listIn(cache, listRef(type, target.namespace)));
   const policies = [...new Map(all.map((policy) => [policy.metadata.name, policy])).values()];
   return policies.flatMap((policy) => {
     const { name } = policy.metadata;
@@ -69,5 +69,5 @@ export const networkPlugins: ClusterRule = {
   ],
   reads: ({ target }) => KINDS.map((type) => listRef(type, target.namespace)),
   permissions: KINDS.map((type) => listing(type, 'tell policies that miss the canary')),
-  find: ({ target }, seen) => [...findCilium(seen, target), ...findCalico(seen, target)],
+  find: ({ target }, cache) => [...findCilium(cache, target), ...findCalico(cache, target)],
 };

@@ -63,9 +63,9 @@ const sectionsOf = (
     ...items(spec['targetSelectors']).filter((selector) => matches(selectorOf(selector), labels)),
   ].flatMap((one) => (one['kind'] === kind ? [one['sectionName'] ?? ''] : []));
 
-const onRouteAlone = (target: Target, seen: ObjectCache, kind: string, policy: KubeObject): readonly Finding[] =>
+const onRouteAlone = (target: Target, cache: ObjectCache, kind: string, policy: KubeObject): readonly Finding[] =>
   pairsOf(target).flatMap(([route, copy]) => {
-    const [object, spec] = [objectIn(seen, route), fieldsOf(policy['spec'])];
+    const [object, spec] = [objectIn(cache, route), fieldsOf(policy['spec'])];
     if (object === null) return [];
     const ofCopy = sectionsOf(spec, copy, copiedLabels(object));
     const ofRoute = sectionsOf(spec, route, object.metadata.labels ?? {});
@@ -88,13 +88,13 @@ const unread = (ref: ListRef): Finding =>
     { allow: UNREAD },
   );
 
-const mismatches = (situation: Situation, seen: ObjectCache): readonly Finding[] =>
+const mismatches = (situation: Situation, cache: ObjectCache): readonly Finding[] =>
   [networkPolicies, networkPlugins, meshPolicies, gatewayPolicies]
-    .flatMap((check) => check.find(situation, seen))
+    .flatMap((check) => check.find(situation, cache))
     .filter(({ severity, code }) => severity === 'error' && code === 'policy-mismatch');
 
 /** What the canary's checks would find if the preview's pod were the canary, and do not find anyway. */
-const missingThePod = (situation: Situation, seen: ObjectCache): readonly Finding[] => {
+const missingThePod = (situation: Situation, cache: ObjectCache): readonly Finding[] => {
   const { target } = situation;
   const own = target.preview?.own ?? null;
   if (own === null) return [];
@@ -102,9 +102,9 @@ const missingThePod = (situation: Situation, seen: ObjectCache): readonly Findin
   const companions = target.companions.filter(
     ({ ref }) => ref.kind === 'NetworkPolicy' || isMade(target, previewCopyRef(ref)),
   );
-  const known = mismatches(situation, seen).map(({ where }) => where);
+  const known = mismatches(situation, cache).map(({ where }) => where);
   const labels = Object.entries(own.relabel).map(([key, value]) => `${key}=${value}`);
-  return mismatches({ ...situation, target: { ...asCanary(target, own), companions } }, seen)
+  return mismatches({ ...situation, target: { ...asCanary(target, own), companions } }, cache)
     .filter(({ where }) => !known.includes(where))
     .map((one) => ({
       ...one,
@@ -133,12 +133,12 @@ export const previewPolicies: ClusterRule = {
   reads: () => [],
   optional: listsOf,
   permissions: OF_ROUTES.map((one) => listing(one, 'tell logins that miss a preview')),
-  find: (situation, seen) => [
+  find: (situation, cache) => [
     ...listsOf(situation).flatMap((ref) =>
-      seen.lists.has(refKey(ref))
-        ? listIn(seen, ref).flatMap((policy) => onRouteAlone(situation.target, seen, ref.kind, policy))
+      cache.lists.has(refKey(ref))
+        ? listIn(cache, ref).flatMap((policy) => onRouteAlone(situation.target, cache, ref.kind, policy))
         : [unread(ref)],
     ),
-    ...missingThePod(situation, seen),
+    ...missingThePod(situation, cache),
   ],
 };

@@ -1,11 +1,12 @@
+// Gateway policies that are attached to stable's Service only.
 import type { Finding } from '../../findings/finding.ts';
 import { COPIED, copiedKindOf } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { targetServices } from '../../workloads/deployment/canary/attached-policies.ts';
+import { findHashed, HASHED_ROW } from './envoy-gateway.ts';
 import { findUpstreams, UPSTREAM_ROW, upstreamReads } from './gloo-upstreams.ts';
-import { findHashed, HASHED_ROW } from './hashed-weights.ts';
 import { copyAdvice, hasCopy, listing, mismatch, type Policy, resource, rowsOf } from './mismatch.ts';
 import { BALANCERS_ROW, findSharedBalancers } from './traefik-balancers.ts';
 
@@ -84,9 +85,9 @@ export const onStableAlone = (
 };
 
 const findIn =
-  (seen: ObjectCache, target: Target) =>
+  (cache: ObjectCache, target: Target) =>
   ({ type: kind, consequence }: Policy): readonly Finding[] =>
-    onStableAlone(target, listIn(seen, listRef(kind, target.namespace)), kind, consequence);
+    onStableAlone(target, listIn(cache, listRef(kind, target.namespace)), kind, consequence);
 
 export const gatewayPolicies: ClusterRule = {
   name: 'gateway-policies',
@@ -96,16 +97,16 @@ export const gatewayPolicies: ClusterRule = {
     UPSTREAM_ROW,
     BALANCERS_ROW,
   ],
-  reads: ({ target }, seen) =>
+  reads: ({ target }, cache) =>
     target.canaryService === null
       ? []
-      : [...POLICIES.map((one) => listRef(one.type, target.namespace)), ...upstreamReads(seen, target)],
+      : [...POLICIES.map((one) => listRef(one.type, target.namespace)), ...upstreamReads(cache, target)],
   permissions: POLICIES.map((one) => listing(one.type, 'tell policies that miss the canary')),
-  find: ({ target }, seen) => [
-    ...POLICIES.flatMap(findIn(seen, target)),
-    ...findHashed(seen, target, listIn(seen, listRef(BACKEND_TRAFFIC_POLICY, target.namespace))),
-    ...findUpstreams(seen, target),
+  find: ({ target }, cache) => [
+    ...POLICIES.flatMap(findIn(cache, target)),
+    ...findHashed(cache, target, listIn(cache, listRef(BACKEND_TRAFFIC_POLICY, target.namespace))),
+    ...findUpstreams(cache, target),
     // `other-paths` lists them.
-    ...findSharedBalancers(seen, target),
+    ...findSharedBalancers(cache, target),
   ],
 };

@@ -61,17 +61,19 @@ const toStable = (entries: readonly unknown[], { service, namespace }: Target): 
  * The name of a balancer is `NAMESPACE-SERVICE-PORT` wherever it is not alone in its route, and the last object that makes one
  * wins (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go: buildServicesLB, fullServiceName).
  */
-export const findSharedBalancers = (seen: ObjectCache, target: Target): readonly Finding[] => {
+export const findSharedBalancers = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const named = target.routes
     .filter(({ kind, apiVersion }) => kind === INGRESS_ROUTE.kind && apiVersion === INGRESS_ROUTE.apiVersion)
-    .flatMap((ref) => objectIn(seen, ref) ?? []);
+    .flatMap((ref) => objectIn(cache, ref) ?? []);
   const isNamed = ({ kind, metadata }: KubeObject): boolean =>
     kind === INGRESS_ROUTE.kind && named.some((route) => route.metadata.name === metadata.name);
-  const others = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) => listIn(seen, listRef(type, target.namespace)));
+  const others = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) => listIn(cache, listRef(type, target.namespace)));
   return named.flatMap((route) => {
     const alone = toStable(aloneIn(route), target);
-    const beside = others.filter(({ kind, metadata }) => kind !== route.kind || metadata.name !== route.metadata.name);
-    return beside.flatMap((other) => {
+    const siblings = others.filter(
+      ({ kind, metadata }) => kind !== route.kind || metadata.name !== route.metadata.name,
+    );
+    return siblings.flatMap((other) => {
       const entries = toStable([...sharedIn(other), ...(isNamed(other) ? aloneIn(other) : [])], target);
       const fields = alone.flatMap((one) =>
         entries.filter((entry) => isSamePort(one, entry)).flatMap((entry) => differingSettings(one, entry)),

@@ -40,9 +40,9 @@ const isLinkerd = (route: KubeObject): boolean =>
   );
 
 /** `checkout.shop.`: what the name of a profile begins with; the domain of the cluster follows. */
-const profilePrefixes = (seen: ObjectCache, { routes }: Target): readonly string[] =>
+const profilePrefixes = (cache: ObjectCache, { routes }: Target): readonly string[] =>
   routes.flatMap((ref) => {
-    const route = objectIn(seen, ref);
+    const route = objectIn(cache, ref);
     if (route === null || !isLinkerd(route)) return [];
     return serviceParentsOf(route).flatMap(({ name, namespace }) =>
       typeof name === 'string' ? [`${name}.${textOf(namespace) ?? ref.namespace}.svc.`] : [],
@@ -50,13 +50,13 @@ const profilePrefixes = (seen: ObjectCache, { routes }: Target): readonly string
   });
 
 /** Only where Linkerd splits: nobody else has to have the right. */
-export const serviceProfileReads = (seen: ObjectCache, target: Target): readonly ListRef[] =>
-  profilePrefixes(seen, target).length === 0 ? [] : [listRef(SERVICE_PROFILE, target.namespace)];
+export const serviceProfileReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
+  profilePrefixes(cache, target).length === 0 ? [] : [listRef(SERVICE_PROFILE, target.namespace)];
 
 /** https://linkerd.io/2/reference/httproute/: proxies use the profile, rather than the route, as long as it exists. */
-export const findServiceProfiles = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  const prefixes = profilePrefixes(seen, target);
-  return listIn(seen, listRef(SERVICE_PROFILE, target.namespace))
+export const findServiceProfiles = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const prefixes = profilePrefixes(cache, target);
+  return listIn(cache, listRef(SERVICE_PROFILE, target.namespace))
     .filter(({ metadata }) => prefixes.some((prefix) => metadata.name.startsWith(prefix)))
     .map(({ metadata }) =>
       mismatch('linkerd-service-profile', target, {
@@ -95,12 +95,12 @@ export const MIDDLEWARE_ROW = warningRow(
 export const middlewareReads = (target: Target): readonly ListRef[] =>
   routesOf(target).length === 0 ? [] : [listRef(MIDDLEWARE, target.namespace)];
 
-export const findMiddlewares = (seen: ObjectCache, target: Target): readonly Finding[] => {
+export const findMiddlewares = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const used = routesOf(target)
-    .flatMap((ref) => objectIn(seen, ref) ?? [])
+    .flatMap((ref) => objectIn(cache, ref) ?? [])
     .flatMap(middlewaresOf);
   if (used.length === 0) return [];
-  return listIn(seen, listRef(MIDDLEWARE, target.namespace))
+  return listIn(cache, listRef(MIDDLEWARE, target.namespace))
     .filter((one) => used.includes(one.metadata.name) && namesStable(one, target))
     .map(({ metadata: { name } }) =>
       finding(
@@ -182,13 +182,13 @@ const splitTwice = (target: Target, { metadata }: KubeObject, routes: readonly K
 
 /** `hosts` is whom a call is for, and people write who makes it: https://github.com/istio/istio/issues/9268 */
 const hostOfCaller = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   services: readonly KubeObject[],
   routes: readonly KubeObject[],
 ): readonly Finding[] => {
   const specs = routes.filter(({ kind }) => kind === 'VirtualService').map(({ spec }) => fieldsOf(spec));
-  const labels = deploymentIn(seen, target, 'stable')?.labels ?? {};
+  const labels = deploymentIn(cache, target, 'stable')?.labels ?? {};
   const isOfOthers = (host: unknown): boolean => {
     const named = serviceOfHost(String(host), target.namespace);
     const service = services.find(
@@ -210,14 +210,14 @@ const hostOfCaller = (
   ];
 };
 
-export const findUnappliedRoutes = (seen: ObjectCache, target: Target): readonly Finding[] => {
-  const services = listIn(seen, listRef(SERVICE, target.namespace));
+export const findUnappliedRoutes = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const services = listIn(cache, listRef(SERVICE, target.namespace));
   const service = services.find(({ metadata }) => metadata.name === target.service);
-  const routes = target.routes.flatMap((ref) => objectIn(seen, ref) ?? []);
+  const routes = target.routes.flatMap((ref) => objectIn(cache, ref) ?? []);
   if (service === undefined) return [];
   return [
     ...opaque(target, service, routes),
     ...splitTwice(target, service, routes),
-    ...hostOfCaller(seen, target, services, routes),
+    ...hostOfCaller(cache, target, services, routes),
   ];
 };

@@ -62,10 +62,10 @@ const UNSPLIT =
 // --- what leads to stable -----------------------------------------------------
 
 /** The Services that select stable's pods; those that a rollout made are not the user's. */
-const servicesOf = ({ target }: Situation, seen: ObjectCache): readonly KubeObject[] => {
-  const stable = deploymentIn(seen, target, 'stable');
+const servicesOf = ({ target }: Situation, cache: ObjectCache): readonly KubeObject[] => {
+  const stable = deploymentIn(cache, target, 'stable');
   if (stable === null) return [];
-  return listIn(seen, listRef(SERVICE, target.namespace)).filter(
+  return listIn(cache, listRef(SERVICE, target.namespace)).filter(
     (service) =>
       service.metadata.labels?.[MANAGED_BY] !== MANAGER &&
       selects(service, stable.labels) &&
@@ -95,11 +95,11 @@ const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
 const leadsTo = ({ paths, target }: Situation, object: KubeObject, name: string): boolean => {
   const { namespace, subsets } = target;
   const service = { namespace, name, ...(subsets && name === target.service && { subsets }) };
-  const told = paths
+  const verdicts = paths
     .filter(({ type }) => isSameKind(type, object))
     .map((path) => path.leadsTo(object, service))
     .filter((answer) => answer !== null);
-  return told.length > 0 ? told.includes(true) : isIngress(object) && backendsOfIngress(object).includes(name);
+  return verdicts.length > 0 ? verdicts.includes(true) : isIngress(object) && backendsOfIngress(object).includes(name);
 };
 
 /** What the rollout splits, what a controller made of that, and what this or another rollout made for its canary. */
@@ -114,14 +114,14 @@ const isOurs = ({ routes }: Target, object: KubeObject): boolean => {
 };
 
 /** Whether one of the routes takes the object's requests with it. */
-const isSplitToo = ({ paths, target }: Situation, object: KubeObject, seen: ObjectCache): boolean => {
+const isSplitToo = ({ paths, target }: Situation, object: KubeObject, cache: ObjectCache): boolean => {
   const { service: name, namespace, router } = target;
   const joined = paths.find((path) => path.router === router && isSameKind(path.type, object))?.joined;
   return (
     name !== null &&
     joined !== undefined &&
     target.routes.some((ref) => {
-      const route = objectIn(seen, ref);
+      const route = objectIn(cache, ref);
       return route !== null && joined(route, object, { namespace, name });
     })
   );
@@ -134,9 +134,9 @@ const typesOf = ({ paths }: Situation): readonly ResourceKind[] => [
 ];
 
 /** Each object that leads to one of these Services past the routes. */
-const pathsTo = (situation: Situation, services: readonly KubeObject[], seen: ObjectCache): readonly KubeObject[] =>
+const pathsTo = (situation: Situation, services: readonly KubeObject[], cache: ObjectCache): readonly KubeObject[] =>
   typesOf(situation)
-    .flatMap((type) => listIn(seen, listRef(type, situation.target.namespace)))
+    .flatMap((type) => listIn(cache, listRef(type, situation.target.namespace)))
     .filter(
       (object) =>
         !isOurs(situation.target, object) && services.some(({ metadata }) => leadsTo(situation, object, metadata.name)),
@@ -295,16 +295,16 @@ export const otherPaths: ClusterRule = {
       why: "warn of Ingresses that lead to stable's pods",
     },
   ],
-  find: (situation, seen) => {
-    const services = servicesOf(situation, seen);
+  find: (situation, cache) => {
+    const services = servicesOf(situation, cache);
     // Where pods are the weight, whatever leads to the pods of both is split.
-    const canary = podLabels(seen, situation.target)?.canary ?? {};
+    const canary = podLabels(cache, situation.target)?.canary ?? {};
     const unsplit =
       situation.spec.route?.kind === 'replicas'
         ? services.filter((one) => !isNamed(situation, one) && !selects(one, canary))
         : services;
-    const all = pathsTo(situation, unsplit, seen);
-    const found = all.filter((object) => !isSplitToo(situation, object, seen));
+    const all = pathsTo(situation, unsplit, cache);
+    const found = all.filter((object) => !isSplitToo(situation, object, cache));
     return [
       ...ofServices(situation, unsplit),
       ...ofLoadBalancer(situation.target, services),
@@ -314,7 +314,7 @@ export const otherPaths: ClusterRule = {
         found.filter((object) => !isIngress(object)),
       ),
       ...ofIngresses(situation, found.filter(isIngress)),
-      ...canariesElsewhere(situation.target, seen),
+      ...canariesElsewhere(situation.target, cache),
     ];
   },
 };

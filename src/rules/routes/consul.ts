@@ -24,10 +24,10 @@ interface Registered {
   readonly isPair: boolean;
 }
 
-const registered = (seen: ObjectCache, target: Target, service: string): Registered | null => {
+const registered = (cache: ObjectCache, target: Target, service: string): Registered | null => {
   const isPair = target.pair !== null;
   const arm = isPair ? 'canary' : 'stable';
-  const deployment = deploymentIn(seen, target, arm);
+  const deployment = deploymentIn(cache, target, arm);
   if (deployment === null) return null;
   const { template } = isPair ? deployment : withNewTemplate(deployment, target);
   return { where: refText(deploymentRef(target, arm)), template, service, isPair };
@@ -64,15 +64,15 @@ const ofAnnotations = (pods: Registered): readonly Finding[] => {
 };
 
 /** Of injected pods, where Consul has ACLs: connect-inject/webhook/container_init.go */
-const logsIn = (pod: KubeObject): boolean =>
+const usesAcls = (pod: KubeObject): boolean =>
   (asKind('Pod', pod).spec?.initContainers ?? []).some(({ env = [] }) =>
     env.some(({ name }) => name === 'CONSUL_LOGIN_AUTH_METHOD'),
   );
 
 /** A pod whose account has another name than its service ends in its init container: subcommand/connect-init/command.go */
-const ofAccount = (seen: ObjectCache, target: Target, pods: Registered): readonly Finding[] => {
+const ofAccount = (cache: ObjectCache, target: Target, pods: Registered): readonly Finding[] => {
   const account = textOf(fieldsOf(pods.template['spec'])['serviceAccountName']) || 'default';
-  if (account === pods.service || !podsIn(seen, target, 'stable').some(logsIn)) return [];
+  if (account === pods.service || !podsIn(cache, target, 'stable').some(usesAcls)) return [];
   return refuse(
     'consul-service-account',
     pods,
@@ -96,9 +96,9 @@ export const consul: ClusterRule = {
   ],
   reads: () => [],
   permissions: [],
-  find: ({ target }, seen) => {
+  find: ({ target }, cache) => {
     if (target.router !== 'consul' || target.canaryService === null) return [];
-    const pods = registered(seen, target, target.canaryService);
-    return pods === null ? [] : [...ofAnnotations(pods), ...ofAccount(seen, target, pods)];
+    const pods = registered(cache, target, target.canaryService);
+    return pods === null ? [] : [...ofAnnotations(pods), ...ofAccount(cache, target, pods)];
   },
 };

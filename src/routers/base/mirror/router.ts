@@ -6,7 +6,7 @@ import type { Target } from '../../../rollout/model/plan.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, ok } from '../../../util/units.ts';
 import { existingRoutes } from '../kinds.ts';
-import { joined, markTest, unchanged } from '../preview/joined.ts';
+import { joined, tokenTest, unchanged } from '../patches.ts';
 
 /** A rule that leads to stable, and the copies of its requests that the canary gets. */
 interface MirroredRule {
@@ -45,10 +45,10 @@ const refused = (ref: ObjectRef, why: string): Finding =>
  * share, so that whoever has to end the copies later finds them there.
  */
 export const withMirror = (router: TrafficRouter, dialect: MirrorRules): TrafficRouter => {
-  const routes = (seen: ObjectCache, target: Target): readonly Route[] => {
+  const routes = (cache: ObjectCache, target: Target): readonly Route[] => {
     const { service, canaryService } = target;
     if (target.mirrors !== true || service === null || canaryService === null) return [];
-    return existingRoutes(seen, target).map((route) => ({
+    return existingRoutes(cache, target).map((route) => ({
       ...route,
       rules: dialect.rules(route.object, service, canaryService),
     }));
@@ -60,52 +60,52 @@ export const withMirror = (router: TrafficRouter, dialect: MirrorRules): Traffic
   return {
     ...router,
     abilities: { ...router.abilities, mirror: true },
-    check: (seen, target, original) => [
-      ...router.check(seen, target, original),
+    check: (cache, target, original) => [
+      ...router.check(cache, target, original),
       ...(original !== undefined || target.mirrors !== true
         ? []
-        : existingRoutes(seen, target).flatMap(({ ref, object }) => {
+        : existingRoutes(cache, target).flatMap(({ ref, object }) => {
             const why = dialect.cannot(object, target.service ?? '');
             return why === null ? [] : [refused(ref, why)];
           })),
     ],
-    current: (seen, target, original) => {
-      const now = router.current(seen, target, original);
-      const shares = routes(seen, target).flatMap(({ rules }) => rules.map(({ share }) => share ?? 0));
+    current: (cache, target, original) => {
+      const now = router.current(cache, target, original);
+      const shares = routes(cache, target).flatMap(({ rules }) => rules.map(({ share }) => share ?? 0));
       return now.ok ? ok({ ...now.value, mirror: Math.max(0, ...shares) }) : now;
     },
-    plan: (seen, target, want, guard, original) => {
-      const weights = router.plan(seen, target, { ...want, mirror: 0 }, guard, original);
+    plan: (cache, target, want, guard, original) => {
+      const weights = router.plan(cache, target, { ...want, mirror: 0 }, guard, original);
       if (!weights.ok) return weights;
       return ok(
-        routes(seen, target).reduce((all, { ref, object, rules }) => {
+        routes(cache, target).reduce((all, { ref, object, rules }) => {
           const changed = rules.flatMap((rule) => (rule.share === want.mirror ? [] : rule.put(want.mirror)));
-          return joined(all, ref, [...unchanged(object), markTest(ref, guard.holder)], changed);
+          return joined(all, ref, [...unchanged(object), tokenTest(ref, guard.holder)], changed);
         }, weights.value),
       );
     },
-    wayBack: (seen, target, guard, original) =>
-      routes(seen, target).reduce(
-        (all, { ref, rules }) => joined(all, ref, [markTest(ref, guard.wayBack)], ended(rules, false)),
-        router.wayBack(seen, target, guard, original),
+    wayBack: (cache, target, guard, original) =>
+      routes(cache, target).reduce(
+        (all, { ref, rules }) => joined(all, ref, [tokenTest(ref, guard.wayBack)], ended(rules, false)),
+        router.wayBack(cache, target, guard, original),
       ),
-    returns: (seen, target, guard) =>
-      routes(seen, target).reduce(
-        (all, { ref, rules }) => joined(all, ref, [markTest(ref, guard.wayBack)], ended(rules, true)),
-        router.returns(seen, target, guard),
+    returns: (cache, target, guard) =>
+      routes(cache, target).reduce(
+        (all, { ref, rules }) => joined(all, ref, [tokenTest(ref, guard.wayBack)], ended(rules, true)),
+        router.returns(cache, target, guard),
       ),
-    restore: (seen, target, original, guard) =>
-      routes(seen, target).reduce(
+    restore: (cache, target, original, guard) =>
+      routes(cache, target).reduce(
         (all, { ref, rules }) => {
           const removed = rules.flatMap((rule) => (rule.share === null ? [] : [...rule.identity, ...rule.remove]));
-          return joined(all, ref, [markTest(ref, guard.holder)], removed);
+          return joined(all, ref, [tokenTest(ref, guard.holder)], removed);
         },
-        router.restore(seen, target, original, guard),
+        router.restore(cache, target, original, guard),
       ),
-    verify: (seen, target, want, original) => {
-      const other = routes(seen, target).find(({ rules }) => rules.some(({ share }) => (share ?? 0) !== want.mirror));
+    verify: (cache, target, want, original) => {
+      const other = routes(cache, target).find(({ rules }) => rules.some(({ share }) => (share ?? 0) !== want.mirror));
       return other === undefined
-        ? router.verify(seen, target, { ...want, mirror: 0 }, original)
+        ? router.verify(cache, target, { ...want, mirror: 0 }, original)
         : { kind: 'pending', waitingFor: `${refText(other.ref)} to copy ${formatWeight(want.mirror)} of the requests` };
     },
   };

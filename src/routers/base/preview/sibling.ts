@@ -45,7 +45,7 @@ const dialectOf = (dialects: readonly PreviewRoute[], ref: ObjectRef): PreviewRo
   dialects.find(({ isOf }) => isOf(ref)) ?? null;
 
 /** A preview that shares the canary's pods is not led there by a route of its own. */
-const pairsIn = (dialects: readonly PreviewRoute[], seen: ObjectCache, target: Target): readonly Pair[] =>
+const pairsIn = (dialects: readonly PreviewRoute[], cache: ObjectCache, target: Target): readonly Pair[] =>
   cohortService(target) === null
     ? []
     : target.routes.flatMap((ref) => {
@@ -53,7 +53,7 @@ const pairsIn = (dialects: readonly PreviewRoute[], seen: ObjectCache, target: T
         const madeRef = madeRefOf(ref, target.service);
         return dialect === null
           ? []
-          : [{ dialect, ref, main: objectIn(seen, ref), madeRef, made: objectIn(seen, madeRef) }];
+          : [{ dialect, ref, main: objectIn(cache, ref), madeRef, made: objectIn(cache, madeRef) }];
       });
 
 const leadsTo = ({ dialect, made }: Pair, service: string): boolean => {
@@ -75,11 +75,11 @@ const pointed = (
   { dialect, madeRef }: Pair,
   copy: KubeObject,
   service: string,
-  mark: FencingToken,
+  token: FencingToken,
   condition: readonly Operation[] | null = null,
 ): Request =>
   jsonPatch(madeRef, [
-    testOf(markPath(madeRef.kind, mark), mark.value),
+    testOf(markPath(madeRef.kind, token), token.value),
     ...(condition ?? []),
     ...dialect.names(copy).map(([pointer, , naming]) => addAt(pointer, naming?.(service) ?? service)),
   ]);
@@ -128,18 +128,18 @@ const permissionsOf = (kinds: readonly RouteKind[], dialects: readonly PreviewRo
 
 /** A router that leads those who ask for the new version there by a route of its own, beside the user's. */
 export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRoute[]): TrafficRouter => {
-  const pairs = (seen: ObjectCache, target: Target): readonly Pair[] => pairsIn(dialects, seen, target);
+  const pairs = (cache: ObjectCache, target: Target): readonly Pair[] => pairsIn(dialects, cache, target);
   const creates = (target: Target): readonly ObjectRef[] =>
     cohortService(target) === null
       ? []
       : target.routes.filter((ref) => dialectOf(dialects, ref) !== null).map((ref) => madeRefOf(ref, target.service));
-  const removal = (seen: ObjectCache, target: Target, guard: Guard): readonly Request[] =>
-    creates(target).flatMap((ref) => unmakeRequest(seen, ref, guard) ?? []);
+  const removal = (cache: ObjectCache, target: Target, guard: Guard): readonly Request[] =>
+    creates(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []);
   /** Back to stable, for whoever asks: guarded as the way back is. */
-  const closing = (seen: ObjectCache, target: Target, guard: Guard, always: boolean): readonly Request[] => {
+  const closing = (cache: ObjectCache, target: Target, guard: Guard, always: boolean): readonly Request[] => {
     const { service } = target;
     if (service === null) return [];
-    return pairs(seen, target).flatMap((pair) =>
+    return pairs(cache, target).flatMap((pair) =>
       pair.made !== null && isMade(pair.made, guard) && (always || !leadsTo(pair, service))
         ? [pointed(pair, pair.made, service, guard.wayBack)]
         : [],
@@ -161,59 +161,62 @@ export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRou
       ),
     creates: (target) => [...(router.creates?.(target) ?? []), ...creates(target)],
     reads: (target) => [...router.reads(target), ...creates(target)],
-    check: (seen, target, original) => [
-      ...router.check(seen, target, original),
+    check: (cache, target, original) => [
+      ...router.check(cache, target, original),
       ...(original !== undefined || target.preview === undefined
         ? []
-        : findingsOf(dialects, seen, target, target.preview.cohort)),
+        : findingsOf(dialects, cache, target, target.preview.cohort)),
     ],
-    current: (seen, target, original) => {
-      const now = router.current(seen, target, original);
+    current: (cache, target, original) => {
+      const now = router.current(cache, target, original);
       const to = cohortService(target);
       if (!now.ok || to === null) return now;
-      const isOpen = pairs(seen, target).every((pair) => leadsTo(pair, to) && isBound(pair));
+      const isOpen = pairs(cache, target).every((pair) => leadsTo(pair, to) && isBound(pair));
       return ok({ ...now.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
-    plan: (seen, target, want, guard, original) => {
-      const weights = router.plan(seen, target, { ...want, cohort: null }, guard, original);
+    plan: (cache, target, want, guard, original) => {
+      const weights = router.plan(cache, target, { ...want, cohort: null }, guard, original);
       const { service } = target;
       const to = cohortService(target);
       if (!weights.ok || to === null || service === null) return weights;
       // A rule that led chosen users to stable would keep them from the weights.
-      if (want.cohort === null && hasMatch(target)) return ok([...removal(seen, target, guard), ...weights.value]);
+      if (want.cohort === null && hasMatch(target)) return ok([...removal(cache, target, guard), ...weights.value]);
       if (want.cohort === null) {
-        const open = pairs(seen, target).filter((pair) => pair.made !== null && !leadsTo(pair, service));
+        const open = pairs(cache, target).filter((pair) => pair.made !== null && !leadsTo(pair, service));
         const closed = open.flatMap((pair) =>
           pair.made === null ? [] : [pointed(pair, pair.made, service, guard.holder)],
         );
         return ok([...closed, ...weights.value]);
       }
       const requests: Request[] = [];
-      for (const pair of pairs(seen, target)) {
+      for (const pair of pairs(cache, target)) {
         const opened = opening(pair, target, { service, to, cohort: want.cohort }, guard);
         if (!opened.ok) return opened;
         requests.push(...opened.value);
       }
       return ok([...weights.value, ...requests]);
     },
-    wayBack: (seen, target, guard, original) => [
-      ...closing(seen, target, guard, false),
-      ...router.wayBack(seen, target, guard, original),
+    wayBack: (cache, target, guard, original) => [
+      ...closing(cache, target, guard, false),
+      ...router.wayBack(cache, target, guard, original),
     ],
-    returns: (seen, target, guard) => [...closing(seen, target, guard, true), ...router.returns(seen, target, guard)],
-    restore: (seen, target, original, guard) => [
-      ...removal(seen, target, guard),
-      ...router.restore(seen, target, original, guard),
+    returns: (cache, target, guard) => [
+      ...closing(cache, target, guard, true),
+      ...router.returns(cache, target, guard),
     ],
-    verify: (seen, target, want, original) => {
-      const weights = router.verify(seen, target, { ...want, cohort: null }, original);
+    restore: (cache, target, original, guard) => [
+      ...removal(cache, target, guard),
+      ...router.restore(cache, target, original, guard),
+    ],
+    verify: (cache, target, want, original) => {
+      const weights = router.verify(cache, target, { ...want, cohort: null }, original);
       const to = cohortService(target);
       if (want.cohort === null || to === null) return weights;
-      const verdicts = pairs(seen, target).flatMap((pair) => verdictOf(pair, to) ?? []);
+      const verdicts = pairs(cache, target).flatMap((pair) => verdictOf(pair, to) ?? []);
       return leastSure([...verdicts, weights]) ?? weights;
     },
-    fields: (seen, target) => ({
-      ...router.fields(seen, target),
+    fields: (cache, target) => ({
+      ...router.fields(cache, target),
       ...Object.fromEntries(creates(target).map((ref) => [refKey(ref), ['spec']])),
     }),
   };
@@ -221,16 +224,16 @@ export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRou
 
 const findingsOf = (
   dialects: readonly PreviewRoute[],
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   cohort: Cohort,
 ): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const dialect = dialectOf(dialects, ref);
     if (dialect === null) return [cannotPreview(ref, `${ref.kind} knows no headers`, cohort)];
-    const object = objectIn(seen, ref);
+    const object = objectIn(cache, ref);
     if (object === null || isClaimed({ object }, target)) return [];
     const copy = dialect.copy(object, target.service ?? '', cohort);
-    const why = copy.ok ? (dialect.cannot?.(mainOf(seen, ref, object), cohort) ?? null) : copy.problem;
+    const why = copy.ok ? (dialect.cannot?.(mainOf(cache, ref, object), cohort) ?? null) : copy.problem;
     return why === null ? [] : [cannotPreview(ref, why, cohort)];
   });

@@ -36,7 +36,7 @@ const laterFindings = (
 
 /** Whether every route of the target can be worked with. */
 export const checkPairs = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   dialect: SiblingDialect,
   original: Json | undefined,
@@ -46,13 +46,13 @@ export const checkPairs = (
     return target.routes.map((ref) =>
       routeFinding('route-needs-service', { ref }, ' needs a Service that selects the stable pods'),
     );
-  return pairsIn(seen, target, dialect).flatMap((pair) => {
+  return pairsIn(cache, target, dialect).flatMap((pair) => {
     const { ref, main } = pair;
     if (main === null) return [routeFinding('route-missing', pair, ' does not exist')];
     const claimed = isClaimed({ object: main }, target);
     return [
       ...objectFindings({ ref, object: main }),
-      ...dialect.check(mainOf(seen, ref, main), known, claimed),
+      ...dialect.check(mainOf(cache, ref, main), known, claimed),
       ...(claimed ? laterFindings(pair, known, dialect, original) : startFindings({ ...pair, main }, known, dialect)),
     ];
   });

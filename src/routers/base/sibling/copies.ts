@@ -1,3 +1,4 @@
+// The canary's sibling route object: how it is found, compared with the user's route and written.
 import { type FencingToken, fitName, type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import {
   addAt,
@@ -57,17 +58,22 @@ export const madeRefsOf = (target: Target, dialect: SiblingDialect): readonly Ob
   return known === null ? [] : known.routes.map((ref) => madeRefOf(ref, known, dialect));
 };
 
-export const pairsIn = (seen: ObjectCache, target: Target, dialect: SiblingDialect): readonly Pair[] => {
+export const pairsIn = (cache: ObjectCache, target: Target, dialect: SiblingDialect): readonly Pair[] => {
   const refs = madeRefsOf(target, dialect);
   return target.routes.flatMap((ref, index) => {
     const madeRef = refs[index];
-    return madeRef === undefined ? [] : [{ ref, main: objectIn(seen, ref), madeRef, made: objectIn(seen, madeRef) }];
+    return madeRef === undefined ? [] : [{ ref, main: objectIn(cache, ref), madeRef, made: objectIn(cache, madeRef) }];
   });
 };
 
 /** Those with a copy of this rollout: what else has such a name is never written. */
-export const ownPairs = (seen: ObjectCache, target: Target, dialect: SiblingDialect, guard: Guard): readonly Copied[] =>
-  pairsIn(seen, target, dialect).flatMap(({ made, ...pair }) =>
+export const ownPairs = (
+  cache: ObjectCache,
+  target: Target,
+  dialect: SiblingDialect,
+  guard: Guard,
+): readonly Copied[] =>
+  pairsIn(cache, target, dialect).flatMap(({ made, ...pair }) =>
     made !== null && isMade(made, guard) ? [{ ...pair, made }] : [],
   );
 
@@ -75,10 +81,10 @@ type Copied = Pair & { readonly made: KubeObject };
 
 export const siblingsRef = (ref: ObjectRef): ListRef => listRef(ref, ref.namespace);
 
-export const mainOf = (seen: ObjectCache, ref: ObjectRef, object: KubeObject): Main => ({
+export const mainOf = (cache: ObjectCache, ref: ObjectRef, object: KubeObject): Main => ({
   ref,
   object,
-  siblings: listIn(seen, siblingsRef(ref)).filter(
+  siblings: listIn(cache, siblingsRef(ref)).filter(
     ({ metadata }) => metadata.name !== ref.name && metadata.labels?.[MANAGED_BY] !== MANAGER,
   ),
 });
@@ -153,7 +159,7 @@ export const shareOf = ({ made, madeRef }: Pair, dialect: SiblingDialect): Resul
     : problem(`${refText(madeRef)}: ${dialect.field} is no weight of ours any more`);
 };
 
-const markTest = (ref: ObjectRef, mark: FencingToken): Operation => testOf(markPath(ref.kind, mark), mark.value);
+const tokenTest = (ref: ObjectRef, token: FencingToken): Operation => testOf(markPath(ref.kind, token), token.value);
 
 /** What the object holds now, tested, or that it holds nothing. */
 const oldTest = (made: KubeObject, pointer: string): Operation => {
@@ -198,7 +204,7 @@ export const forward = (
     if (main === null) return problem(`${refText(ref)} does not exist`);
     const created = new Map(dialect.write(0));
     const weight = [
-      markTest(madeRef, guard.holder),
+      tokenTest(madeRef, guard.holder),
       testOf(dialect.weightAt, dialect.none),
       ...tieTests(main, dialect, share),
       ...setting(dialect.write(share).filter(([pointer, value]) => !isSame(created.get(pointer), value))),
@@ -209,7 +215,7 @@ export const forward = (
   if (changes.length === 0) return ok([]);
   const operations = [
     testOf('/metadata/uid', made.metadata.uid ?? ''),
-    markTest(madeRef, guard.holder),
+    tokenTest(madeRef, guard.holder),
     ...tieTests(main, dialect, share),
     ...changes.map(([pointer]) => oldTest(made, pointer)),
     ...setting(changes),
@@ -219,4 +225,4 @@ export const forward = (
 
 /** Weight 0, whatever it is when the patch arrives, and whoever holds the rollout. */
 export const backward = ({ madeRef }: Copied, dialect: SiblingDialect, { wayBack }: Guard): Request =>
-  jsonPatch(madeRef, [markTest(madeRef, wayBack), addAt(dialect.weightAt, dialect.none)]);
+  jsonPatch(madeRef, [tokenTest(madeRef, wayBack), addAt(dialect.weightAt, dialect.none)]);

@@ -120,10 +120,10 @@ const shareIn = (pairs: readonly Pair[], dialect: SiblingDialect): Result<BasisP
 
 const currentOf =
   (dialect: SiblingDialect): TrafficRouter['current'] =>
-  (seen, target, original) => {
+  (cache, target, original) => {
     const known = named(target);
     if (known === null) return problem(NO_SERVICE);
-    const pairs = pairsIn(seen, target, dialect);
+    const pairs = pairsIn(cache, target, dialect);
     for (const pair of pairs) {
       const edit = foreignEdit(pair, known, dialect, original);
       if (edit !== null) return problem(edit);
@@ -134,12 +134,12 @@ const currentOf =
 
 const planOf =
   (dialect: SiblingDialect): TrafficRouter['plan'] =>
-  (seen, target, want, guard, original) => {
+  (cache, target, want, guard, original) => {
     const known = named(target);
     const wrong = known === null ? NO_SERVICE : unsupported(want, dialect);
     if (known === null || wrong !== null) return problem(wrong ?? NO_SERVICE);
     const requests = [];
-    for (const pair of pairsIn(seen, target, dialect)) {
+    for (const pair of pairsIn(cache, target, dialect)) {
       // Without traffic for the canary nothing relies on what the objects say.
       const edit = want.canary === 0 ? null : foreignEdit(pair, known, dialect, original);
       if (edit !== null) return problem(edit);
@@ -152,8 +152,8 @@ const planOf =
 
 const verifyOf =
   (dialect: SiblingDialect): TrafficRouter['verify'] =>
-  (seen, target, want) => {
-    const pairs = pairsIn(seen, target, dialect);
+  (cache, target, want) => {
+    const pairs = pairsIn(cache, target, dialect);
     const share = shareIn(pairs, dialect);
     const other = pairs.map((pair) => otherReader(pair, dialect)).find((one) => one !== null);
     if (other != null) return { kind: 'refused', code: 'route-changed', reason: other };
@@ -168,9 +168,9 @@ const verifyOf =
 
 const originalOf =
   (dialect: SiblingDialect): TrafficRouter['original'] =>
-  (seen, target) =>
+  (cache, target) =>
     Object.fromEntries(
-      pairsIn(seen, target, dialect).map(({ ref, main }) => {
+      pairsIn(cache, target, dialect).map(({ ref, main }) => {
         const places = main === null ? null : dialect.places(main, target.namespace, target.service ?? '');
         return [refKey(ref), recordOf(places?.ok === true ? places.value : [])];
       }),
@@ -199,19 +199,19 @@ export const siblingRouter = (definition: SiblingRouter): TrafficRouter => {
       ...creates(target),
       ...(dialect.readsSiblings ? target.routes.slice(0, 1).map(siblingsRef) : []),
     ],
-    check: (seen, target, original) => checkPairs(seen, target, dialect, original),
+    check: (cache, target, original) => checkPairs(cache, target, dialect, original),
     original: originalOf(dialect),
     current: currentOf(dialect),
     plan: planOf(dialect),
-    wayBack: (seen, target, guard) =>
-      ownPairs(seen, target, dialect, guard)
+    wayBack: (cache, target, guard) =>
+      ownPairs(cache, target, dialect, guard)
         .filter(({ made }) => dialect.read(made) !== 0)
         .map((pair) => backward(pair, dialect, guard)),
-    returns: (seen, target, guard) =>
-      ownPairs(seen, target, dialect, guard).map((pair) => backward(pair, dialect, guard)),
-    restore: (seen, target, _original, guard) =>
-      creates(target).flatMap((ref) => unmakeRequest(seen, ref, guard) ?? []),
+    returns: (cache, target, guard) =>
+      ownPairs(cache, target, dialect, guard).map((pair) => backward(pair, dialect, guard)),
+    restore: (cache, target, _original, guard) =>
+      creates(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []),
     verify: verifyOf(dialect),
-    fields: (_seen, target) => Object.fromEntries(creates(target).map((ref) => [refKey(ref), [dialect.field]])),
+    fields: (_cache, target) => Object.fromEntries(creates(target).map((ref) => [refKey(ref), [dialect.field]])),
   };
 };

@@ -139,13 +139,13 @@ const isNotFound = ({ severity, code }: Finding): boolean => severity === 'error
 /** Whether every route of the target can be worked with. */
 export const checkRoutes = (
   dialectOf: DialectOf,
-  seen: ObjectCache,
+  cache: ObjectCache,
   target: Target,
   original?: Json,
 ): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const dialect = dialectOf(ref);
-    const route = readRoute(seen, ref, dialect, target);
+    const route = readRoute(cache, ref, dialect, target);
     if (!route.ok) return [finding(route.problem.rule, refText(ref), route.problem.text)];
     if (dialect === null) return [];
     if (target.service === null || target.canaryService === null)
@@ -154,8 +154,8 @@ export const checkRoutes = (
     const own = dialect.check?.(route.value, target, claimed) ?? [];
     const common = claimed ? laterFindings(route.value, target, original) : startFindings(route.value, target, dialect);
     // A dialect that knows why no rule leads to the Service has said so.
-    const isTold = own.some(isNotFound);
-    return [...objectFindings(route.value), ...own, ...common.filter((one) => !(isTold && isNotFound(one)))];
+    const isExplained = own.some(isNotFound);
+    return [...objectFindings(route.value), ...own, ...common.filter((one) => !(isExplained && isNotFound(one)))];
   });
 
 /** The owned fields, as a reader would look for them. */

@@ -1,3 +1,4 @@
+// JSON Patches that set weights, and those that roll them back.
 import { type FencingToken, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import { addAt, applied, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, Request } from '../../../kube/objects/objects.ts';
@@ -32,7 +33,8 @@ export const fixWeight: SetWeight = ({ weightAt }, weight) => [addAt(weightAt, w
 export const setWeight: SetWeight = (backend, weight) =>
   backend.weight === weight && (backend.written ?? weight) === weight ? [] : fixWeight(backend, weight);
 
-const markTest = (route: Route, mark: FencingToken): Operation => testOf(markPath(route.ref.kind, mark), mark.value);
+const tokenTest = (route: Route, token: FencingToken): Operation =>
+  testOf(markPath(route.ref.kind, token), token.value);
 
 const touched = (changes: readonly RuleChange[]): readonly RuleChange[] =>
   changes.filter(({ operations }) => operations.length > 0);
@@ -76,7 +78,7 @@ export const forwardPatch = (
   const needed = changes.some(({ hasCanary }) => hasCanary);
   const definitions = (needed ? dialect.define?.(route, sides) : dialect.undefine?.(route, sides)) ?? [];
   const operations = [...operationsOf(changes), ...definitions];
-  return requestOf(route, dialect, [...identity, markTest(route, holder)], operations, true);
+  return requestOf(route, dialect, [...identity, tokenTest(route, holder)], operations, true);
 };
 
 /** One patch that works whoever wrote since, as long as the entries are where they were and the rollout may go back. */
@@ -86,7 +88,7 @@ export const backwardPatch = (
   wayBack: FencingToken,
   changes: readonly RuleChange[],
   exact: boolean,
-): readonly Request[] => requestOf(route, dialect, [markTest(route, wayBack)], operationsOf(changes), exact);
+): readonly Request[] => requestOf(route, dialect, [tokenTest(route, wayBack)], operationsOf(changes), exact);
 
 /** The pairs of a rule as a plan needs them; the problem says what somebody did to them. */
 const pairsIn = (

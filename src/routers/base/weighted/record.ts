@@ -1,3 +1,4 @@
+// A route's weights before the first write, as they are saved, and the canary's share now.
 import { refKey, refText } from '../../../kube/objects/objects.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { countOf, fieldsOf, listOf, textOf } from '../../../util/shape.ts';

@@ -54,9 +54,9 @@ export const restoreFor = (
 const returnedWeights = (
   route: Route,
   rule: Rule,
-  means: { readonly dialect: Dialect; readonly sides: Sides },
+  context: { readonly dialect: Dialect; readonly sides: Sides },
 ): readonly Operation[] =>
-  returnFor(route, rule, means).operations.filter(({ path }) =>
+  returnFor(route, rule, context).operations.filter(({ path }) =>
     ofRole(rule, 'stable').some(({ weightAt }) => path === weightAt),
   );
 

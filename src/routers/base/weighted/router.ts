@@ -67,12 +67,12 @@ export interface WeightedRouter {
   readonly settleMs: Capabilities['settleMs'];
   readonly settleOf?: (routes: readonly Route[]) => number;
   readonly writes: TrafficRouter['writes'];
-  /** Rights beside those on its kinds. */
+  /** RBAC permissions besides those on its kinds. */
   readonly permissions?: readonly Permission[];
-  /** Objects beside the routes that `checkSeen` needs. Each look reads them too, so they are few. */
+  /** Other objects that `checkRelated` needs. Each poll reads them too, so they are few. */
   readonly reads?: (target: Target) => readonly ReadRef[];
   /** Findings that need more than the route itself: before the first write, and during the rollout. */
-  readonly checkSeen?: (seen: ObjectCache, target: Target) => readonly Finding[];
+  readonly checkRelated?: (cache: ObjectCache, target: Target) => readonly Finding[];
 }
 
 const capabilitiesOf = ({ dialects, rung, settleMs }: WeightedRouter): Capabilities => ({
@@ -92,11 +92,11 @@ interface Opened {
   readonly route: Route;
 }
 
-const openAll = (dialectOf: DialectOf, seen: ObjectCache, target: Target): Result<readonly Opened[], string> => {
+const openAll = (dialectOf: DialectOf, cache: ObjectCache, target: Target): Result<readonly Opened[], string> => {
   const opened: Opened[] = [];
   for (const ref of target.routes) {
     const dialect = dialectOf(ref);
-    const route = readRoute(seen, ref, dialect, target);
+    const route = readRoute(cache, ref, dialect, target);
     if (!route.ok) return problem(route.problem.text);
     if (dialect !== null) opened.push({ dialect, route: route.value });
   }
@@ -104,10 +104,10 @@ const openAll = (dialectOf: DialectOf, seen: ObjectCache, target: Target): Resul
 };
 
 /** The routes that can be read: the way back and the restoring do what they can for each. */
-const readable = (dialectOf: DialectOf, seen: ObjectCache, target: Target): readonly Opened[] =>
+const readable = (dialectOf: DialectOf, cache: ObjectCache, target: Target): readonly Opened[] =>
   target.routes.flatMap((ref) => {
     const dialect = dialectOf(ref);
-    const route = readRoute(seen, ref, dialect, target);
+    const route = readRoute(cache, ref, dialect, target);
     return route.ok && dialect !== null ? [{ dialect, route: route.value }] : [];
   });
 
@@ -150,8 +150,8 @@ const candidatesOf =
 
 const verifyWith =
   (dialectOf: DialectOf, rung: WeightedRouter['rung']): TrafficRouter['verify'] =>
-  (seen, target, want, original) => {
-    const routes = openAll(dialectOf, seen, target);
+  (cache, target, want, original) => {
+    const routes = openAll(dialectOf, cache, target);
     if (!routes.ok) return { kind: 'pending', waitingFor: routes.problem };
     const share = currentShare(routes.value, target, original);
     if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
@@ -166,9 +166,9 @@ const verifyWith =
 
 const planWith =
   (dialectOf: DialectOf, dialects: readonly Dialect[]): TrafficRouter['plan'] =>
-  (seen, target, want, guard, original) => {
+  (cache, target, want, guard, original) => {
     const wrong = unsupported(want, dialects);
-    const routes = openAll(dialectOf, seen, target);
+    const routes = openAll(dialectOf, cache, target);
     if (wrong !== null) return problem(wrong);
     if (!routes.ok) return routes;
     const requests = [];
@@ -183,8 +183,8 @@ const planWith =
 
 const restoreWith =
   (dialectOf: DialectOf): TrafficRouter['restore'] =>
-  (seen, target, original, guard) =>
-    readable(dialectOf, seen, target).flatMap(({ dialect, route }) => {
+  (cache, target, original, guard) =>
+    readable(dialectOf, cache, target).flatMap(({ dialect, route }) => {
       const { ours, strange } = locate(route, recordsIn(original, route));
       const rules = [...ours, ...strange.map((rule) => ({ record: null, rule }))];
       const changes = rules.flatMap(({ record, rule }) =>
@@ -210,51 +210,51 @@ export const weightedRouter = (definition: WeightedRouter): TrafficRouter => {
     candidates: candidatesOf(dialectOf),
     leadsTo: leadsToWith(dialectOf, unsplit),
     reads: (target) => [...target.routes, ...(definition.reads?.(target) ?? [])],
-    check: (seen, target, original) => [
-      ...checkRoutes(dialectOf, seen, target, original),
-      ...(definition.checkSeen?.(seen, target) ?? []),
+    check: (cache, target, original) => [
+      ...checkRoutes(dialectOf, cache, target, original),
+      ...(definition.checkRelated?.(cache, target) ?? []),
     ],
-    original: (seen, target) =>
+    original: (cache, target) =>
       Object.fromEntries(
         target.routes.map((ref) => {
           const dialect = dialectOf(ref);
-          const route = readRoute(seen, ref, dialect, target);
+          const route = readRoute(cache, ref, dialect, target);
           return [
             refKey(ref),
             route.ok && dialect !== null ? recordsOf(route.value, limitsFor(dialect, route.value.object)) : [],
           ];
         }),
       ),
-    current: (seen, target, original) => {
-      const routes = openAll(dialectOf, seen, target);
+    current: (cache, target, original) => {
+      const routes = openAll(dialectOf, cache, target);
       const share = routes.ok ? currentShare(routes.value, target, original) : routes;
       return share.ok ? ok(weightOnly(share.value)) : share;
     },
     plan: planWith(dialectOf, dialects),
-    wayBack: (seen, target, guard) =>
-      readable(dialectOf, seen, target).flatMap(({ dialect, route }) => {
+    wayBack: (cache, target, guard) =>
+      readable(dialectOf, cache, target).flatMap(({ dialect, route }) => {
         const changes = route.rules.map((rule) => returnFor(route, rule, { dialect, sides: target }));
         return backwardPatch(route, dialect, guard.wayBack, changes, true);
       }),
-    returns: (seen, target, guard) =>
-      readable(dialectOf, seen, target).flatMap(({ dialect, route: now }) => {
+    returns: (cache, target, guard) =>
+      readable(dialectOf, cache, target).flatMap(({ dialect, route: now }) => {
         const route = dialect.zeroWeightEntry ? now : entered(now, dialect, target, guard.holder);
         const changes = route.rules.map((rule) => returnFor(route, rule, { dialect, sides: target, set: fixWeight }));
         return backwardPatch(route, dialect, guard.wayBack, changes, false);
       }),
     restore: restoreWith(dialectOf),
-    unread: (seen, target) =>
+    unread: (cache, target) =>
       target.routes.filter((ref) => {
-        const object = objectIn(seen, ref);
-        return object !== null && namesCanary(object, target) && !readRoute(seen, ref, dialectOf(ref), target).ok;
+        const object = objectIn(cache, ref);
+        return object !== null && namesCanary(object, target) && !readRoute(cache, ref, dialectOf(ref), target).ok;
       }),
     verify: verifyWith(dialectOf, rung),
     ...(settleOf === undefined
       ? {}
-      : { settleMs: (seen, target) => settleOf(readable(dialectOf, seen, target).map(({ route }) => route)) }),
-    fields: (seen, target) =>
+      : { settleMs: (cache, target) => settleOf(readable(dialectOf, cache, target).map(({ route }) => route)) }),
+    fields: (cache, target) =>
       Object.fromEntries(
-        readable(dialectOf, seen, target).map(({ dialect, route }) => [
+        readable(dialectOf, cache, target).map(({ dialect, route }) => [
           refKey(route.ref),
           fieldsIn(route, dialect, target),
         ]),

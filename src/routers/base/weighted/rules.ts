@@ -10,12 +10,12 @@ export interface Unreadable {
 
 /** The route as its dialect understands it. Each problem names the object. */
 export const readRoute = (
-  seen: ObjectCache,
+  cache: ObjectCache,
   ref: ObjectRef,
   dialect: Dialect | null,
   sides: Sides,
 ): Result<Route, Unreadable> => {
-  const object = objectIn(seen, ref);
+  const object = objectIn(cache, ref);
   if (object === null || dialect === null)
     return problem({ rule: 'route-missing', text: `${refText(ref)} does not exist` });
   const rules = dialect.rules(object, sides);

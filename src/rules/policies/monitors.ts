@@ -1,3 +1,4 @@
+// Monitors that miss the canary's pods, or label their series so that a query misses them.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
@@ -14,21 +15,21 @@ import { isTaken, monitorsLacking, scrapedCopyRef } from '../../workloads/deploy
 import { items } from '../../workloads/deployment/read/shape.ts';
 import { coveredIn, isMade, warningRow } from './mismatch.ts';
 
-export const BESIDE_ROW = warningRow(
+export const SECOND_SERVICE_ROW = warningRow(
   "stable's pods are scraped only through a second Service, such as one for metrics",
   'warns where [a copy of it](policies.md#a-second-service-for-metrics) cannot be made for the canary; else copies it',
 );
 
-const scrapedIn = (seen: ObjectCache, target: Target): readonly Scraped[] => {
-  const stable = deploymentIn(seen, target, 'stable');
-  const pair = target.pair === null ? null : deploymentIn(seen, target, 'canary');
-  return stable === null ? [] : scrapedBeside(seen, target, stable, pair);
+const scrapedIn = (cache: ObjectCache, target: Target): readonly Scraped[] => {
+  const stable = deploymentIn(cache, target, 'stable');
+  const pair = target.pair === null ? null : deploymentIn(cache, target, 'canary');
+  return stable === null ? [] : scrapedBeside(cache, target, stable, pair);
 };
 
 /** What the cluster refuses is told where it is asked. */
-const hindrances = (scraped: Scraped, seen: ObjectCache, { namespace, companions }: Target): readonly string[] => {
+const hindrances = (scraped: Scraped, cache: ObjectCache, { namespace, companions }: Target): readonly string[] => {
   const ref = scrapedCopyRef(scraped.service, namespace);
-  if (isTaken(seen, ref)) return [`rename or remove ${refText(ref)}, whose name the canary's copy needs`];
+  if (isTaken(cache, ref)) return [`rename or remove ${refText(ref)}, whose name the canary's copy needs`];
   return monitorsLacking(scraped, namespace, companions).map(
     ({ kind, object }) =>
       `${kind} ${object.metadata.name} selects by labels that no copy of a Service carries, and needs a copy too: \`copy: ${kind}\` prints the Role for that`,
@@ -39,9 +40,9 @@ const OTHER_WAYS =
   'scrape the pods by a PodMonitor in its place, or let the action read them with `scrape`. What the router counts is not affected.';
 
 /** Charts often have a Service for the port of metrics, and a monitor of that. Without a copy of it nothing finds the canary. */
-export const findScrapedBeside = ({ target, spec }: Situation, seen: ObjectCache): readonly Finding[] => {
+export const findSecondServiceMonitors = ({ target, spec }: Situation, cache: ObjectCache): readonly Finding[] => {
   const { namespace } = target;
-  const all = spec.metrics.length === 0 ? [] : scrapedIn(seen, target);
+  const all = spec.metrics.length === 0 ? [] : scrapedIn(cache, target);
   const found = all.find(({ service }) => !isMade(target, scrapedCopyRef(service, namespace)));
   if (found === undefined) return [];
   const [monitor] = found.monitors;
@@ -52,7 +53,7 @@ export const findScrapedBeside = ({ target, spec }: Situation, seen: ObjectCache
       : `${monitor.kind} ${namespace}/${monitor.object.metadata.name}`;
   const finder = monitor === undefined ? `what reads the annotation ${SCRAPE}` : where;
   const message = `${finder} finds stable's pods through Service ${name}, which does not select the canary's: the store gets nothing of what the canary's pods count, and a metric that needs it ends the release as \`metric-no-data\``;
-  const [hindrance] = all.flatMap((one) => hindrances(one, seen, target));
+  const [hindrance] = all.flatMap((one) => hindrances(one, cache, target));
   const advice = hindrance === undefined ? OTHER_WAYS : `${hindrance}; or ${OTHER_WAYS}`;
   return [predictingRollback(finding('monitor-second-service', where, message, advice), 'no-series')];
 };
@@ -83,7 +84,7 @@ interface Matcher {
   /** A placeholder as `<service>`. */
   readonly value: string;
   readonly text: string;
-  readonly isBesidePods: boolean;
+  readonly hasPodsMatcher: boolean;
 }
 
 const matchersOf = (promql: string): readonly Matcher[] =>
@@ -93,7 +94,7 @@ const matchersOf = (promql: string): readonly Matcher[] =>
         label,
         value,
         text: text.replace(/<(\w+)>/, '{{$1}}'),
-        isBesidePods: selector.includes('<pods>'),
+        hasPodsMatcher: selector.includes('<pods>'),
       }),
     ),
   );
@@ -106,17 +107,17 @@ interface Monitored {
   readonly monitors: readonly KubeObject[];
 }
 
-const ofTheRoute = (seen: ObjectCache, target: Target): readonly Monitored[] => {
-  const covered = coveredIn(seen, target);
+const ofTheRoute = (cache: ObjectCache, target: Target): readonly Monitored[] => {
+  const covered = coveredIn(cache, target);
   if (covered?.services == null || covered.hosts === null) return [];
-  const monitors = listIn(seen, listRef(COPIED.ServiceMonitor, target.namespace)).filter(
+  const monitors = listIn(cache, listRef(COPIED.ServiceMonitor, target.namespace)).filter(
     (monitor) => coverageIn('ServiceMonitor', monitor, covered) !== 'neither',
   );
   return [{ name: covered.hosts.stable, copy: covered.hosts.canary, labels: covered.services.stable, monitors }];
 };
 
-const bypassingRoute = (seen: ObjectCache, target: Target): readonly Monitored[] =>
-  scrapedIn(seen, target).flatMap(({ service, monitors }) => {
+const bypassingRoute = (cache: ObjectCache, target: Target): readonly Monitored[] =>
+  scrapedIn(cache, target).flatMap(({ service, monitors }) => {
     const ref = scrapedCopyRef(service, target.namespace);
     const { name, labels = {} } = service.metadata;
     const own = monitors.filter(({ kind }) => kind === 'ServiceMonitor').map(({ object }) => object);
@@ -131,7 +132,7 @@ const byName = ({ target, spec }: Situation, metric: AskedMetric, monitored: Mon
     monitors.every((one) => namedAfterService(one, labels).includes(label));
   const found = promqlOf(metric)
     .flatMap(matchersOf)
-    .find(({ label, value, isBesidePods }) => isBesidePods && value === name && isOfService(label));
+    .find(({ label, value, hasPodsMatcher }) => hasPodsMatcher && value === name && isOfService(label));
   if (monitor === undefined || found === undefined) return [];
   const decides = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
   // Counters may come from the pods' own pages too, which no monitor labels.
@@ -184,11 +185,11 @@ const byLabel = ({ target }: Situation, metric: AskedMetric, monitored: Monitore
  * Stable answers such a metric, so that nothing else tells before users have been on a canary that nobody judged. Like all
  * findings about metrics it has its row in docs/metrics/prometheus.md.
  */
-export const findLabelsOfStable = (situation: Situation, seen: ObjectCache): readonly Finding[] => {
-  const beside = bypassingRoute(seen, situation.target);
-  const all = [...ofTheRoute(seen, situation.target), ...beside];
+export const findLabelsOfStable = (situation: Situation, cache: ObjectCache): readonly Finding[] => {
+  const bypassing = bypassingRoute(cache, situation.target);
+  const all = [...ofTheRoute(cache, situation.target), ...bypassing];
   return situation.spec.metrics.flatMap((metric) => [
     ...all.flatMap((one) => byName(situation, metric, one)),
-    ...beside.flatMap((one) => byLabel(situation, metric, one)),
+    ...bypassing.flatMap((one) => byLabel(situation, metric, one)),
   ]);
 };

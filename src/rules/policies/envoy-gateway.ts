@@ -97,11 +97,11 @@ const rulesInOneCluster = (spec: Fields, { service }: Target): readonly Fields[]
       );
     });
 
-export const findHashed = (seen: ObjectCache, target: Target, policies: readonly KubeObject[]): readonly Finding[] =>
+export const findHashed = (cache: ObjectCache, target: Target, policies: readonly KubeObject[]): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const { namespace } = target;
     if (groupOf(ref) !== GATEWAY_API || ref.namespace !== namespace) return [];
-    const route = objectIn(seen, ref);
+    const route = objectIn(cache, ref);
     const [spec, labels] = [fieldsOf(route?.['spec']), route?.metadata.labels ?? {}];
     const parents = listOf(spec['parentRefs'])
       .map(fieldsOf)

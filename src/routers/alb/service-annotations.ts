@@ -17,7 +17,7 @@ export type Annotations = Readonly<Record<string, string>>;
 export const annotationsOf = ({ metadata }: KubeObject): Annotations => metadata.annotations ?? {};
 
 /** Annotations of the login, with what the controller takes where one is absent (auth_config_builder.go). */
-const LOGIN: Annotations = {
+const AUTH_DEFAULTS: Annotations = {
   'auth-type': 'none',
   'auth-idp-cognito': '',
   'auth-idp-oidc': '',
@@ -28,11 +28,11 @@ const LOGIN: Annotations = {
 };
 
 /** What users have to do to log in; null: nothing. The first that has an annotation counts. */
-export const loginBy = (...sources: readonly Annotations[]): string | null => {
-  const values = Object.entries(LOGIN).map(
+export const authConfigOf = (...sources: readonly Annotations[]): string | null => {
+  const values = Object.entries(AUTH_DEFAULTS).map(
     ([name, absent]) => sources.map((one) => one[`${PREFIX}${name}`]).find((value) => value !== undefined) ?? absent,
   );
-  return values[0] === LOGIN['auth-type'] ? null : canonical(values);
+  return values[0] === AUTH_DEFAULTS['auth-type'] ? null : canonical(values);
 };
 
 /** The old way from HTTP to HTTPS: on a listener with logins, the controller leaves such a rule out (rule_optimizer.go). */
@@ -44,7 +44,7 @@ const isToHttps = (object: KubeObject, name: string): boolean => {
 };
 
 /** Whether annotations on the Ingress that say what stable's Service says change no login of this path. */
-const keepsLogin = (object: KubeObject, { isAction, service }: Use, sides: Sides): boolean => {
+const keepsAuth = (object: KubeObject, { isAction, service }: Use, sides: Sides): boolean => {
   if (!isAction) return service === sides.service;
   if (isToHttps(object, service)) return true;
   const rule = actionRule(object, service, 0, sides);
@@ -56,17 +56,17 @@ const keepsLogin = (object: KubeObject, { isAction, service }: Use, sides: Sides
  * The Service's annotations of the login that the Ingress lacks. null: it cannot have them, for it has others, or paths that
  * would get the login by it.
  */
-export const carriedLogin = (ingress: KubeObject, service: KubeObject, sides: Sides): Annotations | null => {
+export const carriedAuth = (ingress: KubeObject, service: KubeObject, sides: Sides): Annotations | null => {
   const [own, above] = [annotationsOf(ingress), annotationsOf(service)];
-  if (loginBy(above, own) === loginBy(own)) return {};
-  const lacking = Object.keys(LOGIN)
+  if (authConfigOf(above, own) === authConfigOf(own)) return {};
+  const lacking = Object.keys(AUTH_DEFAULTS)
     .map((name) => `${PREFIX}${name}`)
     .flatMap((key) => {
       const value = above[key];
       return value === undefined || value === own[key] ? [] : [[key, value] as const];
     });
   const isFree = lacking.every(([key]) => own[key] === undefined);
-  return isFree && usesOf(ingress).every((use) => keepsLogin(ingress, use, sides)) ? Object.fromEntries(lacking) : null;
+  return isFree && usesOf(ingress).every((use) => keepsAuth(ingress, use, sides)) ? Object.fromEntries(lacking) : null;
 };
 
 /** The port of an agent beside the application is told by the Service's name (model_build_target_group.go, buildTargetGroupTargetControlPort). */
@@ -95,15 +95,15 @@ const rememberedOn = (object: KubeObject): Annotations | null => {
 };
 
 /** What is still there as it was written. */
-const standing = (object: KubeObject): Annotations => {
+const stillCarried = (object: KubeObject): Annotations => {
   const own = annotationsOf(object);
   return Object.fromEntries(Object.entries(rememberedOn(object) ?? {}).filter(([key, value]) => own[key] === value));
 };
 
 /** What the Ingress has, or gets, for the canary's entry. */
 export const carriedBy = (ingress: KubeObject, service: KubeObject | null, sides: Sides): Annotations => ({
-  ...standing(ingress),
-  ...(service === null ? {} : { ...carriedLogin(ingress, service, sides), ...carriedPorts(ingress, service, sides) }),
+  ...stillCarried(ingress),
+  ...(service === null ? {} : { ...carriedAuth(ingress, service, sides), ...carriedPorts(ingress, service, sides) }),
 });
 
 /** For `define`: with the first entry, and once more what somebody took out since. */
@@ -117,7 +117,7 @@ export const carry = ({ object, rules }: Route, service: KubeObject | null, side
 };
 
 /** For `undefine`: what somebody has changed since is theirs. */
-export const putDown = ({ object }: Route): readonly Operation[] => {
+export const removeCarried = ({ object }: Route): readonly Operation[] => {
   if (annotationsOf(object)[CARRIED] === undefined) return [];
-  return [...Object.keys(standing(object)), CARRIED].map((key) => removeAt(annotationPath(key)));
+  return [...Object.keys(stillCarried(object)), CARRIED].map((key) => removeAt(annotationPath(key)));
 };

@@ -1,6 +1,7 @@
-import { type FencingToken, markPath } from '../../../kube/objects/fencing-tokens.ts';
-import { jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
-import { type KubeObject, type ObjectRef, type Request, refKey } from '../../../kube/objects/objects.ts';
+// Fencing tests, and merging of JSON Patch operations into one write per object.
+import { type FencingToken, markPath } from '../../kube/objects/fencing-tokens.ts';
+import { jsonPatch, type Operation, testOf } from '../../kube/objects/json-patch.ts';
+import { type KubeObject, type ObjectRef, type Request, refKey } from '../../kube/objects/objects.ts';
 
 /** Adds operations to what is written to the object anyway: one write, so that no proxy sees half of it. */
 export const joined = (
@@ -20,7 +21,8 @@ export const joined = (
     : [...requests, jsonPatch(ref, [...guards, ...operations])];
 };
 
-export const markTest = (ref: ObjectRef, mark: FencingToken): Operation => testOf(markPath(ref.kind, mark), mark.value);
+export const tokenTest = (ref: ObjectRef, token: FencingToken): Operation =>
+  testOf(markPath(ref.kind, token), token.value);
 
 /** That nobody wrote the object's spec since it was read. */
 export const unchanged = ({ metadata: { uid, generation } }: KubeObject): readonly Operation[] => [

@@ -14,8 +14,8 @@ import type { Target } from '../../../rollout/model/plan.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { cannotPreview, isClaimed } from '../findings.ts';
 import { existingRoutes } from '../kinds.ts';
+import { joined, tokenTest, unchanged } from '../patches.ts';
 import type { PreviewRule, PreviewRules } from './dialect.ts';
-import { joined, markTest, unchanged } from './joined.ts';
 
 interface Route {
   readonly ref: ObjectRef;
@@ -26,9 +26,9 @@ interface Route {
 const rulesIn = (dialect: PreviewRules, object: KubeObject, target: Target): Route['rules'] =>
   dialect.rules(object, target.service ?? '', cohortService(target) ?? '', target.preview?.cohort);
 
-const routesIn = (dialect: PreviewRules, seen: ObjectCache, target: Target): readonly Route[] => {
+const routesIn = (dialect: PreviewRules, cache: ObjectCache, target: Target): readonly Route[] => {
   if (cohortService(target) === null || target.service === null) return [];
-  return existingRoutes(seen, target).map((route) => ({ ...route, rules: rulesIn(dialect, route.object, target) }));
+  return existingRoutes(cache, target).map((route) => ({ ...route, rules: rulesIn(dialect, route.object, target) }));
 };
 
 const pointed = (rules: readonly PreviewRule[], service: string, always = false): readonly Operation[] =>
@@ -53,65 +53,65 @@ const afterWrites = (requests: readonly Request[], { ref, object }: Route): Kube
  * user's own route, each before the one that it is a copy of.
  */
 export const withPreviewRules = (router: TrafficRouter, dialect: PreviewRules): TrafficRouter => {
-  const routes = (seen: ObjectCache, target: Target): readonly Route[] => routesIn(dialect, seen, target);
+  const routes = (cache: ObjectCache, target: Target): readonly Route[] => routesIn(dialect, cache, target);
   const rulesAfter = (requests: readonly Request[], route: Route, target: Target): Route['rules'] =>
     rulesIn(dialect, afterWrites(requests, route), target);
   const withRemoval = (
     requests: readonly Request[],
-    seen: ObjectCache,
+    cache: ObjectCache,
     target: Target,
     guard: Guard,
   ): readonly Request[] =>
-    routes(seen, target).reduce((all, route) => {
+    routes(cache, target).reduce((all, route) => {
       const removed = rulesAfter(all, route, target)
         .toReversed()
         .flatMap((rule) => [...rule.identity, ...rule.remove]);
-      return joined(all, route.ref, [markTest(route.ref, guard.holder)], removed);
+      return joined(all, route.ref, [tokenTest(route.ref, guard.holder)], removed);
     }, requests);
   const back = (
     requests: readonly Request[],
-    { seen, target, guard }: { readonly seen: ObjectCache; readonly target: Target; readonly guard: Guard },
+    { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: Guard },
     always: boolean,
   ): readonly Request[] =>
-    routes(seen, target).reduce((all, route) => {
+    routes(cache, target).reduce((all, route) => {
       const operations = pointed(rulesAfter(all, route, target), target.service ?? '', always);
-      return joined(all, route.ref, [markTest(route.ref, guard.wayBack)], operations);
+      return joined(all, route.ref, [tokenTest(route.ref, guard.wayBack)], operations);
     }, requests);
   return {
     ...router,
     abilities: { ...router.abilities, header: true, cookie: true },
     preview: { permissions: [], ownPod: true, address: dialect.address ?? (() => null) },
-    check: (seen, target, original) => [
-      ...router.check(seen, target, original),
+    check: (cache, target, original) => [
+      ...router.check(cache, target, original),
       ...(original !== undefined
         ? []
-        : routes(seen, target).flatMap(({ ref, object }) => {
+        : routes(cache, target).flatMap(({ ref, object }) => {
             const { preview, service } = target;
             if (preview === undefined || service === null || isClaimed({ object }, target)) return [];
             const opened = dialect.open(object, service, service, preview.cohort);
             return opened.ok ? [] : [cannotPreview(ref, opened.problem, preview.cohort)];
           })),
     ],
-    current: (seen, target, original) => {
-      const now = router.current(seen, target, original);
+    current: (cache, target, original) => {
+      const now = router.current(cache, target, original);
       const to = cohortService(target);
       if (!now.ok || to === null) return now;
-      const isOpen = routes(seen, target).every((route) => leadsTo(route, to));
+      const isOpen = routes(cache, target).every((route) => leadsTo(route, to));
       return ok({ ...now.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
-    plan: (seen, target, want, guard, original) => {
-      const weights = router.plan(seen, target, { ...want, cohort: null }, guard, original);
+    plan: (cache, target, want, guard, original) => {
+      const weights = router.plan(cache, target, { ...want, cohort: null }, guard, original);
       const { service } = target;
       const to = cohortService(target);
       if (!weights.ok || to === null || service === null) return weights;
       // A rule that led chosen users to stable would keep them from the weights.
-      if (want.cohort === null && hasMatch(target)) return ok(withRemoval(weights.value, seen, target, guard));
+      if (want.cohort === null && hasMatch(target)) return ok(withRemoval(weights.value, cache, target, guard));
       const cohort =
         want.cohort ?? (dialect.standsClosedFirst && want.canary === 0 ? target.preview?.cohort : undefined);
       let requests = weights.value;
-      for (const route of routes(seen, target)) {
+      for (const route of routes(cache, target)) {
         const { ref, object, rules } = route;
-        const guards = [...unchanged(object), markTest(ref, guard.holder)];
+        const guards = [...unchanged(object), tokenTest(ref, guard.holder)];
         const opened = cohort === undefined || rules.length > 0 ? ok([]) : dialect.open(object, service, to, cohort);
         if (!opened.ok) return problem(`${refText(ref)}: ${opened.problem}`);
         requests = joined(requests, ref, guards, opened.value);
@@ -125,25 +125,25 @@ export const withPreviewRules = (router: TrafficRouter, dialect: PreviewRules): 
       }
       return ok(requests);
     },
-    wayBack: (seen, target, guard, original) =>
-      back(router.wayBack(seen, target, guard, original), { seen, target, guard }, false),
-    returns: (seen, target, guard) => back(router.returns(seen, target, guard), { seen, target, guard }, true),
-    restore: (seen, target, original, guard) =>
-      withRemoval(router.restore(seen, target, original, guard), seen, target, guard),
-    fields: (seen, target) => {
-      const all = router.fields(seen, target);
-      const rules = routes(seen, target).map(({ ref, object }) => {
+    wayBack: (cache, target, guard, original) =>
+      back(router.wayBack(cache, target, guard, original), { cache, target, guard }, false),
+    returns: (cache, target, guard) => back(router.returns(cache, target, guard), { cache, target, guard }, true),
+    restore: (cache, target, original, guard) =>
+      withRemoval(router.restore(cache, target, original, guard), cache, target, guard),
+    fields: (cache, target) => {
+      const all = router.fields(cache, target);
+      const rules = routes(cache, target).map(({ ref, object }) => {
         const key = refKey(ref);
         return [key, [...(all[key] ?? []), ...dialect.fields(object, target.service ?? '')]] as const;
       });
       return { ...all, ...Object.fromEntries(rules) };
     },
-    verify: (seen, target, want, original) => {
+    verify: (cache, target, want, original) => {
       const to = cohortService(target);
-      const closed = routes(seen, target).find((route) => to !== null && !leadsTo(route, to));
+      const closed = routes(cache, target).find((route) => to !== null && !leadsTo(route, to));
       return want.cohort !== null && closed !== undefined
         ? { kind: 'pending', waitingFor: `${refText(closed.ref)} to lead to Service ${to}` }
-        : router.verify(seen, target, { ...want, cohort: null }, original);
+        : router.verify(cache, target, { ...want, cohort: null }, original);
     },
   };
 };

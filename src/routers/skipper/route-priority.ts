@@ -1,3 +1,4 @@
+// Routes that the canary's route would outrank by its number of predicates.
 import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
