@@ -12,7 +12,7 @@ import type { Effect, Event, Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
 import { askJob } from './jobs.ts';
-import { keepLease, lostAsleep } from './lease.ts';
+import { holdsLock, keepLease, lostAsleep } from './lease.ts';
 import { observe, refsOf } from './observe.ts';
 import { cacheWithNodes } from './platforms.ts';
 import { bindQueries, counted } from './sampling.ts';
@@ -238,10 +238,9 @@ const written = async (
     memory.seen = seen;
   };
   const signal = AbortSignal.timeout(WRITE_DEADLINE_MS);
-  // While the lock may be another's by now, nothing goes forward.
-  const isHeld = (): boolean => context.clock.now() < (context.store.heldUntil() ?? 0);
   const isWanted = (): boolean =>
-    isHeld() && memory.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
+    holdsLock(context) &&
+    memory.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
   const { left, seen } = memory;
   if (effect.kind === 'resize') {
     const intent = { kind: 'workload', stage: { kind: 'raise-autoscaler' } } as const;

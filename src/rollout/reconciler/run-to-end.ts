@@ -1,10 +1,10 @@
-import type { Clock } from '../../ports/clock.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import type { AskedWorkflow } from '../model/checks.ts';
 import type { Outcome } from '../model/outcome.ts';
 import type { Event, Rollout } from '../model/rollout.ts';
 import type { Dependencies, ReconcileContext } from './context.ts';
+import { releaseLock } from './lease.ts';
 import { type Noted, notePods } from './pod-diagnostics.ts';
 import { drive } from './reconcile.ts';
 import { removeWatchdog } from './watchdog.ts';
@@ -59,31 +59,14 @@ const turnOf = ({ phase, step, stage, asked, paused, approval, workflows }: Roll
 
 const runOf = ({ state, run }: AskedWorkflow): readonly unknown[] => [state, run?.id];
 
-const TRIES = 4;
-const PAUSE_MS = 2_000;
-const SAVE_MS = 10_000;
-const RELEASE_MS = 20_000;
+const REMOVE_MS = 20_000;
 
 /** null: state and lock are as they should be. Otherwise what stays behind, in words; the next run takes it away. */
 const putAway = async (store: StateStore, context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
   // Who lost the lock writes nothing more.
   if (rollout.reason?.code === 'lock-lost') return null;
   const isOpen = rollout.phase === 'halted' || rollout.phase === 'left';
-  if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(RELEASE_MS));
-  return repeat(context.clock, async () => {
-    const saved = isOpen ? await store.save(rollout, AbortSignal.timeout(SAVE_MS)) : null;
-    if (saved?.kind === 'failed') return saved.problem.message;
-    const released = await store.release(isOpen, AbortSignal.timeout(RELEASE_MS));
-    return released.kind === 'failed' ? released.problem.message : null;
-  });
-};
-
-const repeat = async (clock: Clock, act: () => Promise<string | null>): Promise<string | null> => {
-  let why: string | null = null;
-  for (let tries = 0; tries < TRIES; tries += 1) {
-    if (tries > 0) await clock.sleepUntil(clock.now() + PAUSE_MS, new AbortController().signal);
-    why = await act();
-    if (why === null) return null;
-  }
-  return `the state and the lock could not be put away: ${why}`;
+  if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(REMOVE_MS));
+  const why = await releaseLock({ ...context, store }, isOpen ? rollout : 'delete');
+  return why === null ? null : `the state and the lock could not be put away: ${why}`;
 };

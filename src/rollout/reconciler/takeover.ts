@@ -1,6 +1,6 @@
 import { EMPTY_CACHE } from '../../kube/objects/read.ts';
 import type { StateStore } from '../../ports/state-store.ts';
-import type { Ms } from '../../util/units.ts';
+import { type Ms, ok, problem } from '../../util/units.ts';
 import type { Failover } from '../machine/phases/failover.ts';
 import { reopen } from '../machine/reopen.ts';
 import { isTerminal } from '../machine/stage.ts';
@@ -10,14 +10,15 @@ import type { Reason } from '../model/reason.ts';
 import type { Event, Rollout } from '../model/rollout.ts';
 import type { Until } from '../model/spec.ts';
 import { contextOf, type Dependencies, type ReconcileContext, workloadFor } from './context.ts';
+import { holdsLock, releaseLock } from './lease.ts';
 import { type Arms, peekArms } from './peek.ts';
+import { retry } from './retry.ts';
 import { write } from './write.ts';
 
 /** The lease of a dead run is watched for its whole duration before it is taken. */
 const ACQUIRE_MS = 120_000;
 const CLAIM_MS = 15_000;
-const CLAIM_ATTEMPTS = 3;
-const CLAIM_PAUSE_MS = 1_000;
+const CLAIM_RETRIES = { tries: 3, pauseMs: 1_000 } as const;
 const READ_MS = 10_000;
 
 /** What becomes of a rollout that is taken over, once its state is known. */
@@ -81,35 +82,35 @@ export const takeOver = async <Input extends TakeOver>(
   if (acquired.kind === 'held') return acquired;
   if (acquired.kind === 'failed') return { kind: 'failed', why: acquired.problem.message, canRetry: true };
   const saved = acquired.rollout;
-  const release = (keepState: boolean): Promise<unknown> =>
-    input.store.release(keepState, AbortSignal.timeout(CLAIM_MS));
+  // Tried once: the post step has little time, and retries the whole takeover.
+  const release = (state: 'keep' | 'delete'): Promise<unknown> => releaseLock(input, state, 1);
   if (saved === null) {
-    await release(false);
+    await release('delete');
     return { kind: 'none' };
   }
   if (saved.kind === 'unreadable') {
-    await release(true);
+    await release('keep');
     return { kind: 'failed', why: `the state of an earlier rollout cannot be used: ${saved.why}`, canRetry: false };
   }
   const { rollout } = saved;
   const how = opening(rollout);
   if ('declined' in how) {
-    await release(true);
+    await release('keep');
     return { kind: 'declined', why: how.declined };
   }
   const context = connect(input, rollout, acquired.token);
   if (context === null || (isTerminal(rollout.phase) && rollout.reopensAs === null)) {
-    await release(true);
+    await release('keep');
     return { kind: 'failed', why: endedText(rollout), canRetry: false };
   }
   if (await hasNoStable(context, rollout, how)) {
-    await release(true);
+    await release('keep');
     return { kind: 'declined', why: noStableText(rollout) };
   }
   const taken = await openAgain(context, rollout, how);
   if (typeof taken !== 'string') return taken;
   // The next one must not have to wait for this run's lease.
-  await release(true);
+  await release('keep');
   return { kind: 'failed', why: `an earlier rollout could not be taken over: ${taken}`, canRetry: true };
 };
 
@@ -168,23 +169,17 @@ const endingAt = (rollout: Rollout, until: Until): Rollout => ({
 /** Nothing has returned the traffic yet: one lost request must not be the end of it. null: claimed, else why not. */
 const claim = async (context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
   const intent = rollout.committedAt === null ? 'claim' : 'hold';
-  let why = '';
-  for (let attempt = 0; attempt < CLAIM_ATTEMPTS; attempt += 1) {
+  const why = await retry<string | null>(context.clock, CLAIM_RETRIES, async (isRetry) => {
     const signal = AbortSignal.timeout(CLAIM_MS);
-    if (attempt > 0) {
-      await context.clock.sleepUntil(context.clock.now() + CLAIM_PAUSE_MS, signal);
-      // Three attempts can take longer than a lease lasts; a mark written after that could be a successor's.
-      const renewed = await context.store.renew(signal);
-      if (renewed.kind === 'lost') return renewed.how;
-    }
-    const isWanted = (): boolean => context.clock.now() < (context.store.heldUntil() ?? 0);
-    const options = { signal, remember: () => undefined, isWanted };
+    // Three attempts can take longer than a lease lasts; a token written after that could be a successor's.
+    const renewed = isRetry ? await context.store.renew(signal) : null;
+    if (renewed?.kind === 'lost') return ok(renewed.how);
+    const options = { signal, remember: () => undefined, isWanted: () => holdsLock(context) };
     const outcome = await write(context, rollout, { kind: intent }, EMPTY_CACHE, options);
-    if (outcome.kind === 'done') return null;
-    why = outcome.reason;
-    if (outcome.kind === 'refused' && outcome.final) return why;
-  }
-  return why;
+    if (outcome.kind === 'done') return ok(null);
+    return outcome.kind === 'refused' && outcome.final ? ok(outcome.reason) : problem(outcome.reason);
+  });
+  return why.ok ? why.value : why.problem;
 };
 
 const endedText = ({ phase, plan }: Rollout): string =>

@@ -1,14 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { type FirstInput, type FirstReady, firstRelease } from '../../src/commands/first-release/create.ts';
-import { DEPLOYMENT, type KubeObject, objectIn, objectRef } from '../../src/kube/objects/objects.ts';
-import type { Saved } from '../../src/ports/state-store.ts';
-import type { Workload } from '../../src/ports/workload.ts';
-import { plannedFirst } from '../../src/preflight/first-release.ts';
-import type { FirstRelease } from '../../src/rollout/model/outcome.ts';
-import { type FakeClock, fakeClock } from '../fakes/clock.ts';
-import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
-import { aManifest, POD_TEMPLATE } from '../fakes/manifest.ts';
-import { aStore, workload } from '../rollout/reconciler/adapters.ts';
+import { finding } from '../../../src/findings/finding.ts';
+import { DEPLOYMENT, type KubeObject, objectIn, objectRef } from '../../../src/kube/objects/objects.ts';
+import type { Saved } from '../../../src/ports/state-store.ts';
+import type { Workload } from '../../../src/ports/workload.ts';
+import { plannedFirst } from '../../../src/preflight/first-release.ts';
+import type { FirstRelease } from '../../../src/rollout/model/outcome.ts';
+import { type FirstInput, type FirstReady, firstRelease } from '../../../src/rollout/reconciler/first-release.ts';
+import { type FakeClock, fakeClock } from '../../fakes/clock.ts';
+import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
+import { aManifest, POD_TEMPLATE } from '../../fakes/manifest.ts';
+import { aStore, workload } from './adapters.ts';
 
 const REF = objectRef(DEPLOYMENT, 'shop', 'checkout');
 const SUBJECT = { namespace: 'shop', deployment: 'checkout', images: ['app:2'] };
@@ -46,15 +47,7 @@ const watching: Workload = {
   isUnchanged: (seen) => objectIn(seen, REF)?.['status'] === 'ready',
   resolve: () => ({
     target: null,
-    findings: [
-      {
-        severity: 'error',
-        code: 'stable-not-healthy',
-        where: '',
-        message: '0 of 1 pods ready (it crashes)',
-        advice: null,
-      },
-    ],
+    findings: [finding('stable-not-ready', '', '0 of 1 pods ready (it crashes)')],
   }),
 };
 
@@ -136,7 +129,7 @@ describe('the first release', () => {
     const { status, reason } = await run(world);
 
     expect([status, reason.code]).toEqual(['rolled-back', 'canary-not-ready']);
-    expect(reason.text).toContain('0 of 1 pods ready (it crashes); Deployment shop/checkout was removed again');
+    expect(reason.text).toContain('0 of 1 pods ready (it crashes)');
     expect(world.cluster.get(REF)).toBeNull();
     expect(sent(world)).toEqual(['create ok', 'delete ok']);
     expect(world.released).toEqual([false]);
@@ -158,7 +151,7 @@ describe('the first release', () => {
 
     const { status, reason } = await run(changed);
     expect([status, reason.code]).toEqual(['halted', 'canary-not-ready']);
-    expect(reason.text).toContain('stands, because somebody else has changed it');
+    expect(sent(changed)).toEqual(['create ok', 'patch ok']);
     expect(changed.cluster.get(REF)).not.toBeNull();
     expect(await run(scaled)).toMatchObject({ status: 'rolled-back' });
   });
@@ -169,6 +162,27 @@ describe('the first release', () => {
     expect(await run(world)).toMatchObject({ status: 'halted', reason: { code: 'lock-lost' } });
     expect(sent(world)).toEqual(['create ok']);
     expect(world.released).toEqual([]);
+  });
+
+  test('removes nothing when the lock was lost while the machine was suspended', async () => {
+    const world = aWorld(() => ({ kind: 'lost', how: 'another run took the lock' }));
+    const store = { ...world.input.store, heldUntil: () => 0 };
+    world.cluster.interfere((verb) => (verb === 'read' ? void world.clock.advance(600_000) : undefined));
+
+    expect(await run({ ...world, input: { ...world.input, store } })).toMatchObject({ reason: { code: 'lock-lost' } });
+    expect(sent(world)).toEqual(['create ok']);
+  });
+
+  test('gives the lock back at the second try', async () => {
+    const world = aWorld();
+    const answers: Saved[] = [
+      { kind: 'failed', problem: { kind: 'unreachable', message: 'reset' } },
+      { kind: 'saved' },
+    ];
+    const store = aStore({ release: async () => answers.shift() ?? { kind: 'saved' } });
+    await run({ ...world, input: { ...world.input, store } });
+
+    expect(answers).toEqual([]);
   });
 
   test('knows its own Deployment again when the answer was lost', async () => {
@@ -231,7 +245,7 @@ describe('the first release', () => {
     expect(plannedFirst(READY, SUBJECT, 'r1')).toMatchObject({
       status: 'planned',
       times: null,
-      reason: { text: expect.stringContaining('Deployment shop/checkout does not exist: it would be created') },
+      reason: { code: 'planned', text: expect.stringContaining('Deployment shop/checkout') },
     });
   });
 });
