@@ -20,6 +20,7 @@ import { misconfigured, rejection, unconnected } from '../rollout/model/rejectio
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { systemClock } from '../util/clock.ts';
+import { errorText } from '../util/format.ts';
 import { adaptersOf, connectTo, hostOf, type Ids, type Reporting, reportingOf, token } from './compose.ts';
 import { askedIn, configure, configureAgain, isMigration, withInputs } from './configure.ts';
 import { annotate } from './runner/annotations.ts';
@@ -189,7 +190,7 @@ const retryReports = async (run: Process, unsent: () => Unsent | null): Promise<
     const token = reports === null ? null : configureAgain(run).settings.githubToken;
     if (reports !== null && token !== null) await resend(reports, { ...run, token });
   } catch (error) {
-    run.log.warning(`The final report was not sent: ${error instanceof Error ? error.message : String(error)}`);
+    run.log.warning(`The final report was not sent: ${errorText(error)}`);
   }
 };
 
@@ -232,7 +233,7 @@ const finishRollout = async (run: Process): Promise<number> => {
 };
 
 const crashed = (run: Process, error: unknown): number => {
-  run.log.error(`internal error: ${error instanceof Error ? error.message : String(error)}; please report it`);
+  run.log.error(`internal error: ${errorText(error)}; please report it`);
   run.log.debug(error instanceof Error ? (error.stack ?? '') : '');
   return 1;
 };

@@ -14,14 +14,13 @@ import { lackingInputs } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
 import { deadline, type Following, type PollResult, type Track } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
-import { notifyParting } from './notifier-state.ts';
 import { controllerFor, listControllers, outdated, poll } from './observe.ts';
 import { permissionsOf, unreachedUntil } from './prepare.ts';
 import { follow } from './reconcile.ts';
 import * as notes from './release-note.ts';
 import { foreignText, isAtOwnGate, notedIn, wasPromoted } from './run-order.ts';
 import { advanced, bareNote, requestsFor, statusIn, trackOf } from './track.ts';
-import { obey, saveNote } from './write.ts';
+import { notifyParting, obey, saveNote } from './write.ts';
 
 export type FollowedControl = Following & Sender & { readonly spec: ControlSpec };
 

@@ -3,20 +3,19 @@ import type { Note } from '../rollout/model/external-note.ts';
 import type { RolloutEntry } from '../rollout/model/outcome.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { inBatches } from '../util/batches.ts';
 import { entryOf, type FollowedControl, openIn } from './commands.ts';
 import { type Following, type PollResult, say, type Track } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
 import { turnOf } from './machine/fold.ts';
-import { notifyParting } from './notifier-state.ts';
 import { controllerFor, listControllers, poll } from './observe.ts';
 import { troubleOf, unfinished, withCaveats } from './reconcile.ts';
 import * as notes from './release-note.ts';
 import { advanced, statusIn, trackOf } from './track.ts';
-import { pressStop, saveNote, tidy, watchAnnotation } from './write.ts';
+import { notifyParting, pressStop, saveNote, tidy, watchAnnotation } from './write.ts';
 
 /** Sweeps that try to report an end. What fails so often, such as a missing permission, fails for ever. */
 const MOST_TRIES = 5;
-const AT_ONCE = 8;
 
 const isOfThisRepository = ({ run }: Following, note: Note): boolean =>
   note.run.repository === null || note.run.repository.toLowerCase() === run.repository?.toLowerCase();
@@ -115,10 +114,7 @@ export const withFollowed = async (input: FollowedControl, own: Released): Promi
   if (outcome.kind === 'rejected') say(input, `only releases of engines are seen: ${outcome.reason.text}`, 'warning');
   const ours = outcome.kind === 'accepted' ? outcome.rollouts : [];
   const rollouts = ours.filter(({ rollout }) => spec.deployment === null || rollout !== null);
-  for (let from = 0; from < matching.length; from += AT_ONCE)
-    rollouts.push(
-      ...(await Promise.all(matching.slice(from, from + AT_ONCE).map((snapshot) => visit(input, snapshot)))).flat(),
-    );
+  rollouts.push(...(await inBatches(matching, (snapshot) => visit(input, snapshot))).flat());
   const reason = reasonFor(spec.command === 'sweep', rollouts);
   return released({ kind: 'accepted', reason, rollouts, failed: reason.code === 'sweep-failed' });
 };

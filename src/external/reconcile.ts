@@ -19,11 +19,10 @@ import { type Following, type PollResult, rest, type Track, untilCancel } from '
 import { reasonOf } from './controllers/shared.ts';
 import { questionOf, unanalysed, verdictOn } from './machine/analysis.ts';
 import { recorded, turnOf } from './machine/fold.ts';
-import { keepNotifierState, notifyParting } from './notifier-state.ts';
 import { outdated, poll } from './observe.ts';
 import * as notes from './release-note.ts';
 import { advanced, statusIn, warned } from './track.ts';
-import { pressStop, saveNote, stopped, tidy, watchAnnotation } from './write.ts';
+import { keepNotifierState, notifyParting, pressStop, saveNote, stopped, tidy, watchAnnotation } from './write.ts';
 
 /** How far a job follows. */
 export interface Reach {

@@ -4,6 +4,7 @@ import type { Asked, Command, CommandName } from '../rollout/model/command.ts';
 import { isSameRelease, memosOf, type Note, withWishes } from '../rollout/model/external-note.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import { commandIn } from '../rollout/state/command-text.ts';
+import { canonical } from '../util/shape.ts';
 import { deadline, type Following, type PollResult, type Track } from './context.ts';
 import * as notes from './release-note.ts';
 import { isPromoted } from './run-order.ts';
@@ -119,4 +120,20 @@ export const watchAnnotation = async (input: Following, track: Track): Promise<T
   const command = commandIn(object);
   if (command === null || statusIn(track).phase === 'unnoticed') return track;
   return (await sendAll(input, [notes.takeCommand(ref, object)])) === null ? obey(input, track, command) : track;
+};
+
+/** Puts what receivers were told into the release's note, where it has one. A failure costs a second message at worst. */
+export const keepNotifierState = async (input: Following, { snapshot, note, rollout }: Track): Promise<void> => {
+  const memos = input.witness?.memos(rollout) ?? {};
+  const isKept = canonical(notes.read(snapshot.object)?.memos ?? {}) === canonical(memos);
+  if (isKept || Object.keys(memos).length === 0) return;
+  await rewrite(input, snapshot, ({ ref, object }, found) =>
+    found?.id === note.id ? [notes.write(ref, object, { ...found, memos })] : [],
+  );
+};
+
+/** Tells receivers how this job leaves a release, so that the next job need not. */
+export const notifyParting = async (input: Following, track: Track): Promise<void> => {
+  await input.witness?.parting(track.rollout);
+  await keepNotifierState(input, track);
 };

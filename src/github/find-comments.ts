@@ -1,6 +1,7 @@
+import { listOf } from '../util/shape.ts';
 import { ok, type Result } from '../util/units.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
-import { listOf, numberAt, textAt } from './json.ts';
+import { numberAt, textAt } from './json.ts';
 import { type Signature, signatureIn } from './signature.ts';
 
 /** GitHub gives at most 100 in an answer; more pages than this have never been one pull request's. */

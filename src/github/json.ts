@@ -22,5 +22,3 @@ export const flagAt = (json: unknown, ...path: readonly string[]): boolean | nul
   const value = field(json, ...path);
   return typeof value === 'boolean' ? value : null;
 };
-
-export const listOf = (json: unknown): readonly unknown[] => (Array.isArray(json) ? json : []);

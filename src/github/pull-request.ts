@@ -1,7 +1,8 @@
+import { listOf } from '../util/shape.ts';
 import { ok, type Result } from '../util/units.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
 import type { RunContext } from './context.ts';
-import { listOf, numberAt, textAt } from './json.ts';
+import { numberAt, textAt } from './json.ts';
 
 /**
  * The pull request to comment on: the event's, else one that has the commit: open before merged, the newest first. A

@@ -1,7 +1,8 @@
 import { type ControllerStatus, STANDINGS, WORST_FIRST } from '../report/clusters.ts';
+import { listOf } from '../util/shape.ts';
 import { ok, type Result } from '../util/units.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
-import { field, listOf, numberAt, textAt } from './json.ts';
+import { field, numberAt, textAt } from './json.ts';
 import type { Commit } from './status-context.ts';
 import { withoutSubject } from './status-text.ts';
 

@@ -1,12 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatTime } from '../util/format.ts';
+import { listOf } from '../util/shape.ts';
 import { type Ms, ok } from '../util/units.ts';
 import { problemText } from './api-errors.ts';
 import { createClient, type GitHubClient, type GitHubProblem, isTransient, STATUS } from './client.ts';
 import { ALL_CLUSTERS } from './clusters/rows.ts';
 import { SHARED_MARKER } from './clusters/writer.ts';
 import type { RunContext } from './context.ts';
-import { field, listOf, textAt } from './json.ts';
+import { field, textAt } from './json.ts';
 import { type Unsent, watched } from './outbox.ts';
 import { buildReporters } from './reporters.ts';
 import { createWaits } from './time-budget.ts';

@@ -1,6 +1,7 @@
 import { plain } from '../report/escape.ts';
+import { listOf } from '../util/shape.ts';
 import type { GitHubClient } from './client.ts';
-import { field, listOf, textAt } from './json.ts';
+import { field, textAt } from './json.ts';
 import type { ClusterSnapshot, ReportTarget } from './report-target.ts';
 
 /** GitHub refuses a `context` of more than 255 characters. */

@@ -1,9 +1,10 @@
 import type { Environment } from '../ports/host.ts';
 import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
 import type { WorkflowFile } from '../rollout/model/checks.ts';
+import { listOf } from '../util/shape.ts';
 import { problemText } from './api-errors.ts';
 import type { GitHubClient, GitHubProblem } from './client.ts';
-import { listOf, textAt } from './json.ts';
+import { textAt } from './json.ts';
 
 export interface FinderOptions {
   readonly client: GitHubClient;

@@ -53,3 +53,6 @@ export const formatAmount = (resource: string, amount: number): string => {
   if (/^(memory|ephemeral-storage|hugepages-.*)$/.test(resource)) return bytesText(amount);
   return resource === 'pods' ? `${amount} ${amount === 1 ? 'pod' : 'pods'}` : `${short(amount)} ${resource}`;
 };
+
+/** The message of anything that was thrown. */
+export const errorText = (error: unknown): string => (error instanceof Error ? error.message : String(error));

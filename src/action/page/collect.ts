@@ -9,10 +9,10 @@ import { shareOfNew, versionOf } from '../../report/subject.ts';
 import type { Outcome, RolloutEntry } from '../../rollout/model/outcome.ts';
 import { REASONS } from '../../rollout/model/reason.ts';
 import type { ControlSpec } from '../../rollout/model/spec.ts';
+import { inBatches } from '../../util/batches.ts';
 import type { Ms } from '../../util/units.ts';
 import { type Deployment, deploymentOf, isRolledOut } from '../../workloads/deployment/read/shape.ts';
 import { stableFinder } from '../records/find-stable.ts';
-import { inBatches } from './batches.ts';
 
 export interface SnapshotSource {
   /** null: it was not reached. */

@@ -2,13 +2,14 @@ import type { HistorySource } from '../../config/fleet/settings.ts';
 import { problemText } from '../../github/api-errors.ts';
 import type { GitHubClient, GitHubProblem } from '../../github/client.ts';
 import { ALL_CLUSTERS } from '../../github/clusters/rows.ts';
-import { listOf, textAt } from '../../github/json.ts';
+import { textAt } from '../../github/json.ts';
 import { type CommitStatusRead, readStatuses } from '../../github/read-statuses.ts';
 import { targetIn } from '../../github/status-context.ts';
 import { STANDINGS } from '../../report/clusters.ts';
 import { plain } from '../../report/escape.ts';
 import type { History, Past } from '../../report/page/snapshot.ts';
-import { inBatches } from './batches.ts';
+import { inBatches } from '../../util/batches.ts';
+import { listOf } from '../../util/shape.ts';
 
 /** Each costs a request, of the 1000 an hour that the releases need too. */
 const COMMITS = 30;

@@ -1,16 +1,62 @@
+import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, isAbsolute, join, relative, sep } from 'node:path';
 import type { PageSettings } from '../../config/fleet/settings.ts';
 import { missing } from '../../config/text/fields.ts';
 import { quote } from '../../config/text/words.ts';
 import type { GitHubClient } from '../../github/client.ts';
 import type { RunContext } from '../../github/context.ts';
+import { shortHash } from '../../kube/objects/fencing-tokens.ts';
 import { renderPage } from '../../report/page/render.ts';
 import type { History, Snapshot } from '../../report/page/snapshot.ts';
+import { parseSnapshot } from '../../report/page/snapshot.ts';
 import type { Outcome } from '../../rollout/model/outcome.ts';
 import { misconfigured } from '../../rollout/model/rejection.ts';
+import { errorText } from '../../util/format.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
+import { readWorkspaceFile } from '../runner/workspace-file.ts';
 import { collectSnapshot, type SnapshotSource } from './collect.ts';
-import { fileOf, makeFolder, readSnapshots, replaceFile } from './folder.ts';
 import { readHistory } from './history.ts';
+
+const SNAPSHOT_FILE = /^cluster-[0-9a-f]{10}\.json$/;
+const SNAPSHOT_KIB = 16 * 1024;
+
+const fileOf = ({ cluster, scope }: Snapshot): string => `cluster-${shortHash(`${cluster} ${scope}`)}.json`;
+
+const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)));
+
+/** Its path, once it is there. Throws; also where a link of the checkout leads out of the workspace. */
+const makeFolder = (workspace: string, folder: string): string => {
+  const path = join(workspace, folder);
+  const inside = relative(realpathSync(workspace), realpathSync(nearestExisting(path)));
+  if (inside.split(sep)[0] === '..' || isAbsolute(inside)) throw new Error('it leads out of the workspace');
+  mkdirSync(path, { recursive: true });
+  return path;
+};
+
+/** Replaces a link instead of following it, and no step beside this one reads half a file. */
+const replaceFile = (folder: string, name: string, text: string): void => {
+  const draft = join(folder, `.${shortHash(text)}.tmp`);
+  rmSync(draft, { force: true });
+  writeFileSync(draft, text, { flag: 'wx' });
+  renameSync(draft, join(folder, name));
+};
+
+const readSnapshots = (
+  folder: string,
+): { readonly snapshots: readonly Snapshot[]; readonly problems: readonly string[] } => {
+  const files = readdirSync(folder)
+    .filter((name) => SNAPSHOT_FILE.test(name))
+    .map((name) => {
+      const file = readWorkspaceFile(folder, name, SNAPSHOT_KIB);
+      return { name, snapshot: file.kind === 'read' ? parseSnapshot(file.text) : null };
+    });
+  return {
+    snapshots: files.flatMap(({ snapshot }) => snapshot ?? []),
+    problems: files
+      .filter(({ snapshot }) => snapshot === null)
+      .map(({ name }) => `A cluster is missing: ${name} cannot be read. Use one version of the action in all steps.`),
+  };
+};
 
 interface PageJob extends SnapshotSource, PageSettings {
   readonly client: GitHubClient | null;
@@ -36,7 +82,7 @@ const onDisk = <Value>(folder: string, act: () => Value): Result<Value, Outcome>
   try {
     return ok(act());
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorText(error);
     const message = `the page cannot be written into ${quote(folder)}: ${why}; name another folder`;
     return problem(misconfigured([{ ...missing('page'), message }]));
   }

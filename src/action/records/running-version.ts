@@ -1,9 +1,10 @@
+import { asKind } from '../../kube/objects/built-in.ts';
 import { pinnedId } from '../../kube/objects/image-id.ts';
 import { entriesOf, knativeRef, REVISION } from '../../kube/objects/knative.ts';
 import { DEPLOYMENT, type KubeObject, listRef, objectRef, POD, REPLICA_SET } from '../../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { ContainerImage } from '../../rollout/model/plan.ts';
-import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { fieldsOf, textOf } from '../../util/shape.ts';
 import { currentReplicaSet } from '../../workloads/deployment/canary/arms.ts';
 import { controllerUid } from '../../workloads/deployment/read/discovery.ts';
 import { selectorText } from '../../workloads/deployment/read/selectors.ts';
@@ -28,15 +29,24 @@ type Read = (cluster: Cluster, workload: Workload, signal: AbortSignal) => Promi
 /** An id without a name before it is that of the image's configuration, which no registry lists. */
 const digestIn = (id: string | null): string | null => /@(sha256:[0-9a-f]{64})$/.exec(id ?? '')?.[1] ?? null;
 
-const statusesOf = (object: KubeObject): readonly Fields[] =>
-  ['containerStatuses', 'initContainerStatuses'].flatMap((list) => items(fieldsOf(object['status'])[list]));
+/** The name of a container, and the id of the image that it runs. */
+type Pulled = readonly [container: unknown, id: string | null];
 
-/** Where nodes differ, what most of them say. `key`: where the status of a container has the id. */
-const runningOf = (containers: readonly Container[], objects: readonly KubeObject[], key: string): readonly Running[] =>
+const pulledByPod = (pod: KubeObject): readonly Pulled[] => {
+  const { containerStatuses = [], initContainerStatuses = [] } = asKind('Pod', pod).status ?? {};
+  return [...containerStatuses, ...initContainerStatuses].map(({ name, imageID }) => [name, imageID]);
+};
+
+const pulledByRevision = ({ status }: KubeObject): readonly Pulled[] =>
+  ['containerStatuses', 'initContainerStatuses']
+    .flatMap((list) => items(fieldsOf(status)[list]))
+    .map(({ name, imageDigest }) => [name, textOf(imageDigest)]);
+
+/** Where nodes differ, what most of them say. */
+const runningOf = (containers: readonly Container[], pulled: readonly Pulled[]): readonly Running[] =>
   containers.map(({ name, image }) => {
-    const own = objects.flatMap(statusesOf).filter((status) => status['name'] === name);
-    const told = own.flatMap((status) => digestIn(textOf(status[key])) ?? []).sort();
-    const [most] = [...Map.groupBy(told, (digest) => digest).values()].sort((a, b) => b.length - a.length);
+    const digests = pulled.flatMap(([container, id]) => (container === name ? (digestIn(id) ?? []) : [])).sort();
+    const [most] = [...Map.groupBy(digests, (digest) => digest).values()].sort((a, b) => b.length - a.length);
     return { container: name, image, digest: digestIn(pinnedId(image)) ?? most?.[0] ?? null };
   });
 
@@ -54,7 +64,7 @@ const ofDeployment: Read = async (cluster, { namespace, deployment, isOwn }, sig
   if (pods.kind !== 'ok') return pods;
   const current = currentReplicaSet(sets.value.filter((set) => controllerUid(set) === uid))?.metadata.uid ?? uid;
   const own = pods.value.filter((pod) => controllerUid(pod) === current);
-  return { kind: 'ok', value: runningOf(containers, own, 'imageID') };
+  return { kind: 'ok', value: runningOf(containers, own.flatMap(pulledByPod)) };
 };
 
 const ofKnative: Read = async (cluster, workload, signal) => {
@@ -66,7 +76,7 @@ const ofKnative: Read = async (cluster, workload, signal) => {
   const revision = await cluster.read(objectRef(REVISION, workload.namespace, name), signal);
   if (revision.kind !== 'ok') return revision;
   const containers = containersOf(fieldsOf(revision.value['spec']));
-  return { kind: 'ok', value: runningOf(containers, [revision.value], 'imageDigest') };
+  return { kind: 'ok', value: runningOf(containers, pulledByRevision(revision.value)) };
 };
 
 /** What stable runs now. Asked of the cluster, not of the rollout: somebody else's change may be why that ended. */

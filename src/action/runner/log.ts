@@ -2,6 +2,7 @@ import type { Log } from '../../ports/host.ts';
 import { consoleLines } from '../../report/console.ts';
 import { cut, plain, visible } from '../../report/escape.ts';
 import type { Entry } from '../../rollout/model/journal.ts';
+import { errorText } from '../../util/format.ts';
 import { command, neutralised, type Sink } from './workflow-commands.ts';
 
 export interface ActionLog extends Log {
@@ -79,6 +80,6 @@ export const attempt = (log: Pick<ActionLog, 'warning'>, what: string, write: ()
   try {
     write();
   } catch (error) {
-    log.warning(`the ${what} could not be written: ${error instanceof Error ? error.message : String(error)}`);
+    log.warning(`the ${what} could not be written: ${errorText(error)}`);
   }
 };
