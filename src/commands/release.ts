@@ -1,5 +1,7 @@
+import { withoutAcknowledged } from '../findings/allow.ts';
 import { problemFinding, warningText } from '../findings/cluster-errors.ts';
 import type { Finding } from '../findings/finding.ts';
+import { savedFindings } from '../findings/saved.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
 import type { Permission } from '../kube/objects/objects.ts';
@@ -164,13 +166,12 @@ const roll = async (input: Release, ready: Ready, namespace: string, warning: Fi
   if ('ended' in locked) return locked.ended;
   const now = input.clock.now();
   const start = startRollout(ready.plan, now);
-  const found = [...(warning === null ? [] : [warning]), ...ready.findings].filter(
-    ({ severity }) => severity === 'warning',
-  );
+  const all = withoutAcknowledged([warning ?? [], ready.findings].flat(), input.spec.surroundings.allow);
+  const found = all.filter(({ severity }) => severity === 'warning');
   const warnings = found.map(warningText);
   for (const text of warnings) input.log({ at: now, group: 'prepare', level: 'warning', text });
   const context = contextOf(input, input.store, ready.plan, ready.router, locked.token);
-  return reconcileToEnd(input, context, { ...start, warnings });
+  return reconcileToEnd(input, context, { ...start, warnings, findings: savedFindings(found) });
 };
 
 /** There is no such Deployment yet: there is nothing to roll out beside. */

@@ -1,4 +1,4 @@
-import { allowing } from '../findings/allow.ts';
+import { allowing, withoutAcknowledged } from '../findings/allow.ts';
 import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { type Permission, refText } from '../kube/objects/objects.ts';
@@ -142,7 +142,7 @@ export const check = async (
   ];
   const denied = await checkRbac(cluster, permissions, snapshot.ref.namespace, deadline());
   const early = [...obstacles, ...version.findings, ...policyFindings(input, snapshot, version), ...denied];
-  if (hasErrors(early)) return problem(early);
+  if (hasErrors(early)) return problem(withoutAcknowledged(early, spec.surroundings.allow));
   const { isThere, findings: ofWrite } = await tried(input, snapshot, version);
   const revision = { ...revisionIn(snapshot), images: version.images };
   if (isThere && !hasErrors(ofWrite) && snapshot.controller.read(snapshot, revision).phase === 'promoted')
@@ -159,7 +159,10 @@ export const check = async (
     run: input.run,
     revision,
   });
-  const findings = [...early, ...allowing(ofWrite, spec.surroundings.allow), ...analysed.findings];
+  const findings = withoutAcknowledged(
+    [...early, ...allowing(ofWrite, spec.surroundings.allow), ...analysed.findings],
+    spec.surroundings.allow,
+  );
   return hasErrors(findings)
     ? problem(findings)
     : ok({ snapshot, version, isThere, note: analysed.note, permissions, findings });

@@ -1,5 +1,7 @@
+import { withoutAcknowledged } from '../findings/allow.ts';
 import { problemFinding, warningText } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
+import { savedFindings } from '../findings/saved.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { isOver, isUnderWay, UNNOTICED } from '../rollout/model/external.ts';
@@ -175,5 +177,7 @@ export const start = async (input: FollowedRelease, checked: Checked): Promise<R
     await reportEarlier(input, earlier, [before, ...(after.kind === 'ok' ? [after.value] : [])]);
   }
   const track = { ...trackOf(input, outdated(snapshot), { ...note, leftAt }), note };
-  return ok(warned(track, ...[...checked.findings, ...(order === null ? [] : [order])].map(warningText), ...unnoted));
+  const warnings = withoutAcknowledged([checked.findings, order ?? []].flat(), input.spec.surroundings.allow);
+  const rollout = { ...track.rollout, findings: savedFindings(warnings) };
+  return ok(warned({ ...track, rollout }, ...warnings.map(warningText), ...unnoted));
 };

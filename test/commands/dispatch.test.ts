@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { type Adapters, runRelease } from '../../src/commands/dispatch.ts';
 import { CONTROLLERS } from '../../src/external/controllers/index.ts';
+import { LAST_RELEASE } from '../../src/kube/objects/last-release.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import type { Host, SavedRun } from '../../src/ports/host.ts';
 import type { Workload } from '../../src/ports/workload.ts';
+import type { RunAttempt } from '../../src/rollout/model/run-order.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 import { fakeClock } from '../fakes/clock.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
@@ -14,7 +16,7 @@ import { aPlan } from '../rollout/plan.ts';
 import { aRoute, aService, aStore } from '../rollout/reconciler/adapters.ts';
 
 /** Releases with a host that keeps everything in memory, as a command line could. */
-const run = async (objects: readonly KubeObject[], spec: Spec = aSpec()) => {
+const run = async (objects: readonly KubeObject[], spec: Spec = aSpec(), attempt: RunAttempt = {}) => {
   const [saved, phases, lines]: [SavedRun[], string[], string[]] = [[], [], []];
   const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...objects] });
   let resolved = 0;
@@ -32,7 +34,7 @@ const run = async (objects: readonly KubeObject[], spec: Spec = aSpec()) => {
     cancelled: new AbortController().signal,
     files: { readForController: () => spec, saveRun: (one) => saved.push(one) },
     identity: {
-      run: { ...aPlan().run, url: null, repository: null, pullRequest: null },
+      run: { ...aPlan().run, ...attempt, url: null, repository: null, pullRequest: null },
       holder: { id: 'laptop', runUrl: null },
       rolloutId: 'r1',
     },
@@ -75,6 +77,21 @@ test('a release runs on a host without GitHub', async () => {
   ]);
   expect(phases).toContain('progressing');
   expect(lines).not.toEqual([]);
+});
+
+test('an older run that is re-run saves its warning by rule id, unless that is allowed', async () => {
+  const order = { workflow: 'release.yml', number: 42, trigger: 'push main' };
+  const last = JSON.stringify({ order: { ...order, number: 43 }, attempt: 1, step: '' });
+  const stable = deployment('checkout', 2);
+  const objects = [{ ...stable, metadata: { ...stable.metadata, annotations: { [LAST_RELEASE]: last } } }];
+  const rulesWith = async (allow: readonly string[]) => {
+    const spec = aSpec({ surroundings: { ...aSpec().surroundings, allow } });
+    const { outcome } = await run(objects, spec, { order, attempt: 2 });
+    return outcome.kind === 'finished' ? outcome.rollout.findings?.map(({ rule }) => rule) : null;
+  };
+
+  expect(await rulesWith([])).toContain('run-order');
+  expect(await rulesWith(['run-order'])).toEqual(expect.not.arrayContaining(['run-order']));
 });
 
 describe('the native pre-flight, where a Canary refers to the Deployment', () => {

@@ -1,5 +1,6 @@
 // Facts: fluxcd/flagger 1.44, pkg/apis/flagger/v1beta1/canary.go and pkg/controller/scheduler*.go.
 
+import { asKind } from '../../../kube/objects/built-in.ts';
 import { valueAt } from '../../../kube/objects/json-patch.ts';
 import { type KubeObject, type ListRef, listIn, listRef } from '../../../kube/objects/objects.ts';
 import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
@@ -83,9 +84,10 @@ const NO_CAUSE = /^(?:Canary failed!|Rolling back \S+ failed checks threshold|Po
 /** Its last complaint since a time of its own clock. Only Events say why, and they get lost: nothing is decided by them. */
 export const complaintSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
   const last = listIn(snapshot.seen, eventsOf(snapshot))
-    .map((event) => ({
-      at: Date.parse(textAt(event, '/lastTimestamp')),
-      text: textAt(event, '/message').replace('(combined from similar events): ', ''),
+    .map((event) => asKind('Event', event))
+    .map(({ lastTimestamp, message = '' }) => ({
+      at: Date.parse(lastTimestamp ?? ''),
+      text: message.replace('(combined from similar events): ', ''),
     }))
     .filter(({ at, text }) => at >= since && !NO_CAUSE.test(text))
     .sort((one, other) => one.at - other.at)
