@@ -2,113 +2,75 @@ import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { codeOf, files, importsOf, textOf } from '../../scripts/sources.ts';
 
-// Who may know whom: docs/architecture.md. The key is the first folder below src/, or the file.
-const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
-  core: [],
-  ports: ['core'],
-  config: ['core'],
-  report: ['core'],
-  routers: ['core', 'ports'],
-  workloads: ['core', 'ports'],
-  // They look at the same objects as the workload, with its words.
-  checks: ['core', 'ports', 'workloads'],
-  watchdog: ['core', 'ports'],
-  metrics: ['core', 'ports'],
-  kube: ['core', 'ports'],
-  net: ['core', 'ports'],
-  github: ['core', 'ports', 'report'],
-  receivers: ['core', 'ports', 'report'],
-  drive: ['core', 'ports'],
-  fleet: ['core', 'ports', 'config', 'drive', 'engines', 'follow', 'workloads', 'report', 'github'],
-  preflight: ['core', 'ports', 'drive'],
-  engines: ['core', 'ports', 'workloads'],
-  follow: ['core', 'ports', 'drive', 'preflight', 'workloads', 'engines', 'release.ts', 'control.ts'],
-  'following.ts': [
-    ...['core', 'ports', 'config', 'drive', 'engines', 'follow', 'kube', 'github'],
-    ...['start.ts', 'configure.ts', 'compose.ts', 'release.ts', 'control.ts', 'sweep.ts'],
-  ],
-  'overtaken.ts': ['core'],
-  'earlier.ts': ['core', 'ports', 'drive', 'overtaken.ts'],
-  'release.ts': ['core', 'ports', 'config', 'drive', 'preflight', 'earlier.ts', 'overtaken.ts'],
-  'control.ts': ['core', 'ports', 'drive'],
-  'sweep.ts': ['core', 'ports', 'drive', 'earlier.ts', 'control.ts'],
-  // The composition root: `compose` has all there is, `program` what is done with it.
-  'compose.ts': [
-    'core',
-    'ports',
-    'config',
-    'drive',
-    'routers',
-    'workloads',
-    'checks',
-    'watchdog',
-    'fleet',
-    'metrics',
-    'kube',
-    'net',
-    'receivers',
-    'github',
-    'start.ts',
-  ],
-  'configure.ts': ['core', 'config', 'routers', 'metrics', 'github', 'start.ts'],
-  'start.ts': ['core', 'config', 'github'],
-  migrate: ['core', 'ports', 'config', 'report', 'workloads'],
-  'migrate.ts': [
-    ...['core', 'config', 'drive', 'github', 'migrate', 'report', 'routers'],
-    ...['start.ts', 'configure.ts', 'compose.ts'],
-  ],
-  'main.ts': ['start.ts', 'program.ts'],
-  'program.ts': [
-    'migrate.ts',
-    'following.ts',
-    ...['core', 'ports', 'config', 'drive', 'metrics', 'kube', 'github', 'report'],
-    ...['start.ts', 'configure.ts', 'compose.ts', 'release.ts', 'control.ts', 'sweep.ts'],
-  ],
-};
+// The layers of docs/architecture.md, from the bottom. A folder imports only from lower layers, not from its own.
+const MODEL = ['findings', 'kube/objects', 'promql', 'rollout/model'];
+const LAYERS: readonly (readonly string[])[] = [
+  ['util'],
+  // These four refer to each other's types, and count as one folder.
+  MODEL,
+  ['ports', 'analysis', 'kube/kubeconfig'],
+  ['rollout/machine'],
+  ['workloads', 'routers', 'rollout/watchdog', 'report'],
+  ['rules', 'config'],
+  ['migrate'],
+  ['kube/client', 'providers', 'github', 'notifiers', 'adapters'],
+  ['rollout/state'],
+  ['rollout/reconciler'],
+  ['preflight'],
+  ['external'],
+  ['commands'],
+  ['action'],
+  ['main.ts'],
+];
 
-// Walls between rooms of one folder. A rollout can be judged without being driven, and what everybody speaks of knows nobody.
-const NEVER: Readonly<Record<string, readonly string[]>> = {
-  'src/core': ['src/core/machine'],
-  'src/core/text': ['src/core/judgement', 'src/core/machine', 'src/core/objects'],
-  'src/core/objects': ['src/core/judgement', 'src/core/machine'],
-  'src/core/judgement': ['src/core/machine'],
-  'src/config/text': [
-    'src/config',
-    'src/config/inputs',
-    'src/config/metrics',
-    'src/config/release',
-    'src/config/sources',
-  ],
-  // An engine knows neither the routers that use it nor the other one; what both need is in `shared`.
-  'src/routers/shared': ['src/routers', 'src/routers/beside', 'src/routers/weighted'],
-  'src/routers/beside': ['src/routers', 'src/routers/weighted'],
-  'src/routers/weighted': ['src/routers', 'src/routers/beside'],
-  'src/workloads/read': ['src/workloads', 'src/workloads/canary', 'src/workloads/pair', 'src/workloads/version'],
+// They implement the ports. Only a front end chooses them: the layers in between get them as arguments.
+const ADAPTERS = [
+  'routers',
+  'rollout/watchdog',
+  'kube/client',
+  'providers',
+  'github',
+  'notifiers',
+  'adapters',
+  'rollout/state',
+];
+const FRONT_ENDS = ['action'];
+
+// Between the subfolders of one folder: the key never imports from these.
+const NEVER: Readonly<Record<string, RegExp>> = {
+  'src/config/text': /^src\/config(?!\/text$)/,
+  // Shared router code knows no router, and its two ways to split traffic do not know each other.
+  'src/routers/base': /^src\/routers(?!\/base$)/,
+  'src/routers/base/sibling': /^src\/routers(?!\/base)|\/weighted$/,
+  'src/routers/base/weighted': /^src\/routers(?!\/base)|\/sibling$/,
+  'src/workloads/deployment/read': /^src\/workloads(?!\/deployment\/read$)/,
 };
 
 // The only places that know a library. A library that is not named here may not be imported in src/ at all.
 const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
-  '@actions/core': ['github'],
+  '@actions/core': ['action', 'github'],
   '@actions/github': ['github'],
-  '@kubernetes/client-node': ['kube'],
-  'node-fetch': ['net'],
-  hpagent: ['net'],
-  // Reads only; writes are repeated by the loop, from a fresh read.
-  'p-retry': ['net', 'kube'],
-  yaml: ['config', 'migrate', 'kube'],
-  zod: ['config', 'fleet', 'kube', 'metrics'],
-  '@prometheus-io/lezer-promql': ['core', 'metrics'],
-  '@lezer/common': ['config', 'core', 'metrics'],
-  '@lezer/lr': ['config', 'metrics'],
-  'fastest-levenshtein': ['core', 'metrics', 'preflight'],
-  re2js: ['core'],
+  '@kubernetes/client-node': ['kube/kubeconfig'],
+  'node-fetch': ['adapters'],
+  hpagent: ['adapters'],
+  // Reads only; writes are repeated by the reconciler, from a fresh read.
+  'p-retry': ['adapters', 'kube/client'],
+  yaml: ['config', 'migrate', 'kube/kubeconfig'],
+  zod: ['rollout/model', 'rollout/state', 'config', 'report', 'providers', 'external'],
+  '@prometheus-io/lezer-promql': ['promql'],
+  '@lezer/common': ['promql'],
+  'fastest-levenshtein': ['util', 'providers', 'preflight'],
+  re2js: ['promql'],
   'markdown-table': ['migrate', 'report'],
 };
 
-const PURE = ['migrate', 'core', 'engines', 'config', 'routers', 'workloads', 'checks', 'watchdog', 'report'];
+// With `import type` only, so that nothing of them is loaded.
+const TYPE_LIBRARIES: Readonly<Record<string, readonly string[]>> = { '@kubernetes/client-node': ['kube/objects'] };
 
-// What pure folders may take from Node: a hash of its arguments is a function like any other.
-const PURE_NODE: Readonly<Record<string, readonly string[]>> = { core: ['node:crypto'], workloads: ['node:crypto'] };
+const PURE = [
+  ...['util', ...MODEL, 'analysis', 'rollout/machine', 'workloads', 'routers', 'rollout/watchdog', 'report'],
+  ...['rules', 'config', 'migrate', 'external/controllers', 'external/machine'],
+];
 
 const IMPURE: readonly (readonly [what: string, pattern: RegExp])[] = [
   ['the clock', /\bDate\s*\.\s*now\b|\bnew\s+Date\s*(?:\(\s*\)|[;,)\]}])|(?<!new\s)\bDate\s*\(|\bperformance\s*\./],
@@ -120,7 +82,8 @@ const IMPURE: readonly (readonly [what: string, pattern: RegExp])[] = [
 ];
 
 const sources = files('src/**/*.ts');
-const partOf = (file: string): string => file.split('/')[1] ?? '';
+const partOf = (file: string): string => LAYERS.flat().find((part) => `${file}/`.startsWith(`src/${part}/`)) ?? '';
+const layerOf = (part: string): number => LAYERS.findIndex((layer) => layer.includes(part));
 const isRelative = (specifier: string): boolean => specifier.startsWith('.');
 const resolve = (from: string, specifier: string): string => posix.join(posix.dirname(from), specifier);
 const packageOf = (specifier: string): string =>
@@ -133,6 +96,19 @@ const graph = new Map(sources.map((file) => [file, importsOf(textOf(file))]));
 const edges = new Map(
   [...graph].map(([file, all]) => [file, all.filter(isRelative).map((specifier) => resolve(file, specifier))]),
 );
+
+/** The imports for which `isWrong` holds, as `from -> to`. */
+const importsWhere = (isWrong: (file: string, target: string) => boolean): readonly string[] =>
+  [...edges].flatMap(([file, targets]) =>
+    targets.filter((target) => isWrong(file, target)).map((target) => `${file} -> ${target}`),
+  );
+
+/** The files of a folder, and all that they import, directly or not. */
+const reachedFrom = (folder: string): readonly string[] => {
+  const reached = new Set(files(`src/${folder}/**/*.ts`));
+  for (const file of reached) for (const target of edges.get(file) ?? []) reached.add(target);
+  return [...reached];
+};
 
 /** The first cycle that a walk from `start` comes to, as the files on it. */
 const cycleIn = (links: ReadonlyMap<string, readonly string[]>): readonly string[] | null => {
@@ -217,36 +193,35 @@ test('the map names files that exist', () => {
 });
 
 describe('imports', () => {
-  test('every folder of src/ has a place in the structure', () => {
-    expect([...new Set(sources.map(partOf))].filter((part) => !(part in MAY_IMPORT))).toEqual([]);
+  test('every file of src/ is in a layer, and every folder of a layer exists', () => {
+    expect(sources.filter((file) => partOf(file) === '')).toEqual([]);
+    expect(LAYERS.flat().filter((part) => !sources.map(partOf).includes(part))).toEqual([]);
   });
 
   test('lead to files that exist, named with their ending', () => {
-    const broken = [...edges].flatMap(([file, targets]) =>
-      targets.filter((target) => !sources.includes(target)).map((target) => `${file} -> ${target}`),
-    );
-
-    expect(broken).toEqual([]);
+    expect(importsWhere((_, target) => !edges.has(target))).toEqual([]);
   });
 
-  test('go only where the structure allows', () => {
-    const wrong = [...edges].flatMap(([file, targets]) =>
-      targets
-        .filter((target) => partOf(target) !== partOf(file) && !MAY_IMPORT[partOf(file)]?.includes(partOf(target)))
-        .map((target) => `${file} -> ${target}`),
-    );
+  test('go down the layers', () => {
+    const goesDown = (from: string, to: string): boolean =>
+      from === to || layerOf(to) < layerOf(from) || (MODEL.includes(from) && MODEL.includes(to));
 
-    expect(wrong).toEqual([]);
+    expect(importsWhere((file, target) => !goesDown(partOf(file), partOf(target)))).toEqual([]);
   });
 
-  test('never go through a wall between rooms', () => {
-    const roomOf = (file: string): string => posix.dirname(file).replace(/\/phases$/, '');
-    const wrong = [...edges].flatMap(([file, targets]) =>
-      targets.filter((target) => NEVER[roomOf(file)]?.includes(roomOf(target))).map((target) => `${file} -> ${target}`),
-    );
+  test('of an adapter are only in a front end or another adapter', () => {
+    const may = [...ADAPTERS, ...FRONT_ENDS];
 
-    expect(Object.keys(NEVER).filter((room) => !sources.some((file) => roomOf(file) === room))).toEqual([]);
-    expect(wrong).toEqual([]);
+    expect(importsWhere((file, target) => ADAPTERS.includes(partOf(target)) && !may.includes(partOf(file)))).toEqual(
+      [],
+    );
+  });
+
+  test('keep subfolders apart', () => {
+    const { dirname } = posix;
+
+    expect(Object.keys(NEVER).filter((folder) => !sources.some((file) => dirname(file) === folder))).toEqual([]);
+    expect(importsWhere((file, target) => NEVER[dirname(file)]?.test(dirname(target)) === true)).toEqual([]);
   });
 
   test('form no cycle, types included', () => {
@@ -254,10 +229,13 @@ describe('imports', () => {
   });
 
   test('name a library only where it is known', () => {
+    const isTypeOnly = (file: string, specifier: string): boolean =>
+      TYPE_LIBRARIES[packageOf(specifier)]?.includes(partOf(file)) === true &&
+      !importsOf(textOf(file).replace(/^import type [^;]*;/gm, '')).includes(specifier);
     const wrong = [...graph].flatMap(([file, all]) =>
       all
         .filter((specifier) => !isRelative(specifier) && !specifier.startsWith('node:'))
-        .filter((specifier) => !LIBRARIES[packageOf(specifier)]?.includes(partOf(file)))
+        .filter((specifier) => !LIBRARIES[packageOf(specifier)]?.includes(partOf(file)) && !isTypeOnly(file, specifier))
         .map((specifier) => `${file} -> ${specifier}`),
     );
 
@@ -285,20 +263,21 @@ describe('imports', () => {
 
 describe('purity', () => {
   test.each(PURE)('%s has no clock, randomness, timer, environment, output or network', (part) => {
-    const wrong = files(`src/${part}/**/*.ts`).flatMap((file) =>
+    const wrong = reachedFrom(part).flatMap((file) =>
       impurities(codeOf(textOf(file))).map((what) => `${file}: ${what}`),
     );
 
     expect(wrong).toEqual([]);
   });
 
+  // A hash of its arguments is a function like any other.
   test.each(PURE)('%s takes nothing from Node but a hash', (part) => {
-    const wrong = files(`src/${part}/**/*.ts`).flatMap((file) =>
+    const wrong = reachedFrom(part).flatMap((file) =>
       importsOf(textOf(file))
-        .filter((specifier) => specifier.startsWith('node:') && !PURE_NODE[part]?.includes(specifier))
+        .filter((specifier) => specifier.startsWith('node:') && specifier !== 'node:crypto')
         .map((specifier) => `${file} -> ${specifier}`),
     );
-    const beyond = files(`src/${part}/**/*.ts`).filter((file) =>
+    const beyond = reachedFrom(part).filter((file) =>
       [...textOf(file).matchAll(/^import\s+(.*?)\s+from\s+'node:crypto'/gms)].some(
         ([, names]) => names !== '{ createHash }',
       ),
