@@ -5,6 +5,7 @@ import { HORIZONTAL_POD_AUTOSCALER, objectRef } from '../../src/kube/objects/obj
 import { gitops } from '../../src/rules/gitops/gitops.ts';
 import { CONDUCT } from '../fakes/conduct.ts';
 import { aPlan } from '../rollout/plan.ts';
+import { naming, ofRule } from '../workloads/deployment/world.ts';
 import {
   ARGO_DEPLOYMENT,
   ARGO_ROUTE,
@@ -29,23 +30,19 @@ const ofRoute = (metadata: Marked, changes: Changes = {}) =>
 
 describe("stable's Deployment that somebody owns", () => {
   test.each([
-    ['Argo CD', ARGO_DEPLOYMENT, 'the Argo CD Application shop-prod owns its image'],
-    ['a Kustomization', KUSTOMIZATION, 'the Flux Kustomization flux-system/apps owns its image'],
-    ['a HelmRelease', HELM_RELEASE, 'the Flux HelmRelease shop/checkout owns its image'],
-    [
-      'Config Sync',
-      { annotations: { 'configmanagement.gke.io/managed': 'enabled' } },
-      'Config Sync owns its image: after the promotion it would put its own version back, within seconds',
-    ],
-    ['a controller without marks', { managedFields: [managed('argocd-controller', IMAGE)] }, 'Argo CD owns its image'],
+    ['Argo CD', ARGO_DEPLOYMENT, 'Argo CD Application shop-prod'],
+    ['a Kustomization', KUSTOMIZATION, 'Flux Kustomization flux-system/apps'],
+    ['a HelmRelease', HELM_RELEASE, 'Flux HelmRelease shop/checkout'],
+    ['Config Sync', { annotations: { 'configmanagement.gke.io/managed': 'enabled' } }, 'Config Sync'],
+    ['a controller without marks', { managedFields: [managed('argocd-controller', IMAGE)] }, 'Argo CD'],
   ])('%s: refused, with both ways on', (_, metadata, text) => {
     const findings = ofStable(metadata);
 
     expect(findings).toMatchObject([
       { severity: 'error', code: 'owned-by-controller', where: 'Deployment shop/checkout', allow: 'drift' },
     ]);
-    expect(findings[0]?.message).toContain(text);
-    expect(allowing(findings, [])[0]?.advice).toMatch(/`until: promotion`.*or `allow: drift` goes on with a warning$/);
+    expect(findings[0]).toMatchObject(ofRule('gitops-owns-stable', text, 'image'));
+    expect(allowing(findings, [])[0]?.advice).toEqual(naming('`until: promotion`', '`allow: drift`'));
     expect(allowing(findings, ['drift'])[0]?.severity).toBe('warning');
   });
 
@@ -78,7 +75,9 @@ describe("stable's Deployment that somebody owns", () => {
     const managedFields = [managed('kustomize-controller', labels)];
 
     expect(ofStable({ managedFields })).toEqual([]);
-    expect(ofStable({ managedFields }, { target: { template: {} } })[0]?.message).toContain('owns its pod template');
+    expect(ofStable({ managedFields }, { target: { template: {} } })[0]).toMatchObject(
+      ofRule('gitops-owns-stable', 'pod template'),
+    );
   });
 
   test('by another container than those released, it does not count', () => {
@@ -98,7 +97,7 @@ describe('an owner reference without `controller: true`', () => {
     const findings = ofStable(APP);
 
     expect(findings).toMatchObject([
-      { severity: 'error', code: 'owned-by-controller', message: expect.stringContaining('App benefits') },
+      { severity: 'error', code: 'owned-by-controller', rule: 'owner-reference', message: naming('App benefits') },
     ]);
     expect(allowing(findings, ['drift'])).toMatchObject([{ severity: 'warning' }]);
   });
@@ -134,7 +133,7 @@ describe('an image trigger of OpenShift', () => {
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', code: 'owned-by-controller' });
-    expect(finding?.message).toContain('ImageStreamTag checkout:latest');
+    expect(finding).toMatchObject(ofRule('openshift-image-trigger', 'ImageStreamTag checkout:latest'));
     expect(finding?.advice).toContain('oc -n shop set triggers deployment/checkout --manual');
   });
 
@@ -178,13 +177,13 @@ describe('a route that somebody owns', () => {
     const { abilities } = aPlan();
     const { message } = snippet(ARGO_ROUTE, { plan: { abilities: { ...abilities, zeroWeightEntry: false } } });
 
-    expect(message).toContain('has an entry from the first weight on, so that this is found no earlier; whenever');
+    expect(message).not.toContain('2 s');
   });
 
   test('Argo CD: ignores exactly what is written, and respects that when it syncs', () => {
     const { message, yaml } = snippet(ARGO_ROUTE, { plan: {} });
 
-    expect(message).toContain('the new entry has to stand for 2 s');
+    expect(message).toContain('2 s');
     expect(yaml).toEqual({
       apiVersion: 'argoproj.io/v1alpha1',
       kind: 'Application',
@@ -246,7 +245,7 @@ describe('a route that somebody owns', () => {
   test('a Kustomization: ignores the lists by their place', () => {
     const { message, yaml } = snippet(KUSTOMIZATION);
 
-    expect(message).toContain('Flux comes by less often than that');
+    expect(message).toEqual(naming('Flux Kustomization', 'Flux'));
     expect(yaml).toEqual({
       apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
       kind: 'Kustomization',

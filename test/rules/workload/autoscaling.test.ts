@@ -4,7 +4,16 @@ import type { Situation } from '../../../src/ports/rule.ts';
 import { autoscaling } from '../../../src/rules/workload/autoscaling.ts';
 import { verticalAutoscaler } from '../../../src/rules/workload/vertical-autoscaler.ts';
 import { aSpec } from '../../fakes/spec.ts';
-import { type Changes, deployment, object, see, service, targetIn } from '../../workloads/deployment/world.ts';
+import {
+  type Changes,
+  deployment,
+  naming,
+  object,
+  ofRule,
+  see,
+  service,
+  targetIn,
+} from '../../workloads/deployment/world.ts';
 import { findAround } from '../around.ts';
 
 const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' };
@@ -27,28 +36,22 @@ describe('an autoscaler on stable', () => {
   });
 
   test.each([
-    [
-      'an HPA where pods are the weight',
-      hpa(),
-      { unit: 'pods' } as const,
-      /minimum and maximum held .* because pods are the weight/,
-    ],
+    ['an HPA where pods are the weight', hpa(), { unit: 'pods' } as const, 'HorizontalPodAutoscaler shop/scaler'],
     [
       'a ScaledObject',
       object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } }),
       {},
-      /ScaledObject shop\/k is paused/,
+      'ScaledObject shop/k',
     ],
-  ])('that stands still is told: %s', (_, scaler, changes, message) => {
+  ])('that stands still is told: %s', (_, scaler, changes, name) => {
     expect(findWith(scaler, changes)).toMatchObject([
-      { severity: 'warning', code: 'autoscaler', message: expect.stringMatching(message) },
+      { severity: 'warning', code: 'autoscaler', ...ofRule('autoscaler-frozen', name, 'Deployment shop/checkout') },
     ]);
-    expect(findWith(scaler, changes)[0]?.message).toContain('Deployment shop/checkout does not scale until the end');
   });
 
   test('that scales by a signal of both versions is told', () => {
     expect(findWith(hpa([{ type: 'External' }, { type: 'Resource' }, { type: 'Object' }]))).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('External and Object metrics') },
+      { severity: 'warning', rule: 'hpa-shared-metrics', message: naming('External', 'Object') },
     ]);
   });
 });
@@ -69,6 +72,7 @@ describe('a VerticalPodAutoscaler', () => {
   ])('in mode %s is told, because it restarts pods', (mode, spec) => {
     expect(found(spec)).toMatchObject([
       {
+        rule: 'vpa-on-stable',
         severity: 'warning',
         where: 'VerticalPodAutoscaler shop/v',
         message: expect.stringMatching(`${mode}.*restart`),
@@ -79,7 +83,7 @@ describe('a VerticalPodAutoscaler', () => {
   test('in mode Initial is told to make the versions uneven', () => {
     const [finding] = found({ updatePolicy: { updateMode: 'Initial' } });
 
-    expect(finding?.message).toContain('only stable gets its requests');
+    expect(finding).toMatchObject(ofRule('vpa-on-stable', 'Initial'));
     expect(finding?.message).not.toContain('restart');
   });
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type KubeObject, POD, type ResourceKind } from '../../../src/kube/objects/objects.ts';
 import { capacity } from '../../../src/rules/workload/capacity.ts';
 import { PODS } from '../../rollout/plan.ts';
-import { deployment, object } from '../../workloads/deployment/world.ts';
+import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
 const QUOTA: ResourceKind = { apiVersion: 'v1', kind: 'ResourceQuota', plural: 'resourcequotas' };
@@ -29,9 +29,8 @@ describe('a quota', () => {
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', code: 'policy-mismatch', allow: 'ResourceQuota/team' });
-    expect(finding?.message).toBe(
-      'ResourceQuota shop/team has no room for the plan, which runs up to 9 pods at a time: pods: 5 pods more, 4 pods of 8 pods left; requests.cpu: 2.5 CPU more, 2 CPU of 4 CPU left.',
-    );
+    expect(finding).toMatchObject(ofRule('quota-exceeded', 9, 'pods', 5, 4, 8, 'requests.cpu', 2.5, 2, 4));
+    expect(finding?.message).not.toMatch(/memory|limits/);
   });
 
   test('with just enough room is fine', () => {
@@ -43,8 +42,8 @@ describe('a quota', () => {
   test('whose controller has not counted stable yet has no more room than without it', () => {
     const late = (hard: Record<string, string>) => found([quota(hard, {})]);
 
-    expect(late({ pods: '8' })[0]?.message).toContain('pods: 5 pods more, 4 pods of 8 pods left');
-    expect(late({ 'requests.cpu': '4' })[0]?.message).toContain('requests.cpu: 2.5 CPU more, 2 CPU of 4 CPU left');
+    expect(late({ pods: '8' })[0]).toMatchObject(ofRule('quota-exceeded', 'pods', 5, 4, 8));
+    expect(late({ 'requests.cpu': '4' })[0]).toMatchObject(ofRule('quota-exceeded', 'requests.cpu', 2.5, 2, 4));
     expect(late({ pods: '9', 'requests.cpu': '4.5' })).toEqual([]);
   });
 
@@ -72,10 +71,7 @@ describe('a quota', () => {
     ['scopes', { scopes: ['BestEffort'] }],
     ['a scope selector', { scopeSelector: { matchExpressions: [] } }],
   ])('with %s is only warned of', (_, spec) => {
-    const [finding] = found([quota({ pods: '4' }, { pods: '4' }, spec)]);
-
-    expect(finding?.severity).toBe('warning');
-    expect(finding?.message).toContain('It has scopes');
+    expect(marksOf(found([quota({ pods: '4' }, { pods: '4' }, spec)]))).toEqual(['warning policy-mismatch']);
   });
 
   test('whose numbers are none is passed over', () => {
@@ -101,13 +97,9 @@ describe('the nodes', () => {
   test('are told by `plan` where they have no room for the peak', () => {
     // 3 fit on the first, 1 on the second: what is over on each does not add up to a fifth.
     const others = [node('node-1', '2.4'), running('node-1', '500m'), node('node-2', '1'), running('node-2', '200m')];
-    const [finding, ...more] = found(others, plan);
-
-    expect(more).toEqual([]);
-    expect(finding).toMatchObject({ severity: 'warning', where: 'nodes' });
-    expect(finding?.message).toBe(
-      'the plan starts up to 5 more pods of 0.5 CPU, 256 MiB each, and the 2 nodes that can take them now have room for 3',
-    );
+    expect(found(others, plan)).toMatchObject([
+      { severity: 'warning', where: 'nodes', ...ofRule('node-capacity', 5, '0.5 CPU', '256 MiB', 2, 3) },
+    ]);
   });
 
   test('with room enough are fine; pods that ended take none', () => {
@@ -121,14 +113,12 @@ describe('the nodes', () => {
   });
 
   test('take only so many pods', () => {
-    expect(found([node('node-1', '64', '3')], plan)[0]?.message).toContain('have room for 2');
+    expect(found([node('node-1', '64', '3')], plan)[0]).toMatchObject(ofRule('node-capacity', 5, 1, 2));
   });
 
   test('that cannot be read are said to be not checked, in one line', () => {
     for (const unread of [['Node'], ['Pod'], ['Node', 'Pod']]) {
-      expect(found([], { ...plan, unread }).map(({ message }) => message)).toEqual([
-        'free node capacity was not checked: nodes, or the pods of all namespaces, cannot be read',
-      ]);
+      expect(found([], { ...plan, unread })).toMatchObject([{ rule: 'node-capacity-unchecked' }]);
     }
   });
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject, ResourceKind } from '../../../src/kube/objects/objects.ts';
 import { hostPorts } from '../../../src/rules/workload/host-ports.ts';
-import { deployment, object } from '../../workloads/deployment/world.ts';
+import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
 const NODE: ResourceKind = { apiVersion: 'v1', kind: 'Node', plural: 'nodes' };
@@ -38,15 +38,14 @@ describe('pods that keep from each other', () => {
         },
       },
     });
-  const neededBy = (stable: KubeObject) =>
-    found(nodes(3), { stable }).map(({ severity, message }) => `${severity} ${/needs \d+ nodes/.exec(message)?.[0]}`);
+  const neededBy = (stable: KubeObject) => found(nodes(3), { stable });
 
   test('need a node each, the canary’s too where it has the label', () => {
-    expect(neededBy(keeping({ tier: 'web' }))).toEqual(['warning needs 7 nodes']);
+    expect(neededBy(keeping({ tier: 'web' }))).toMatchObject([ofRule('pod-anti-affinity', 7, 3)]);
   });
 
   test('need one more for all of the canary’s, which have another value', () => {
-    expect(neededBy(keeping({ app: 'checkout' }))).toEqual(['warning needs 5 nodes']);
+    expect(neededBy(keeping({ app: 'checkout' }))).toMatchObject([ofRule('pod-anti-affinity', 5, 3)]);
   });
 
   test.each([
@@ -63,12 +62,9 @@ describe('pods that keep from each other', () => {
 
 describe('a port of the node', () => {
   test('needs a node for each pod of the plan: two, two more, and one while stable is updated', () => {
-    const [finding, ...others] = found(nodes(4));
-
-    expect(others).toEqual([]);
-    expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy', allow: 'hostPort' });
-    expect(finding?.message).toContain('takes port 8080 of its nodes (hostPort)');
-    expect(finding?.message).toContain('the plan needs 5, and 4 can take it');
+    expect(found(nodes(4))).toMatchObject([
+      { severity: 'error', code: 'unsafe-strategy', allow: 'hostPort', ...ofRule('host-port', 8080, 'hostPort', 5, 4) },
+    ]);
     expect(found(nodes(5))).toEqual([]);
   });
 
@@ -95,10 +91,7 @@ describe('a port of the node', () => {
   });
 
   test('is warned of where nodes cannot be read', () => {
-    const [finding] = found([], { unread: ['Node'] });
-
-    expect(finding?.severity).toBe('warning');
-    expect(finding?.message).toContain('needs 5. Nodes cannot be read.');
+    expect(found([], { unread: ['Node'] })).toMatchObject([{ severity: 'warning', ...ofRule('host-port', 5) }]);
   });
 
   test('is every declared one with the network of the node', () => {
@@ -107,7 +100,7 @@ describe('a port of the node', () => {
       containers: [{ name: 'app', image: 'app:1', ports: [{ containerPort: 80 }, { containerPort: 9090 }] }],
     });
 
-    expect(found(nodes(1), { stable })[0]?.message).toContain('takes ports 80, 9090 of its nodes (hostNetwork)');
+    expect(found(nodes(1), { stable })[0]).toMatchObject(ofRule('host-port', 80, 9090, 'hostNetwork'));
   });
 
   test('is nothing to look for without one', () => {

@@ -4,7 +4,7 @@ import type { Plan } from '../../../src/rollout/model/plan.ts';
 import { pair as check } from '../../../src/rules/workload/pair.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { aPlan } from '../../rollout/plan.ts';
-import { deployment, object, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
+import { deployment, naming, object, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
 
 const ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 const labels = (track: string) => ({ app: 'checkout', track });
@@ -50,7 +50,7 @@ const steps = (canaryReplicas: number): Partial<Plan> => ({
 describe('the pods that a pair has behind the shared Service', () => {
   test('are told when they are no more than the first weight brings back', () => {
     expect(find('pods', 1, [], steps(1))).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('the 3 pods of stable serve everybody') },
+      { severity: 'warning', rule: 'pair-capacity', message: naming(1, 3) },
     ]);
   });
 
@@ -58,8 +58,9 @@ describe('the pods that a pair has behind the shared Service', () => {
     expect(find('pods', 3, [], steps(1))).toMatchObject([
       {
         severity: 'error',
-        message: expect.stringContaining('runs 3 pods'),
-        advice: expect.stringContaining('Scale it to 1 pod or fewer'),
+        rule: 'pair-capacity',
+        message: naming(3, 3, 1),
+        advice: naming(1),
         allow: 'Deployment/checkout-b',
       },
     ]);
@@ -84,7 +85,8 @@ describe("an entry of the pair's own Service in the route", () => {
           severity: 'error',
           code: 'route-unsupported',
           where: 'HTTPRoute shop/checkout',
-          advice: expect.stringContaining('Set the weight of checkout-b to 0'),
+          rule: 'pair-already-routed',
+          advice: naming('checkout-b', 0),
         },
       ]);
     },

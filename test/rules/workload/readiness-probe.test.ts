@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { readinessProbe } from '../../../src/rules/workload/readiness-probe.ts';
-import { deployment } from '../../workloads/deployment/world.ts';
+import { deployment, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
 const PROBE = { httpGet: { path: '/healthz', port: 8080 } };
@@ -12,7 +12,7 @@ const found = (containers: readonly object[], around: Around = {}) =>
 
 test('a container without a probe is a warning that names it', () => {
   expect(marksOf(found([APP]))).toEqual(['warning unsafe-strategy']);
-  expect(found([APP])[0]?.message).toContain('has no readinessProbe on container app');
+  expect(found([APP])[0]).toMatchObject(ofRule('readiness-probe-missing', 'container app'));
 });
 
 test.each(['readinessProbe', 'startupProbe'])('a %s keeps traffic away until the app listens', (kind) => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { sidecars } from '../../../src/rules/workload/sidecars.ts';
-import { deployment, pod, replicaSet, resolveIn, service } from '../../workloads/deployment/world.ts';
+import { deployment, naming, ofRule, pod, replicaSet, resolveIn, service } from '../../workloads/deployment/world.ts';
 import { type Around, findAround } from '../around.ts';
 
 type Containers = readonly Record<string, unknown>[];
@@ -41,24 +41,21 @@ const defaulted = (token: string) =>
     })),
   }));
 
-const messages = (around: Around) => findAround(sidecars, around).map(({ message }) => message);
+const found = (around: Around) => findAround(sidecars, around);
+const INJECTED = ['istio-init', 'istio-proxy'];
 const plan = { spec: { command: 'plan' } } as const;
 
 describe('a container that is injected', () => {
   test('into both versions is named by `plan`, and is no word worth in a release', () => {
-    expect(messages({ ...plan, admit: withProxy, stablePod: withProxy })).toEqual([
-      "istio-init, istio-proxy are injected into the canary's pods too: their readiness includes them, and images are set by container name",
+    expect(found({ ...plan, admit: withProxy, stablePod: withProxy })).toMatchObject([
+      ofRule('sidecar-injected', ...INJECTED),
     ]);
-    expect(messages({ admit: withProxy, stablePod: withProxy })).toEqual([]);
+    expect(found({ admit: withProxy, stablePod: withProxy })).toEqual([]);
   });
 
   test('into one version only is warned of', () => {
-    expect(messages({ stablePod: withProxy })).toEqual([
-      "stable's pods have istio-init, istio-proxy injected, and the canary's would not",
-    ]);
-    expect(messages({ admit: withProxy })).toEqual([
-      "the canary's pods would have istio-init, istio-proxy injected, and stable's have not",
-    ]);
+    expect(found({ stablePod: withProxy })).toMatchObject([ofRule('sidecar-stable-only', ...INJECTED)]);
+    expect(found({ admit: withProxy })).toMatchObject([ofRule('sidecar-canary-only', ...INJECTED)]);
   });
 });
 
@@ -79,22 +76,22 @@ describe('what a webhook changes in the copy', () => {
   test('is shown by its places', () => {
     const changed = app({ image: 'mirror/app:2', env: [{ name: 'HTTP_PROXY', value: 'secret' }] });
 
-    expect(messages({ admit: changed })).toEqual([
-      "admission changes the canary's pods where it left stable's alone: spec.containers[app].env[HTTP_PROXY], spec.containers[app].image",
+    expect(found({ admit: changed })).toMatchObject([
+      ofRule('admission-changes-canary', 'spec.containers[app].env[HTTP_PROXY], spec.containers[app].image'),
     ]);
   });
 
   test('is nothing new where it changes stable’s pods in the same places', () => {
     const changed = app({ env: [{ name: 'HTTP_PROXY', value: 'x' }] });
 
-    expect(messages({ admit: changed, stablePod: changed })).toEqual([]);
+    expect(found({ admit: changed, stablePod: changed })).toEqual([]);
   });
 
   test('is bounded to ten places', () => {
     const env = Array.from({ length: 14 }, (_, index) => ({ name: `V${index + 10}`, value: 'x' }));
-    const [message] = messages({ admit: app({ env }) });
+    const message = found({ admit: app({ env }) })[0]?.message;
 
-    expect(message).toContain('env[V19] and 4 more');
+    expect(message).toEqual(naming('env[V19]', 4));
     expect(message).not.toContain('V20');
   });
 
@@ -104,11 +101,11 @@ describe('what a webhook changes in the copy', () => {
       metadata: { ...pod.metadata, ownerReferences: [] },
     });
 
-    expect(messages({ admit: defaulted('abcde'), stablePod: defaulted('fghij') })).toEqual([]);
-    expect(messages({ admit: defaulted('abcde'), stablePod: withoutPod })).toEqual([]);
+    expect(found({ admit: defaulted('abcde'), stablePod: defaulted('fghij') })).toEqual([]);
+    expect(found({ admit: defaulted('abcde'), stablePod: withoutPod })).toEqual([]);
   });
 
   test('is not looked at where the pod is refused: the refusal is told', () => {
-    expect(messages({ admit: null, stablePod: withProxy })).toEqual([]);
+    expect(found({ admit: null, stablePod: withProxy })).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { RolloutPolicy, Until } from '../../../src/rollout/model/spec.ts';
 import { strategy } from '../../../src/rules/workload/strategy.ts';
 import { PODS } from '../../rollout/plan.ts';
-import { deployment } from '../../workloads/deployment/world.ts';
+import { deployment, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
 const found = (stable: ReturnType<typeof deployment>, around: Around = {}) =>
@@ -21,11 +21,9 @@ describe('the strategy of stable', () => {
     ['a number as large as the replicas', rolling(3, 1, 3), 'maxUnavailable'],
     ['the only pod, because nothing may surge', rolling('25%', 0, 1), 'maxUnavailable'],
   ])('is refused when it takes %s, and may be allowed while the canary has all traffic', (_, stable, name) => {
-    const [finding, ...others] = found(stable);
+    const rule = name === 'Recreate' ? 'strategy-recreate' : 'strategy-max-unavailable';
 
-    expect(others).toEqual([]);
-    expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy', allow: name });
-    expect(finding?.message).toContain('The canary has all traffic then, but');
+    expect(found(stable)).toMatchObject([{ rule, severity: 'error', code: 'unsafe-strategy', allow: name }]);
   });
 
   test.each([
@@ -37,7 +35,6 @@ describe('the strategy of stable', () => {
 
       expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy' });
       expect(finding?.allow).toBeUndefined();
-      expect(finding?.message).not.toContain('all traffic');
     }
   });
 
@@ -64,26 +61,17 @@ describe('the time that pods have to become available', () => {
     const [finding] = found(seconds({ minReadySeconds: 60, progressDeadlineSeconds: 600 }));
 
     expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy' });
-    expect(finding?.message).toBe(
-      'Deployment shop/checkout could never have new pods in time: minReadySeconds is 1 min, and `ready-timeout` is 1 min.',
-    );
+    expect(finding).toMatchObject(ofRule('min-ready-exceeds-timeout', '1 min', '1 min'));
     expect(finding?.allow).toBeUndefined();
   });
 
   test('is warned of where minReadySeconds takes more than half of it', () => {
-    const [finding] = found(seconds({ minReadySeconds: 40 }));
-
-    expect(finding?.severity).toBe('warning');
-    expect(finding?.message).toContain('leaves new pods 20 s to start');
+    expect(found(seconds({ minReadySeconds: 40 }))[0]).toMatchObject(ofRule('min-ready-near-timeout', '20 s'));
     expect(found(seconds({ minReadySeconds: 30 }))).toEqual([]);
   });
 
   test('is the shorter of progressDeadlineSeconds and `ready-timeout`, and that is told', () => {
-    const [finding, ...others] = found(seconds({ progressDeadlineSeconds: 45 }));
-
-    expect(others).toEqual([]);
-    expect(finding?.severity).toBe('warning');
-    expect(finding?.message).toContain('gives up on new pods after 45 s (progressDeadlineSeconds)');
+    expect(found(seconds({ progressDeadlineSeconds: 45 }))).toMatchObject([ofRule('progress-deadline-short', '45 s')]);
     expect(found(seconds({ progressDeadlineSeconds: 60 }))).toEqual([]);
   });
 

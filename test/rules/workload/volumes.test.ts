@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ResourceKind } from '../../../src/kube/objects/objects.ts';
 import { volumes } from '../../../src/rules/workload/volumes.ts';
-import { deployment, object } from '../../workloads/deployment/world.ts';
+import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { findAround, marksOf } from '../around.ts';
 
 const CLAIM: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
@@ -41,10 +41,9 @@ describe('a volume of stable', () => {
   });
 
   test('that does not exist is refused, and mounted twice is told once', () => {
-    const [finding, ...others] = findAround(volumes, { stable: mounting('gone', 'gone') });
-
-    expect(others).toEqual([]);
-    expect(finding?.message).toContain('PersistentVolumeClaim shop/gone does not exist');
+    expect(findAround(volumes, { stable: mounting('gone', 'gone') })).toMatchObject([
+      ofRule('pvc-missing', 'PersistentVolumeClaim shop/gone'),
+    ]);
   });
 
   test('of a generic ephemeral kind is each pod’s own', () => {

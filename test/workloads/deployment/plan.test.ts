@@ -4,7 +4,7 @@ import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
-import { created, deployment, guard, seeFor, service, targetIn } from './world.ts';
+import { created, deployment, guard, naming, seeFor, service, targetIn } from './world.ts';
 
 const HOLDER_PATH = `/metadata/labels/${guard.holder.key.replace('/', '~1')}`;
 const CLAIMED = { labels: { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value } };
@@ -98,11 +98,11 @@ describe('creating the canary', () => {
   test('says so when stable or its Service is gone', () => {
     expect(plan([SERVICE], { kind: 'canary', replicas: 1 })).toEqual({
       ok: false,
-      problem: 'Deployment shop/checkout does not exist.',
+      problem: naming('Deployment shop/checkout'),
     });
     expect(plan([STABLE], { kind: 'canary-service' })).toEqual({
       ok: false,
-      problem: 'Service shop/checkout does not exist.',
+      problem: naming('Service shop/checkout'),
     });
   });
 
@@ -157,7 +157,7 @@ describe('updating stable', () => {
   test('says which container is gone', () => {
     expect(plan([deployment({ metadata: CLAIMED })], { kind: 'update-stable' })).toEqual({
       ok: false,
-      problem: 'Deployment shop/checkout has no container "migrate" any more.',
+      problem: naming('Deployment shop/checkout', 'migrate'),
     });
   });
 });

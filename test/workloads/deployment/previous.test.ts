@@ -7,7 +7,9 @@ import {
   type DeploymentOptions,
   deployment,
   guard,
+  naming,
   object,
+  ofRule,
   request,
   resolveIn,
   type Strings,
@@ -83,13 +85,8 @@ describe('the version before', () => {
   });
 
   test('says where it differs in more than images, without a value', () => {
-    const [warning, ...others] = findings(WORLD);
-
-    expect(others).toEqual([]);
-    expect(warning).toMatchObject({ severity: 'warning' });
-    expect(warning?.message).toBe(
-      'Revision 2 of Deployment shop/checkout differs from now in more than images: template.spec.containers[app].env[LEVEL].value.',
-    );
+    expect(findings(WORLD)).toMatchObject([ofRule('rollback-changes-config', 2, 'containers[app].env[LEVEL].value')]);
+    expect(findings(WORLD)[0]?.message).not.toMatch(/debug|\.image/);
   });
 
   test('after a rollback is the version that was rolled back from', () => {
@@ -149,10 +146,10 @@ describe('the version before', () => {
       revision(3, deployment()),
     ]);
 
-    expect(none?.message).toBe('Deployment shop/checkout has no earlier ReplicaSet with another pod template.');
+    expect(none?.message).not.toContain('revisionHistoryLimit');
     expect(none?.code).toBe('nothing-to-roll-back');
-    expect(forgotten?.message).toContain('keeps no earlier ReplicaSet (revisionHistoryLimit: 0)');
-    expect(forgotten?.advice).toContain('set revisionHistoryLimit to 1 or more');
+    expect(forgotten).toMatchObject(ofRule('rollback-no-revision', 'revisionHistoryLimit: 0'));
+    expect(forgotten?.advice).toEqual(naming('revisionHistoryLimit', 1));
   });
 
   test('is never what runs already', () => {
@@ -168,7 +165,7 @@ describe('the version before', () => {
 
     expect(others).toEqual([]);
     expect(lost).toMatchObject({ code: 'unsafe-labels' });
-    expect(lost?.message).toContain('Service checkout selects the pods of now, but not those of the version before');
+    expect(lost).toMatchObject(ofRule('template-labels-changed', 'Service checkout', 'tier=web'));
   });
 
   test('is refused when a label by which the arms are told apart has moved', () => {
@@ -176,9 +173,7 @@ describe('the version before', () => {
     const stable = withImage('app:2', 'info', { labels: { app: 'shop' }, selector });
     const all = [stable, service('web', { app: 'web' }), revision(2, withImage('app:1'))];
 
-    const codes = findings(all).map(({ code, message }) => `${code} ${message}`);
-
-    expect(codes).toContainEqual('unsafe-labels The label app of the version before has another value than now.');
+    expect(findings(all)).toContainEqual(expect.objectContaining(ofRule('template-labels-changed', 'label app')));
   });
 
   test('with a stable that serves nobody is answered with the command that undoes at once', () => {
@@ -230,7 +225,7 @@ describe('releasing the version before', () => {
 
     expect(progress(STABLE)).toEqual({
       kind: 'pending',
-      waitingFor: 'the new pod template in Deployment shop/checkout',
+      waitingFor: naming('pod template', 'Deployment shop/checkout'),
     });
     expect(progress(withImage('app:2', 'debug'))).toMatchObject({ kind: 'pending', waitingFor: /endpoints/ });
   });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
-import { created, deployment, pod, replicaSet, seeFor, service, slice, targetIn } from './world.ts';
+import { created, deployment, naming, pod, replicaSet, seeFor, service, slice, targetIn } from './world.ts';
 
 const STABLE = deployment();
 const SERVICE = service('checkout', { app: 'checkout' });
@@ -38,7 +38,7 @@ const progress = (objects: readonly KubeObject[], stage: WorkloadStage) => {
 };
 
 const DONE = { kind: 'done' };
-const waiting = (waitingFor: string) => ({ kind: 'pending', waitingFor });
+const waiting = (...data: readonly (string | number)[]) => ({ kind: 'pending', waitingFor: naming(...data) });
 
 describe('the canary', () => {
   const stage = { kind: 'canary', replicas: 3 } as const;
@@ -60,37 +60,29 @@ describe('the canary', () => {
     });
 
     expect(progress([object, set, broken], stage)).toEqual(
-      waiting('1 of 3 pods ready: pod checkout-canary-abc-aaaaa: container app: ImagePullBackOff: no such tag'),
+      waiting(1, 3, 'checkout-canary-abc-aaaaa', 'app', 'ImagePullBackOff: no such tag'),
     );
   });
 
   test.each([
-    ['its creation', [], 'Deployment shop/checkout-canary to be created'],
-    [
-      'scaling',
-      [canary(counts(3), 2), endpoints('checkout-canary', 3)],
-      'Deployment shop/checkout-canary to be scaled to 3',
-    ],
-    ['minReadySeconds', [canary({ ...counts(3), availableReplicas: 2 })], '2 of 3 pods ready for minReadySeconds'],
-    [
-      'EndpointSlices',
-      [canary(counts(3)), endpoints('checkout-canary', 2)],
-      '2 of 3 pods in the endpoints of Service checkout-canary',
-    ],
+    ['its creation', [], ['Deployment shop/checkout-canary', 'created']],
+    ['scaling', [canary(counts(3), 2), endpoints('checkout-canary', 3)], ['Deployment shop/checkout-canary', 3]],
+    ['minReadySeconds', [canary({ ...counts(3), availableReplicas: 2 })], [2, 3, 'minReadySeconds']],
+    ['EndpointSlices', [canary(counts(3)), endpoints('checkout-canary', 2)], [2, 3, 'Service checkout-canary']],
     [
       'its controller',
       [canary({ ...counts(3), observedGeneration: 1 }), endpoints('checkout-canary', 3)],
-      'the Deployment controller to see checkout-canary',
+      ['controller'],
     ],
-  ] as const)('is waited for during %s', (_, objects, text) => {
-    expect(progress(objects, stage)).toEqual(waiting(text));
+  ] as const)('is waited for during %s', (_, objects, data) => {
+    expect(progress(objects, stage)).toEqual(waiting(...data));
   });
 
   test('has failed when its progress deadline is over', () => {
     expect(progress([canary({ ...counts(3), readyReplicas: 1, conditions: [EXCEEDED] })], stage)).toEqual({
       kind: 'failed',
       code: 'canary-not-ready',
-      reason: `The canary has 1 of 3 pods ready after progressDeadlineSeconds: ${EXCEEDED.message}`,
+      reason: naming(1, 3, 'progressDeadlineSeconds', EXCEEDED.message),
     });
   });
 
@@ -118,22 +110,15 @@ describe('updating stable', () => {
   });
 
   test.each([
-    ['the image', [STABLE, up], 'the new image in Deployment shop/checkout'],
-    ['the controller', [updated({ observedGeneration: 3 }), up], 'the Deployment controller to see checkout'],
-    ['updated pods', [updated({ updatedReplicas: 1, replicas: 4 }), up], '1 of 3 pods updated'],
-    ['old pods', [updated({ replicas: 4, readyReplicas: 4 }), up], '1 pods of the old version to go'],
-    ['ready pods', [updated({ readyReplicas: 2 }), up], '2 of 3 pods ready'],
-    ['endpoints', [updated(), endpoints('checkout', 2)], '2 of 3 pods in the endpoints of Service checkout'],
-    [
-      'a person',
-      [updated({ updatedReplicas: 1 }, { paused: true }), up],
-      'Deployment shop/checkout to be resumed: it is paused',
-    ],
-  ] as const)('waits for %s', (_, objects, text) => {
-    const progressed = progress(objects, stage);
-
-    expect(progressed.kind).toBe('pending');
-    expect(progressed.kind === 'pending' ? progressed.waitingFor.startsWith(text) : progressed).toBe(true);
+    ['the image', [STABLE, up], ['image', 'Deployment shop/checkout']],
+    ['the controller', [updated({ observedGeneration: 3 }), up], ['controller']],
+    ['updated pods', [updated({ updatedReplicas: 1, replicas: 4 }), up], [1, 3, 'updated']],
+    ['old pods', [updated({ replicas: 4, readyReplicas: 4 }), up], [1, 'old']],
+    ['ready pods', [updated({ readyReplicas: 2 }), up], [2, 3, 'ready']],
+    ['endpoints', [updated(), endpoints('checkout', 2)], [2, 3, 'Service checkout']],
+    ['a person', [updated({ updatedReplicas: 1 }, { paused: true }), up], ['paused']],
+  ] as const)('waits for %s', (_, objects, data) => {
+    expect(progress(objects, stage)).toEqual(waiting(...data));
   });
 
   test('has failed when the progress deadline is over, or stable is gone', () => {
@@ -154,10 +139,10 @@ describe('creating the Service and removing both', () => {
   });
 
   test('are waited for until then', () => {
-    expect(progress([], { kind: 'canary-service' })).toEqual(waiting('Service shop/checkout-canary to be created'));
-    expect(progress([copy], { kind: 'remove-service' })).toEqual(waiting('Service shop/checkout-canary to be removed'));
+    expect(progress([], { kind: 'canary-service' })).toEqual(waiting('Service shop/checkout-canary', 'created'));
+    expect(progress([copy], { kind: 'remove-service' })).toEqual(waiting('Service shop/checkout-canary', 'removed'));
     expect(progress([canary(counts(2))], { kind: 'remove-canary' })).toEqual(
-      waiting('Deployment shop/checkout-canary to be removed (2 pods left)'),
+      waiting('Deployment shop/checkout-canary', 'removed', 2),
     );
   });
 

@@ -6,7 +6,9 @@ import {
   type Changes,
   deployment,
   guard,
+  naming,
   object,
+  ofRule,
   pod,
   replicaSet,
   request,
@@ -64,30 +66,23 @@ describe('a healthy Deployment with one Service', () => {
 });
 
 describe('the state of stable', () => {
-  const states: readonly (readonly [string, KubeObject, RegExp])[] = [
-    ['paused', deployment({ spec: { paused: true } }), /is paused/],
-    ['scaled to zero', deployment({ replicas: 0 }), /has 0 replicas/],
-    [
-      'in the middle of a rollout',
-      deployment({ status: { replicas: 4, updatedReplicas: 2 } }),
-      /in the middle of a rollout: 2 of 3 pods updated, 3 ready, 3 available, 4 in all/,
-    ],
-    ['not seen by its controller yet', deployment({ status: { observedGeneration: 3 } }), /in the middle of a rollout/],
-    ['short of ready pods', deployment({ status: { readyReplicas: 1, availableReplicas: 1 } }), /1 of 3 pods ready/],
-    ['being deleted', deployment({ metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } }), /being deleted/],
-  ];
-  test.each(states)('refuses a Deployment that is %s', (_, stable, message) => {
-    const [finding, ...others] = found([stable, SERVICE]);
-
-    expect(others).toEqual([]);
-    expect(finding).toMatchObject({ severity: 'error', code: 'stable-not-healthy' });
-    expect(finding?.message).toMatch(message);
+  test.each([
+    ['paused', { spec: { paused: true } }, ofRule('stable-paused')],
+    ['scaled to zero', { replicas: 0 }, ofRule('stable-zero-replicas')],
+    ['mid-rollout', { status: { replicas: 4, updatedReplicas: 2 } }, ofRule('stable-rolling-out', 2, 3, 3, 3, 4)],
+    ['not seen by its controller yet', { status: { observedGeneration: 3 } }, ofRule('stable-rolling-out')],
+    ['short of ready pods', { status: { readyReplicas: 1, availableReplicas: 1 } }, ofRule('stable-not-ready', 1, 3)],
+    ['being deleted', { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } }, ofRule('stable-terminating')],
+  ])('refuses a Deployment that is %s', (_, options, expected) => {
+    expect(found([deployment(options), SERVICE])).toMatchObject([
+      { severity: 'error', code: 'stable-not-healthy', ...expected },
+    ]);
   });
 
   test('names who scaled it to zero for the night', () => {
     const stable = deployment({ replicas: 0, metadata: { annotations: { 'downscaler/original-replicas': '2' } } });
 
-    expect(found([stable, SERVICE])[0]?.advice).toMatch(/^kube-downscaler keeps it at 0 outside of its hours/);
+    expect(found([stable, SERVICE])[0]?.advice).toEqual(naming('kube-downscaler', 'downscaler/exclude'));
   });
 
   test('names the Rollout that runs its pods in its place', () => {
@@ -103,7 +98,7 @@ describe('the state of stable', () => {
 
     const advice = found([stable, SERVICE, ofRollout])[0]?.advice;
 
-    expect(advice).toMatch(/^Rollout checkout of Argo Rollouts runs its pods/);
+    expect(advice).toEqual(naming('Rollout checkout'));
     expect(advice).not.toContain('kubectl');
   });
 
@@ -115,15 +110,15 @@ describe('the state of stable', () => {
       status: { conditions: [], containerStatuses: [{ name: 'app', restartCount: 2, state: { waiting } }] },
     });
 
-    const [finding] = found([stable, SERVICE, set, broken]);
-
-    expect(finding?.message).toContain('(pod checkout-abc-aaaaa: container app: CrashLoopBackOff; 2 restarts)');
+    expect(found([stable, SERVICE, set, broken])[0]).toMatchObject(
+      ofRule('stable-not-ready', 'checkout-abc-aaaaa', 'app', 'CrashLoopBackOff', 2),
+    );
   });
 
   test('without pods may be released at once, as nobody is served', () => {
     const [finding] = found([deployment({ replicas: 0 }), SERVICE]);
 
-    expect(finding?.advice).toContain('Scale it up first');
+    expect(finding?.rule).toBe('stable-zero-replicas');
     expect(finding?.advice).toContain('`kubectl -n shop set image deployment/checkout app=app:2`');
   });
 
@@ -134,12 +129,8 @@ describe('the state of stable', () => {
     const idle = deployment({ replicas: 0 });
     const other = (metadata = {}) => deployment({ name: 'checkout-primary', labels, metadata });
 
-    expect(found([idle, other(), leading])[0]?.advice).toBe(
-      'Service checkout leads to Deployment checkout-primary: name that one.',
-    );
-    expect(found([idle, other({ ownerReferences: [owner] }), leading])[0]?.advice).toContain(
-      'which Canary checkout owns: release through Canary checkout',
-    );
+    expect(found([idle, other(), leading])[0]?.advice).toEqual(naming('checkout-primary'));
+    expect(found([idle, other({ ownerReferences: [owner] }), leading])[0]?.advice).toEqual(naming('Canary checkout'));
   });
 
   test('is a missing Deployment, with the nearest name', () => {
@@ -147,7 +138,7 @@ describe('the state of stable', () => {
 
     expect(target).toBeNull();
     expect(findings).toMatchObject([{ code: 'deployment-not-found', where: 'Deployment shop/chekout' }]);
-    expect(findings[0]?.advice).toContain('Did you mean "checkout"?');
+    expect(findings[0]?.advice).toEqual(naming('"checkout"'));
   });
 
   test('all mistakes are found at once', () => {
@@ -180,20 +171,20 @@ describe('something else of the same name', () => {
   };
 
   test.each([
-    ['apps/v1', 'StatefulSet', 'checkout is a StatefulSet; only Deployments can be rolled out, because its pods have'],
-    ['apps/v1', 'DaemonSet', 'checkout is a DaemonSet; only Deployments can be rolled out, because it runs one pod'],
-    ['argoproj.io/v1alpha1', 'Rollout', 'checkout is a Rollout; only Deployments can be rolled out, because Argo'],
-    ['serving.knative.dev/v1', 'Service', 'checkout is a Knative Service, and here a Deployment is needed: Knative'],
-  ])('%s %s is said to be what it is', (apiVersion, name, words) => {
+    ['apps/v1', 'StatefulSet', 'StatefulSet'],
+    ['apps/v1', 'DaemonSet', 'DaemonSet'],
+    ['argoproj.io/v1alpha1', 'Rollout', 'Rollout'],
+    ['serving.knative.dev/v1', 'Service', 'Knative Service'],
+  ])('%s %s is said to be what it is', (apiVersion, name, title) => {
     const [finding, ...others] = named([object(kind(apiVersion, name), 'checkout')]);
 
     expect(others).toEqual([]);
     expect(finding?.code).toBe('deployment-not-found');
-    expect(finding?.message).toContain(words);
+    expect(finding).toMatchObject(ofRule('workload-kind-unsupported', 'checkout', title));
   });
 
   test('is not found where there is none', () => {
-    expect(named([])[0]?.message).toBe('Deployment shop/checkout does not exist.');
+    expect(named([])[0]).toMatchObject(ofRule('deployment-missing', 'Deployment shop/checkout'));
   });
 
   // Knative names them so, and few accounts may read its Services.
@@ -212,7 +203,7 @@ describe('something else of the same name', () => {
       {
         code: 'deployment-not-found',
         where: 'Knative Service shop/checkout',
-        advice: 'Release the Service itself, by its image: `deployment: ksvc/NAME`.',
+        advice: naming('`deployment: ksvc/NAME`'),
       },
     ]);
   });
@@ -221,7 +212,7 @@ describe('something else of the same name', () => {
     const [finding] = found([deployment(revision), SERVICE], { deployment: 'checkout-00007-deployment' });
 
     expect(finding?.code).toBe('owned-by-controller');
-    expect(finding?.advice).toContain('It is of the Knative Service checkout.');
+    expect(finding?.advice).toEqual(naming('Knative Service checkout'));
   });
 });
 
@@ -235,11 +226,7 @@ describe('others that change stable', () => {
     const owner = { apiVersion, kind, name: 'owner', uid: 'o', ...(controller === undefined ? {} : { controller }) };
     const stable = deployment({ metadata: { ownerReferences: [owner] } });
 
-    const [finding, ...others] = found([stable, SERVICE]);
-
-    expect(others).toEqual([]);
-    expect(finding?.code).toBe('owned-by-controller');
-    expect(finding?.message).toContain(`owned by ${kind} owner (${apiVersion})`);
+    expect(found([stable, SERVICE])).toMatchObject([ofRule('controller-owns-stable', `${kind} owner`, apiVersion)]);
   });
 });
 
@@ -279,23 +266,27 @@ describe('images', () => {
     expect(targetIn([two, SERVICE], { images: [bare('ghcr.io/acme/app:2'), bare('app:2')] }).images).toEqual([
       { container: 'app', image: 'app:2' },
     ]);
-    expect(found([two, SERVICE], { images: [bare('worker:2'), bare('app:2')] })[0]?.message).toContain(
-      'runs the repository of worker:2',
+    expect(found([two, SERVICE], { images: [bare('worker:2'), bare('app:2')] })[0]).toMatchObject(
+      ofRule('image-repository-unknown', 'worker:2'),
     );
   });
 
   test('of a new repository have to name their container when there are several', () => {
     const [finding] = found([two, SERVICE], { images: [{ container: null, image: 'new:2' }] });
 
-    expect(finding).toMatchObject({ code: 'invalid-config', where: 'image', advice: 'app=new:2 or proxy=new:2' });
-    expect(finding?.message).toContain('has 2 containers (app, proxy, migrate (init))');
+    expect(finding).toMatchObject({
+      code: 'invalid-config',
+      where: 'image',
+      advice: naming('app=new:2', 'proxy=new:2'),
+    });
+    expect(finding).toMatchObject(ofRule('image-container-ambiguous', 2, 'app, proxy, migrate (init)'));
   });
 
   test('for an unknown container list the known ones and the nearest', () => {
     const [finding] = found([two, SERVICE], { images: [{ container: 'prox', image: 'p:2' }] });
 
-    expect(finding?.message).toContain('no container "prox". Its containers: app, proxy, migrate (init)');
-    expect(finding?.advice).toBe('Did you mean "proxy=p:2"?');
+    expect(finding).toMatchObject(ofRule('image-container-missing', 'prox', 'app, proxy, migrate (init)'));
+    expect(finding?.advice).toEqual(naming('proxy=p:2'));
   });
 
   test('are not given twice to one container', () => {
@@ -304,7 +295,7 @@ describe('images', () => {
       { container: 'app', image: 'app:3' },
     ];
 
-    expect(found([two, SERVICE], { images })[0]?.message).toBe('Container "app" is given two images.');
+    expect(found([two, SERVICE], { images })[0]).toMatchObject(ofRule('image-container-repeated', 'app'));
   });
 });
 
@@ -335,7 +326,7 @@ describe('what exists already', () => {
     const [finding, ...others] = found([...HEALTHY, leftOver('r0')]);
 
     expect(others).toEqual([]);
-    expect(finding?.message).toBe('Deployment shop/checkout-canary was left by another rollout.');
+    expect(finding).toMatchObject(ofRule('canary-leftover', 'Deployment shop/checkout-canary'));
     expect(finding?.advice).toContain('kubectl -n shop delete deployment checkout-canary');
   });
 
@@ -349,10 +340,7 @@ describe('what exists already', () => {
   test('is refused when the canary’s selector would take it', () => {
     const stray = pod(null, '1', { labels: { app: 'checkout-canary' } });
 
-    const [finding] = found([...HEALTHY, stray]);
-
-    expect(finding?.code).toBe('unsafe-labels');
-    expect(finding?.message).toContain('would also select pod stray-1');
+    expect(found([...HEALTHY, stray])[0]).toMatchObject(ofRule('canary-selector-overlap', 'pod stray-1'));
   });
 
   test('has left pods that are ending, or that the garbage collector will end: they are nobody’s', () => {

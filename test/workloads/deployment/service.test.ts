@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { type Changes, deployment, pod, replicaSet, resolveIn, service, targetIn } from './world.ts';
+import { type Changes, deployment, naming, ofRule, pod, replicaSet, resolveIn, service, targetIn } from './world.ts';
 
 const found = (objects: readonly KubeObject[], changes: Changes = {}) => resolveIn(objects, changes).findings;
 
@@ -20,13 +20,9 @@ describe('the Service', () => {
   });
 
   test('has to be named when several select them', () => {
-    const [finding, ...others] = found([deployment(), METRICS, CHECKOUT]);
-
-    expect(others).toEqual([]);
-    expect(finding).toMatchObject({ code: 'ambiguous-service' });
-    expect(finding?.message).toContain(
-      '2 Services select the pods of Deployment shop/checkout: checkout, checkout-metrics',
-    );
+    expect(found([deployment(), METRICS, CHECKOUT])).toMatchObject([
+      { code: 'ambiguous-service', ...ofRule('service-ambiguous', 2, 'checkout, checkout-metrics') },
+    ]);
   });
 
   test('may be missing for a queue worker', () => {
@@ -44,27 +40,25 @@ describe('the Service', () => {
   test('that asks for a label which no pod has is named, and one of another app is not', () => {
     const left = service('checkout', { app: 'checkout', 'rollouts-pod-template-hash': '7d9f' });
 
-    expect(found([deployment(), CART, left])[0]?.advice).toContain(
-      'Service checkout would, but it asks for rollouts-pod-template-hash=7d9f too',
-    );
-    expect(found([deployment(), CART])[0]?.advice).toContain('use `route: replicas`');
+    expect(found([deployment(), CART, left])[0]?.advice).toEqual(naming('rollouts-pod-template-hash=7d9f'));
+    expect(found([deployment(), CART])[0]?.advice).toContain('`route: replicas`');
   });
 
   test('that was named says what it asks for, where no other selects them', () => {
-    expect(found([deployment(), CART], { service: 'cart' })[0]?.advice).toBe('It asks for app=cart, and they lack it.');
+    expect(found([deployment(), CART], { service: 'cart' })[0]?.advice).toEqual(naming('app=cart'));
   });
 
   test('that was named has to exist, and the nearest name is shown', () => {
     expect(found([deployment(), CHECKOUT], { service: 'chekout' })).toMatchObject([
-      { code: 'service-not-found', where: 'Service shop/chekout', advice: 'Did you mean "checkout"?' },
+      { rule: 'service-missing', where: 'Service shop/chekout', advice: naming('"checkout"') },
     ]);
   });
 
   test('that was named has to select stable’s pods', () => {
     const [finding] = found([deployment(), CHECKOUT, CART], { service: 'cart' });
 
-    expect(finding?.message).toBe('Service shop/cart does not select the pods of Deployment checkout.');
-    expect(finding?.advice).toBe('These do: checkout.');
+    expect(finding).toMatchObject(ofRule('service-selector-mismatch', 'Service shop/cart'));
+    expect(finding?.advice).toMatch(/(?<!=)checkout/);
   });
 
   test.each([
@@ -87,7 +81,7 @@ describe('a Service that selects more than stable', () => {
     const [finding] = found([stable, green, CHECKOUT]);
 
     expect(finding).toMatchObject({ code: 'ambiguous-service', where: 'Service shop/checkout' });
-    expect(finding?.message).toContain('but also those of Deployment green');
+    expect(finding).toMatchObject(ofRule('service-shared', 'Deployment green'));
   });
 
   test('is refused with the input for a canary, where the number of pods is the weight', () => {
@@ -100,7 +94,7 @@ describe('a Service that selects more than stable', () => {
   test('is refused when a running pod of something else is behind it', () => {
     const stray = pod(null, '1', { labels: { app: 'checkout' } });
 
-    expect(found([stable, stray, CHECKOUT])[0]?.message).toContain('but also those of pod stray-1');
+    expect(found([stable, stray, CHECKOUT])[0]).toMatchObject(ofRule('service-shared', 'pod stray-1'));
   });
 
   test('is accepted when the others have no replicas, have finished, or are stable’s own', () => {

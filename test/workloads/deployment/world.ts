@@ -1,3 +1,5 @@
+import { expect } from 'vitest';
+import type { RuleId } from '../../../src/findings/catalog/index.ts';
 import { COPIED } from '../../../src/kube/objects/copied-kinds.ts';
 import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
 import {
@@ -262,3 +264,15 @@ export const created = (
     metadata: { ...body.metadata, uid: `uid-${body.kind}-${body.metadata.name}`, resourceVersion: '9' },
   };
 };
+
+/** Matches a text that has these names and numbers, whole and in this order, whatever the words between them. */
+export const naming = (...data: readonly (string | number)[]): unknown => {
+  const parts = data.map((one) => String(one).replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
+  return expect.stringMatching(new RegExp(parts.map((part) => `(?<!\\w)${part}(?!\\w)`).join('.*'), 's'));
+};
+
+/** For `toMatchObject`: a finding of this rule whose message has this data. */
+export const ofRule = (rule: RuleId, ...data: readonly (string | number)[]): object => ({
+  rule,
+  message: naming(...data),
+});

@@ -20,6 +20,7 @@ import {
   serviceOf,
   target,
 } from '../../routers/ksvc.ts';
+import { naming, ofRule } from '../deployment/world.ts';
 
 const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
 const MARKS = { annotations: { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' } };
@@ -72,43 +73,38 @@ describe('what is released of a Service of Knative', () => {
     const { target: found, findings } = resolved(serviceOf([pin('checkout-00005', 100)]));
 
     expect(found?.succeeds?.stable).toBe('checkout-00005');
-    expect(findings).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('serves by checkout-00005') },
-    ]);
+    expect(findings).toMatchObject([ofRule('knative-older-revision', 'checkout-00005')]);
   });
 
   test.each([
-    ['that is not there', null, 'deployment-not-found', /does not exist/],
+    ['that is not there', null, ofRule('deployment-missing')],
     [
       'that is not ready',
       serviceOf([LATEST], { conditions: [condition('Ready', 'False', 'RevisionFailed', 'no such image')] }),
-      'stable-not-healthy',
-      /is not ready \(RevisionFailed: no such image\)/,
+      ofRule('stable-not-ready', 'RevisionFailed: no such image'),
     ],
     [
       'that names its revisions itself',
       serviceOf([LATEST], { template: { ...OLD, metadata: { name: 'checkout-v1' } } }),
-      'route-unsupported',
-      /names its revisions itself/,
+      ofRule('knative-revision-name', 'spec.template.metadata.name'),
     ],
     [
       'whose next revision cannot be named beforehand',
       serviceOf([LATEST], { created: 'checkout-v1', ready: 'checkout-v1' }),
-      'route-unsupported',
-      /checkout-v1, by which the name of the next one cannot be told/,
+      ofRule('knative-revision-name', 'checkout-v1'),
     ],
-  ])('is refused of one %s', (_name, service, code, message) => {
+  ])('is refused of one %s', (_name, service, expected) => {
     const { target: found, findings } = resolved(service);
 
     expect(found).toBeNull();
-    expect(findings).toMatchObject([{ severity: 'error', code, message: expect.stringMatching(message) }]);
+    expect(findings).toMatchObject([{ severity: 'error', ...expected }]);
   });
 
   test('has a container of that name', () => {
     const images = [{ container: 'app', image: 'app:2' }];
 
     expect(resolved(serviceOf([LATEST]), { kind: 'images', images }).findings).toMatchObject([
-      { message: 'Knative Service checkout has no container "app". Its containers: user-container.' },
+      ofRule('image-container-missing', 'Knative Service checkout', 'app', 'user-container'),
     ]);
   });
 
@@ -185,7 +181,7 @@ describe('a stage of a release to Knative', () => {
     });
     expect(knativeWorkload.progress(cacheOf(service), target, canary)).toMatchObject({
       kind: 'failed',
-      reason: 'Knative made the revision checkout-00009, and not checkout-00008',
+      reason: naming('checkout-00009', 'checkout-00008'),
     });
   });
 });

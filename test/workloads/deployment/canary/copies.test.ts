@@ -5,7 +5,7 @@ import { COPIED_KINDS } from '../../../../src/rollout/model/spec.ts';
 import { budgetOf } from '../../../../src/workloads/deployment/canary/copied-policies.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { CHECKOUT, policy, selecting } from '../policies.ts';
-import { deployment, NAMESPACE, request, resolveIn, service, targetIn } from '../world.ts';
+import { deployment, NAMESPACE, ofRule, request, resolveIn, service, targetIn } from '../world.ts';
 
 const CANARY = { matchLabels: { app: 'checkout-canary' } };
 const WORLD = [
@@ -199,7 +199,7 @@ describe('the copy of a PodDisruptionBudget', () => {
       },
     ]);
     expect(resolveIn([...WORLD, budget], { copy: ['PodDisruptionBudget'] }).findings).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('will let no pod of the canary be evicted') },
+      ofRule('pdb-blocks-eviction'),
     ]);
   });
 
@@ -320,8 +320,8 @@ describe('a copy that cannot be made', () => {
     const large = policy('PodMonitor', 'large', { selector: CHECKOUT, note: 'x'.repeat(200_000) });
     const of = (...policies: readonly KubeObject[]) => resolveIn([...WORLD, ...policies], { copy: ['PodMonitor'] });
 
-    expect(of(...many).findings).toMatchObject([{ severity: 'error', message: expect.stringContaining('51 objects') }]);
-    expect(of(large).findings).toMatchObject([{ severity: 'error', message: expect.stringContaining('KiB') }]);
+    expect(of(...many).findings).toMatchObject([ofRule('copies-too-large', 51)]);
+    expect(of(large).findings).toMatchObject([ofRule('copies-too-large', 1, 'KiB')]);
     expect(of(large).target?.companions).toEqual([]);
   });
 });

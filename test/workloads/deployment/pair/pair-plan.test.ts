@@ -10,6 +10,7 @@ import {
   type DeploymentOptions,
   deployment,
   guard,
+  naming,
   pod,
   replicaSet,
   seeFor,
@@ -95,7 +96,7 @@ describe('adopting the pair', () => {
   test('is no reason to overwrite an image that somebody else has set', () => {
     expect(plan(pairWith('app:9'), { kind: 'canary', replicas: 1 }, BY_ROUTE)).toEqual({
       ok: false,
-      problem: 'Somebody changed the image of the container "app" of Deployment shop/checkout-b.',
+      problem: naming('image', 'app', 'Deployment shop/checkout-b'),
     });
   });
 

@@ -1,6 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../src/kube/objects/objects.ts';
-import { type Changes, deployment, guard, object, pod, resolveIn, service, targetIn } from '../world.ts';
+import {
+  type Changes,
+  deployment,
+  guard,
+  naming,
+  object,
+  ofRule,
+  pod,
+  resolveIn,
+  service,
+  targetIn,
+} from '../world.ts';
 
 const labels = (track: string) => ({ app: 'checkout', track });
 const STABLE = deployment({ labels: labels('primary') });
@@ -108,7 +119,8 @@ describe('a pair is refused', () => {
       {
         severity: 'error',
         code: 'deployment-not-found',
-        advice: expect.stringContaining('Did you mean "checkout-b"?'),
+        rule: 'pair-missing',
+        advice: naming('"checkout-b"'),
       },
     ]);
   });
@@ -120,37 +132,31 @@ describe('a pair is refused', () => {
   });
 
   test.each([
-    ['paused', { spec: { paused: true } }, 'canary-not-ready', 'kubectl rollout resume'],
-    ['in the middle of a rollout', { status: { updatedReplicas: 0 } }, 'canary-not-ready', 'Wait for it'],
-    ['being deleted', { metadata: { deletionTimestamp: 'now' } }, 'canary-not-ready', 'Create it again'],
+    ['paused', { spec: { paused: true } }, { rule: 'pair-not-healthy', advice: naming('kubectl rollout resume') }],
+    ['in the middle of a rollout', { status: { updatedReplicas: 0 } }, ofRule('pair-not-healthy', 0, 1, 1)],
+    ['being deleted', { metadata: { deletionTimestamp: 'now' } }, ofRule('pair-not-healthy', 'deleted')],
     [
       'owned by a controller',
       { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'Canary', name: 'c', uid: 'u', controller: true }] } },
-      'owned-by-controller',
-      'nothing owns',
+      ofRule('controller-owns-canary', 'Canary c'),
     ],
     [
       'a copy that a rollout left',
       { metadata: { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } } },
-      'object-exists',
-      'Leave `canary-deployment` out',
+      ofRule('pair-made-by-rollout'),
     ],
     [
       "held by another Deployment's rollout",
       { metadata: { labels: { 'canary-rollout.github.io/holder-0000000000': 't' } } },
-      'lock-held',
-      'Wait until that one has ended',
+      ofRule('pair-in-use', 'holder-0000000000'),
     ],
     [
       'without the container that is released',
       { podSpec: { containers: [{ name: 'apps', image: 'app:1', ports: [{ containerPort: 8080 }] }] } },
-      'invalid-config',
-      'Call its container "apps" "app" too',
+      { rule: 'pair-container-missing', advice: naming('apps', 'app') },
     ],
-  ])('when it is %s', (_what, options, code, advice) => {
-    const errors = findingsOf(options).filter(({ severity }) => severity === 'error');
-
-    expect(errors).toMatchObject([{ code, advice: expect.stringContaining(advice) }]);
+  ])('when it is %s', (_what, options, expected) => {
+    expect(findingsOf(options).filter(({ severity }) => severity === 'error')).toMatchObject([expected]);
   });
 
   test('but for marks that its own rollout left on it', () => {
@@ -159,7 +165,7 @@ describe('a pair is refused', () => {
 
   test('when its pods are not ready it is a warning: it is given back as it was', () => {
     expect(findingsOf({ status: { readyReplicas: 0, availableReplicas: 0 } })).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('0 of 1 pods ready') },
+      { severity: 'warning', rule: 'pair-pods-not-ready', message: naming(0, 1) },
     ]);
   });
 
@@ -223,7 +229,7 @@ describe('a pair is refused', () => {
     const stranger = pod(null, 'x', { name: 'debug', labels: labels('canary') });
 
     expect(findingsOf({}, [stranger])).toMatchObject([
-      { severity: 'error', code: 'unsafe-labels', message: expect.stringContaining('pod debug') },
+      { severity: 'error', rule: 'canary-selector-overlap', message: naming('pod debug') },
     ]);
   });
 });

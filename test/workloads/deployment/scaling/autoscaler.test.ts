@@ -8,7 +8,7 @@ import {
 } from '../../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../../src/rollout/model/plan.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
-import { created, deployment, guard, object, seeFor, service, targetIn } from '../world.ts';
+import { created, deployment, guard, naming, object, seeFor, service, targetIn } from '../world.ts';
 
 const STABLE = deployment();
 const SERVICE = service('checkout', { app: 'checkout' });
@@ -80,7 +80,7 @@ describe('holding', () => {
   test('goes no further when somebody changed it to less than is needed', () => {
     expect(planned(TARGET, 'hold-autoscaler', [hpa({ minReplicas: 1 })])).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('minReplicas of HorizontalPodAutoscaler shop/scaler is 1 now and was 2'),
+      problem: naming('minReplicas', 'HorizontalPodAutoscaler shop/scaler', 1, 2),
     });
   });
 

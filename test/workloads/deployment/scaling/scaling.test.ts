@@ -6,7 +6,7 @@ import {
   SCALED_OBJECT,
 } from '../../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../../src/rollout/model/plan.ts';
-import { type Changes, deployment, guard, object, resolveIn, service } from '../world.ts';
+import { type Changes, deployment, guard, naming, object, ofRule, resolveIn, service } from '../world.ts';
 
 const HEALTHY = [deployment(), service('checkout', { app: 'checkout' })];
 const PODS_APART = [
@@ -93,12 +93,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
 
   test('that allows fewer pods than stable has is refused', () => {
     expect(found([hpa({ maxReplicas: 2 })])).toMatchObject([
-      {
-        severity: 'error',
-        code: 'autoscaler',
-        where: 'HorizontalPodAutoscaler shop/scaler',
-        message: expect.stringContaining('has 3 pods, and HorizontalPodAutoscaler shop/scaler allows at most 2'),
-      },
+      { where: 'HorizontalPodAutoscaler shop/scaler', ...ofRule('hpa-scaling-down', 3, 2) },
     ]);
   });
 
@@ -106,11 +101,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
     const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Scaler', name: 's', uid: 's', controller: true }];
 
     expect(found([hpa({}, { ownerReferences })])).toMatchObject([
-      {
-        code: 'autoscaler',
-        allow: 'HorizontalPodAutoscaler/scaler',
-        message: expect.stringContaining('owned by Scaler s'),
-      },
+      { allow: 'HorizontalPodAutoscaler/scaler', ...ofRule('hpa-owned', 'Scaler s') },
     ]);
   });
 
@@ -147,7 +138,7 @@ describe('with pods as the weight', () => {
 
   test('one that is about to scale stable up is refused', () => {
     expect(found([hpa({ minReplicas: 5 })], { unit: 'pods' })).toMatchObject([
-      { code: 'autoscaler', message: expect.stringContaining('wants at least 5') },
+      { rule: 'hpa-scaling-up', message: naming(3, 5) },
     ]);
   });
 });
@@ -272,7 +263,7 @@ describe('a ScaledObject on stable', () => {
 
   test.each(['5', '1', 'many'])('that is paused at another number (%s) is refused', (replicas) => {
     expect(found([scaled({ 'autoscaling.keda.sh/paused-replicas': replicas })])).toMatchObject([
-      { severity: 'error', code: 'autoscaler', message: expect.stringContaining(`"${replicas}" pods`) },
+      { rule: 'keda-paused-replicas', message: naming(`"${replicas}"`) },
     ]);
   });
 });

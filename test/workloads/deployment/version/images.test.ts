@@ -1,24 +1,25 @@
 import { expect, test } from 'vitest';
 import { deploymentOf } from '../../../../src/workloads/deployment/read/shape.ts';
 import { leftBehind } from '../../../../src/workloads/deployment/version/images.ts';
-import { deployment, resolveIn, service } from '../world.ts';
+import { deployment, naming, ofRule, resolveIn, service } from '../world.ts';
 
 const HTTP = service('checkout', { app: 'checkout' });
 
-const warnings = (image: string, initImage: string): readonly string[] => {
+const warnings = (image: string, initImage: string) => {
   const spec = { initContainers: [{ name: 'migrate', image: initImage }] };
   const { findings, target } = resolveIn([deployment({ podSpec: spec }), HTTP], {
     images: [{ container: null, image }],
   });
   expect(target).not.toBeNull();
-  return findings.map(({ severity, message, advice }) => `${severity} ${message} ${advice}`);
+  return findings;
 };
 
 test('a container that would stay with the old image of what is released is told with the lines to write', () => {
-  expect(warnings('app:2', 'docker.io/library/app:1')).toEqual([
-    expect.stringMatching(
-      /^warning .*"migrate" keeps docker.io\/library\/app:1.*\nimage: \|\n {2}app=IMAGE\n {2}migrate=IMAGE$/,
-    ),
+  expect(warnings('app:2', 'docker.io/library/app:1')).toMatchObject([
+    {
+      ...ofRule('image-container-left-behind', 'migrate', 'docker.io/library/app:1'),
+      advice: expect.stringMatching(/\nimage: \|\n {2}app=IMAGE\n {2}migrate=IMAGE$/),
+    },
   ]);
   expect(warnings('app:2', 'app:2')).toEqual([]);
   expect(warnings('app:2', 'app-tools:1')).toEqual([]);
@@ -47,19 +48,19 @@ test('many workers share one warning, which says how many have no command in it'
   const [found, ...others] = resolveIn([deployment(), HTTP, ...many]).findings;
 
   expect(others).toEqual([]);
-  expect(found?.message).toContain('12 Deployments of shop run the image');
+  expect(found).toMatchObject(ofRule('image-worker-left-behind', 12));
   expect(found?.advice?.match(/^kubectl /gm)).toHaveLength(10);
-  expect(found?.advice).toContain('# and 2 more');
+  expect(found?.advice).toMatch(/^# \D*2\D*$/m);
 });
 
 test('a worker that only tells its metrics is told too: no Service leads to it', () => {
   const { findings } = resolveIn([deployment(), HTTP, deployment({ name: 'worker', labels: { app: 'worker' } })]);
 
-  expect(findings).toMatchObject([{ message: expect.stringContaining('Deployment shop/worker runs the image') }]);
+  expect(findings).toMatchObject([{ rule: 'image-worker-left-behind', message: naming('shop/worker') }]);
 });
 
 test.each(['app', 'app:latest', 'ghcr.io:443/acme/app:main'])('%s says of no build which it is', (image) => {
-  expect(warnings(image, 'tools:1')).toMatchObject([expect.stringContaining('a tag that usually moves')]);
+  expect(warnings(image, 'tools:1')).toMatchObject([ofRule('image-mutable-tag', image)]);
 });
 
 test('a digest does, whatever tag stands before it', () => {
@@ -74,13 +75,13 @@ const running = (app: string, migrate: string) =>
   );
 
 test.each([
-  ['app:2', 'app:latest', 'init container "migrate" gets app:latest'],
-  ['app:1', 'app:latest', 'init container "migrate" gets app:latest'],
-  ['app:2', 'app:0', 'init container "migrate" gets app:0'],
-  ['app:1', 'app:2', 'container "app" keeps app:1'],
-])('a manifest with %s and the init container %s warns of the one that differs', (app, migrate, named) => {
+  ['app:2', 'app:latest', '"migrate"', 'app:latest'],
+  ['app:1', 'app:latest', '"migrate"', 'app:latest'],
+  ['app:2', 'app:0', '"migrate"', 'app:0'],
+  ['app:1', 'app:2', '"app"', 'app:1'],
+])('a manifest with %s and the init container %s warns of the one that differs', (app, migrate, name, image) => {
   expect(leftBehind(running('app:1', 'app:1'), running(app, migrate).containers)).toMatchObject([
-    { severity: 'warning', message: expect.stringContaining(named) },
+    ofRule('image-container-left-behind', name, image),
   ]);
 });
 

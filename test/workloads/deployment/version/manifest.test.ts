@@ -5,7 +5,7 @@ import type { Manifest } from '../../../../src/rollout/model/spec.ts';
 import type { Json } from '../../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { aManifest, POD_TEMPLATE } from '../../../fakes/manifest.ts';
-import { created, deployment, guard, request, resolveIn, see, seeFor, service, targetIn } from '../world.ts';
+import { created, deployment, guard, ofRule, request, resolveIn, see, seeFor, service, targetIn } from '../world.ts';
 
 const SERVICE = service('checkout', { app: 'checkout' });
 const RESTARTED = { 'kubectl.kubernetes.io/restartedAt': '2026-03-01T10:00:00Z' };
@@ -17,8 +17,6 @@ const offerIn = (objects: readonly KubeObject[], manifest: Manifest) => {
 
 const version = (template: Json) => ({ kind: 'manifest', manifest: aManifest(), template }) as const;
 const templateOf = (object: KubeObject) => (object['spec'] as { template: Record<string, unknown> }).template;
-const texts = (found: ReturnType<typeof offerIn>) =>
-  found.findings.map(({ severity, where, message }) => `${severity} ${where} ${message}`);
 
 describe('what a manifest offers', () => {
   test('is a patch of stable’s pod template, tested against the one that was read', () => {
@@ -58,12 +56,15 @@ describe('what a manifest offers', () => {
   test('is refused where the cluster can never take it, with the line', () => {
     const selector = { matchLabels: { app: 'checkout', tier: 'web' } };
 
-    expect(texts(offerIn([deployment(), SERVICE], aManifest({ selector }, { namespace: 'prod' })))).toEqual([
-      'error k8s/checkout.yaml:4:3 the Deployment checkout is for the namespace prod, and the release is in shop',
-      'error k8s/checkout.yaml:6:3 the selector of the Deployment checkout is app=checkout in the cluster and app=checkout, tier=web here, and it can never be changed',
+    expect(offerIn([deployment(), SERVICE], aManifest({ selector }, { namespace: 'prod' })).findings).toMatchObject([
+      { where: 'k8s/checkout.yaml:4:3', ...ofRule('manifest-namespace-mismatch', 'prod', 'shop') },
+      {
+        where: 'k8s/checkout.yaml:6:3',
+        ...ofRule('manifest-selector-changed', 'app=checkout', 'app=checkout, tier=web'),
+      },
     ]);
-    expect(texts(offerIn([], aManifest({ replicas: 0 })))).toEqual([
-      'error k8s/checkout.yaml:1:1 with `replicas: 0` nothing would run',
+    expect(offerIn([], aManifest({ replicas: 0 })).findings).toMatchObject([
+      { where: 'k8s/checkout.yaml:1:1', ...ofRule('manifest-zero-replicas') },
     ]);
   });
 
@@ -78,8 +79,12 @@ describe('what a manifest offers', () => {
     const metadata = { name: 'checkout', labels: { team: 'shop' } };
     const labelled = { ...manifest, deployment: { ...manifest.deployment, metadata } };
 
-    expect(texts(offerIn([deployment(), SERVICE], labelled))).toEqual([
-      'warning k8s/checkout.yaml:1 of the Deployment checkout only the pod template is released; these differ from the cluster and stay as they are there: metadata.labels, spec.replicas',
+    expect(offerIn([deployment(), SERVICE], labelled).findings).toMatchObject([
+      {
+        where: 'k8s/checkout.yaml:1',
+        rule: 'manifest-unreleased-fields',
+        message: expect.stringMatching(/: metadata.labels, spec.replicas$/),
+      },
     ]);
   });
 });
@@ -139,8 +144,6 @@ describe('the version of a manifest', () => {
     const stable = deployment({ labels, selector: { matchLabels: { app: 'checkout' } } });
     const found = resolveIn([stable, service('checkout', labels)], { version: version(COMPLETE) }).findings;
 
-    expect(found.map(({ code, message }) => `${code} ${message}`)).toContain(
-      'unsafe-labels Service checkout selects the pods of now, but not those of the manifest, which lack tier=web.',
-    );
+    expect(found).toContainEqual(expect.objectContaining(ofRule('template-labels-changed', 'checkout', 'tier=web')));
   });
 });
