@@ -31,14 +31,9 @@ export const findKeel = (cache: ObjectCache, target: Target): readonly Finding[]
   const metadata = objectIn(cache, ref)?.metadata;
   const policy = metadata?.annotations?.[KEEL] ?? metadata?.labels?.[KEEL];
   if (policy === undefined || !UPDATING.test(policy)) return [];
-  return [
-    finding(
-      'keel-policy',
-      refText(ref),
-      `${refText(ref)} has \`${KEEL}: ${plain(policy)}\`: Keel may give stable an image as soon as it is pushed, without steps, and also one that was rolled back`,
-      `leave the image to the releases: remove ${KEEL} from the Deployment`,
-    ),
-  ];
+  const message = `${refText(ref)} has \`${KEEL}: ${plain(policy)}\`: Keel may give stable an image as soon as it is pushed, without steps, and also one that was rolled back`;
+  const advice = `leave the image to the releases: remove ${KEEL} from the Deployment`;
+  return [finding('keel-policy', refText(ref), message, advice)];
 };
 
 interface Trigger {
@@ -77,12 +72,7 @@ export const findTriggers = (cache: ObjectCache, target: Target): readonly Findi
   const text = objectIn(cache, ref)?.metadata.annotations?.[TRIGGERS];
   const trigger = text === undefined ? undefined : activeIn(text).find((one) => isOfRelease(one, target));
   if (trigger === undefined) return [];
-  return [
-    finding(
-      'openshift-image-trigger',
-      refText(ref),
-      `${refText(ref)} has an image trigger of OpenShift: whatever is promoted, it puts the image of ImageStreamTag ${plain(trigger.stream)} back`,
-      `leave the image to the releases: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``,
-    ),
-  ];
+  const message = `${refText(ref)} has an image trigger of OpenShift: whatever is promoted, it puts the image of ImageStreamTag ${plain(trigger.stream)} back`;
+  const advice = `leave the image to the releases: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``;
+  return [finding('openshift-image-trigger', refText(ref), message, advice)];
 };

@@ -51,15 +51,9 @@ export const canariesElsewhere = (target: Target, cache: ObjectCache): readonly 
         classOf(rival) === classOf(own) ? placesOf(rival).find(({ place }) => ours.includes(place)) : undefined;
       if (hit === undefined) return [];
       const name = `Ingress ${rival.metadata.namespace}/${rival.metadata.name}`;
-      return [
-        finding(
-          'nginx-canary-elsewhere',
-          refText(ref),
-          `${refText(ref)}: ${name} is a canary of ${plain(hit.place)} already, and a rule has one at most`,
-          `Remove ${name}: the rollout makes its own`,
-          { allow: 'canary-elsewhere' },
-        ),
-      ];
+      const message = `${refText(ref)}: ${name} is a canary of ${plain(hit.place)} already, and a rule has one at most`;
+      const advice = `Remove ${name}: the rollout makes its own`;
+      return [finding('nginx-canary-elsewhere', refText(ref), message, advice, { allow: 'canary-elsewhere' })];
     });
   });
 };

@@ -39,13 +39,7 @@ export const gateFindings = (cache: ObjectCache, target: Target, stable: Deploym
   const gate = gatesOf(newPodSpec(cache, target, stable)).find((one) => OF_TARGET_GROUP.test(one) && kept.has(one));
   if (gate === undefined) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  return [
-    finding(
-      'readiness-gate',
-      where,
-      `${where} has ${plain(gate)} among its readinessGates: the canary's pods are not in that target group, and would never be ready.`,
-      `Take it out of the template, and let the controller give each pod its own: \`kubectl label namespace ${namespace} elbv2.k8s.aws/pod-readiness-gate-inject=enabled\``,
-      { allow: 'readinessGates' },
-    ),
-  ];
+  const message = `${where} has ${plain(gate)} among its readinessGates: the canary's pods are not in that target group, and would never be ready.`;
+  const advice = `Take it out of the template, and let the controller give each pod its own: \`kubectl label namespace ${namespace} elbv2.k8s.aws/pod-readiness-gate-inject=enabled\``;
+  return [finding('readiness-gate', where, message, advice, { allow: 'readinessGates' })];
 };

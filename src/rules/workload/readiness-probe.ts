@@ -36,14 +36,9 @@ const findings = (target: Target, cache: ObjectCache): readonly Finding[] => {
   const [first] = serving;
   if (first === undefined || serving.some(hasProbe)) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  return [
-    finding(
-      'readiness-probe-missing',
-      where,
-      `${where} has no readinessProbe on container ${plain(String(first.name))}. New pods get traffic before the app listens, and those requests fail`,
-      'Add a readinessProbe to the container',
-    ),
-  ];
+  const message = `${where} has no readinessProbe on container ${plain(String(first.name))}. New pods get traffic before the app listens, and those requests fail`;
+  const advice = 'Add a readinessProbe to the container';
+  return [finding('readiness-probe-missing', where, message, advice)];
 };
 
 export const readinessProbe: ClusterRule = {

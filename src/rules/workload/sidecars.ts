@@ -114,27 +114,11 @@ const uneven = ({ where, admitted, sent, stable, pod }: Compared): readonly Find
   const lost = inStable.filter((name) => !inCanary.includes(name));
   const gained = inCanary.filter((name) => !inStable.includes(name));
   const advice = 'See how the injector chooses pods, and restart stable where its pods are older than the injector.';
+  const stableOnly = `stable's pods have ${list(lost)} injected, and the canary's would not`;
+  const canaryOnly = `the canary's pods would have ${list(gained)} injected, and stable's have not`;
   return [
-    ...(lost.length === 0
-      ? []
-      : [
-          finding(
-            'sidecar-stable-only',
-            where,
-            `stable's pods have ${list(lost)} injected, and the canary's would not`,
-            advice,
-          ),
-        ]),
-    ...(gained.length === 0
-      ? []
-      : [
-          finding(
-            'sidecar-canary-only',
-            where,
-            `the canary's pods would have ${list(gained)} injected, and stable's have not`,
-            advice,
-          ),
-        ]),
+    ...(lost.length === 0 ? [] : [finding('sidecar-stable-only', where, stableOnly, advice)]),
+    ...(gained.length === 0 ? [] : [finding('sidecar-canary-only', where, canaryOnly, advice)]),
   ];
 };
 
@@ -147,14 +131,9 @@ const rewritten = ({ where, sent, admitted, stable, pod }: Compared): readonly F
     (path) => !inStable.has(path) && !isInjected(path) && !isDefaulted(path) && !OF_A_POD.test(path),
   );
   if (paths.length === 0) return [];
-  return [
-    finding(
-      'admission-changes-canary',
-      where,
-      `admission changes the canary's pods where it left stable's alone: ${list(paths)}`,
-      'A mutating webhook does it. What it makes of the copy is what is judged.',
-    ),
-  ];
+  const message = `admission changes the canary's pods where it left stable's alone: ${list(paths)}`;
+  const advice = 'A mutating webhook does it. What it makes of the copy is what is judged.';
+  return [finding('admission-changes-canary', where, message, advice)];
 };
 
 /** What webhooks make of the canary's pods, from the answer to the dry run of one. */

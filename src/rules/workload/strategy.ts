@@ -32,18 +32,12 @@ const command = ({ target }: Situation): string => {
 const mayBeAllowed = ({ plan, spec }: Context): boolean =>
   plan === null && spec.surroundings.allow.some((one) => one.toLowerCase() === 'recreate');
 
-const recreate = (context: Context): readonly Finding[] =>
-  isRecreate(context.stable) && !mayBeAllowed(context)
-    ? [
-        finding(
-          'strategy-recreate',
-          context.where,
-          `${context.where} has the strategy Recreate: promotion would stop every stable pod before a new one starts.${consequence(context)}`,
-          `Use RollingUpdate: ${command(context)}.`,
-          allowable(context, 'Recreate'),
-        ),
-      ]
-    : [];
+const recreate = (context: Context): readonly Finding[] => {
+  if (!isRecreate(context.stable) || mayBeAllowed(context)) return [];
+  const message = `${context.where} has the strategy Recreate: promotion would stop every stable pod before a new one starts.${consequence(context)}`;
+  const advice = `Use RollingUpdate: ${command(context)}.`;
+  return [finding('strategy-recreate', context.where, message, advice, allowable(context, 'Recreate'))];
+};
 
 /** Where pods are the weight, the canary's stay until stable is updated: from half of the traffic on they are as many. */
 const isCovered = ({ abilities, steps }: Plan): boolean =>
@@ -57,24 +51,10 @@ const unavailable = (context: Context): readonly Finding[] => {
   const allows = `allows ${pods} to be unavailable during an update (maxUnavailable and maxSurge)`;
   const advice = `Set maxUnavailable: 0 and maxSurge: 1: ${command(context)}.`;
   // Without a surge it says what Recreate says: two versions must not run together.
-  if (surge > 0 && isCovered(plan))
-    return [
-      finding(
-        'strategy-canary-serves-alone',
-        context.where,
-        `${context.where} ${allows}: the canary's pods may serve alone for that time.`,
-        advice,
-      ),
-    ];
-  return [
-    finding(
-      'strategy-max-unavailable',
-      context.where,
-      `${context.where} ${allows}, so promotion could leave none.${consequence(context)}`,
-      advice,
-      allowable(context, 'maxUnavailable'),
-    ),
-  ];
+  const alone = `${context.where} ${allows}: the canary's pods may serve alone for that time.`;
+  if (surge > 0 && isCovered(plan)) return [finding('strategy-canary-serves-alone', context.where, alone, advice)];
+  const message = `${context.where} ${allows}, so promotion could leave none.${consequence(context)}`;
+  return [finding('strategy-max-unavailable', context.where, message, advice, allowable(context, 'maxUnavailable'))];
 };
 
 /** Pods count once they are available, and `ready-timeout` ends the wait for that. */
@@ -84,23 +64,11 @@ const minReady = (context: Context): readonly Finding[] => {
   if (ms === 0 || 2 * ms <= limit) return [];
   const numbers = `minReadySeconds is ${formatDuration(ms)}, and \`ready-timeout\` is ${formatDuration(limit)}`;
   const advice = `Give \`ready-timeout\` ${formatDuration(ms)} more than pods take to start.`;
-  return ms >= limit
-    ? [
-        finding(
-          'min-ready-exceeds-timeout',
-          context.where,
-          `${context.where} could never have new pods in time: ${numbers}.`,
-          advice,
-        ),
-      ]
-    : [
-        finding(
-          'min-ready-near-timeout',
-          context.where,
-          `${context.where} leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`,
-          advice,
-        ),
-      ];
+  const { where } = context;
+  const never = `${where} could never have new pods in time: ${numbers}.`;
+  if (ms >= limit) return [finding('min-ready-exceeds-timeout', where, never, advice)];
+  const message = `${where} leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`;
+  return [finding('min-ready-near-timeout', where, message, advice)];
 };
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#progress-deadline-seconds */
@@ -112,28 +80,16 @@ const progressDeadline = (context: Context): readonly Finding[] => {
   // With `until: promotion` a long one is for whoever updates stable, and no wish for pods that start slowly.
   const isForOthers = context.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
   if (ms === 0 || ms >= limit || isForOthers) return [];
-  const message = `gives up on new pods after ${formatDuration(ms)} (progressDeadlineSeconds), before \`ready-timeout\` (${formatDuration(limit)}) does: pods have the shorter of the two.`;
-  return [
-    finding(
-      'progress-deadline-short',
-      context.where,
-      `${context.where} ${message}`,
-      'Raise progressDeadlineSeconds, or lower `ready-timeout` to it.',
-    ),
-  ];
+  const message = `${context.where} gives up on new pods after ${formatDuration(ms)} (progressDeadlineSeconds), before \`ready-timeout\` (${formatDuration(limit)}) does: pods have the shorter of the two.`;
+  const advice = 'Raise progressDeadlineSeconds, or lower `ready-timeout` to it.';
+  return [finding('progress-deadline-short', context.where, message, advice)];
 };
 
-const history = (context: Context): readonly Finding[] =>
-  asKind('Deployment', context.stable.object).spec?.revisionHistoryLimit === 0
-    ? [
-        finding(
-          'revision-history-zero',
-          context.where,
-          `${context.where} keeps no earlier version (revisionHistoryLimit: 0): \`command: rollback\` will find none after this release.`,
-          'Set revisionHistoryLimit to 1 or more.',
-        ),
-      ]
-    : [];
+const history = ({ stable, where }: Context): readonly Finding[] => {
+  if (asKind('Deployment', stable.object).spec?.revisionHistoryLimit !== 0) return [];
+  const message = `${where} keeps no earlier version (revisionHistoryLimit: 0): \`command: rollback\` will find none after this release.`;
+  return [finding('revision-history-zero', where, message, 'Set revisionHistoryLimit to 1 or more.')];
+};
 
 const rows: readonly CheckRow[] = [
   row(

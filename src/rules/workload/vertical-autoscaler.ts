@@ -42,13 +42,8 @@ export const verticalAutoscaler: ClusterRule = {
       const effect = effectOf(mode);
       if (effect === null) return [];
       const where = `VerticalPodAutoscaler ${situation.target.namespace}/${plain(object.metadata.name)}`;
-      return [
-        finding(
-          'vpa-on-stable',
-          where,
-          `${where} is on stable (updateMode ${plain(mode)}): ${effect}`,
-          'set updateMode: Off for the time of the release',
-        ),
-      ];
+      const message = `${where} is on stable (updateMode ${plain(mode)}): ${effect}`;
+      const advice = 'set updateMode: Off for the time of the release';
+      return [finding('vpa-on-stable', where, message, advice)];
     }),
 };

@@ -253,14 +253,9 @@ const sharedServiceFindings = (discovery: Discovery, stable: Deployment, service
   ];
   if (found.length === 0) return [];
   const where = `Service ${discovery.request.namespace}/${service.metadata.name}`;
-  return [
-    finding(
-      'service-shared',
-      where,
-      `${where} selects not only the pods of Deployment ${stable.name} but also those of ${found.join(', ')}, so its traffic is not stable's alone.`,
-      others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(discovery, stable, others),
-    ),
-  ];
+  const message = `${where} selects not only the pods of Deployment ${stable.name} but also those of ${found.join(', ')}, so its traffic is not stable's alone.`;
+  const advice = others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(discovery, stable, others);
+  return [finding('service-shared', where, message, advice)];
 };
 
 export interface Sharing {

@@ -130,12 +130,14 @@ export const strangerFindings = (
     ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
   ].find(({ labels }) => selectors.some((selector) => matches(selector, labels)));
   if (found === undefined) return [];
+  const message = `The canary's selector would also select ${found.what}, which is not the canary's.`;
+  const advice = 'Remove it, or give it other labels.';
   return [
     finding(
       'canary-selector-overlap',
       `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
-      `The canary's selector would also select ${found.what}, which is not the canary's.`,
-      'Remove it, or give it other labels.',
+      message,
+      advice,
     ),
   ];
 };

@@ -145,12 +145,8 @@ const otherKind = (cache: ObjectCache, { request, deployments }: Discovery): Fin
     OTHER_WORKLOADS.find((kind) => objectIn(cache, objectRef(kind, namespace, deployment)) !== null) ??
     (deployments.some((one) => knativeService(one) === deployment) ? KNATIVE_SERVICE : null);
   if (found === null) return null;
-  return finding(
-    'workload-kind-unsupported',
-    `${found.title} ${namespace}/${deployment}`,
-    `${onlyDeployments(deployment, found)}.`,
-    `${found.advice}.`,
-  );
+  const message = `${onlyDeployments(deployment, found)}.`;
+  return finding('workload-kind-unsupported', `${found.title} ${namespace}/${deployment}`, message, `${found.advice}.`);
 };
 
 export const missingDeployment = (cache: ObjectCache, discovery: Discovery): Finding => {
@@ -158,19 +154,16 @@ export const missingDeployment = (cache: ObjectCache, discovery: Discovery): Fin
   if (other !== null) return other;
   const { namespace, deployment } = discovery.request;
   const names = discovery.deployments.map(({ name }) => name);
-  return finding(
-    'deployment-missing',
-    whereOf(discovery),
-    `${whereOf(discovery)} does not exist.`,
-    suggestion(
-      deployment,
-      names,
-      'The namespace',
-      namespace === 'default'
-        ? 'The namespace default has no Deployment, and is taken where the kubeconfig names none: give `namespace`.'
-        : `The namespace ${namespace} has no Deployment: see that \`namespace\` is the right one.`,
-    ),
+  const message = `${whereOf(discovery)} does not exist.`;
+  const advice = suggestion(
+    deployment,
+    names,
+    'The namespace',
+    namespace === 'default'
+      ? 'The namespace default has no Deployment, and is taken where the kubeconfig names none: give `namespace`.'
+      : `The namespace ${namespace} has no Deployment: see that \`namespace\` is the right one.`,
   );
+  return finding('deployment-missing', whereOf(discovery), message, advice);
 };
 
 /** Owners that would put back what the rollout writes, also where they are not marked as the controller. */

@@ -102,12 +102,9 @@ const imageFindings = (discovery: Discovery, pair: Deployment, version: Version)
     .map(({ container }) => {
       const names = pair.containers.map(({ name }) => name);
       const near = nearest(container, names) ?? (names.length === 1 ? names[0] : null);
-      return finding(
-        'pair-container-missing',
-        pairWhere(discovery),
-        `${pairWhere(discovery)} has no container "${container}", which stable has and which is released. Its containers: ${some(names)}.`,
-        `Call ${near == null ? 'the one that runs this image' : `its container "${near}"`} "${container}" too; or remove that Deployment, and leave \`canary-deployment\` out.`,
-      );
+      const message = `${pairWhere(discovery)} has no container "${container}", which stable has and which is released. Its containers: ${some(names)}.`;
+      const advice = `Call ${near == null ? 'the one that runs this image' : `its container "${near}"`} "${container}" too; or remove that Deployment, and leave \`canary-deployment\` out.`;
+      return finding('pair-container-missing', pairWhere(discovery), message, advice);
     });
 
 /** A rollback releases a whole template, and a pair keeps its own. */
@@ -115,14 +112,9 @@ const versionFindings = (version: Version, stable: Deployment): readonly Finding
   if (version.template === null) return [];
   const paths = changedPaths(stable.template, version.template, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
-  return [
-    finding(
-      'pair-rollback-template',
-      'canary-deployment',
-      `The version before differs from now in more than images (${some(paths)}), and in your canary Deployment only images are set.`,
-      'Leave `canary-deployment` out, so that the canary is a copy with the whole template of that version.',
-    ),
-  ];
+  const message = `The version before differs from now in more than images (${some(paths)}), and in your canary Deployment only images are set.`;
+  const advice = 'Leave `canary-deployment` out, so that the canary is a copy with the whole template of that version.';
+  return [finding('pair-rollback-template', 'canary-deployment', message, advice)];
 };
 
 /** What it is judged with and stable will not have, or the other way round. */
@@ -198,14 +190,9 @@ const armsSelector = (stable: Deployment, pair: Deployment): string =>
 const likenessFindings = (discovery: Discovery, stable: Deployment, pair: Deployment): readonly Finding[] => {
   if (Object.keys(ownLabels(stable, pair)).length > 0) return [];
   const label = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
-  return [
-    finding(
-      'pair-same-labels',
-      pairWhere(discovery),
-      `The pods of ${pairWhere(discovery)} have no label that those of Deployment ${stable.name} have not.`,
-      `Give them one more: \`kubectl -n ${discovery.request.namespace} patch deployment ${pair.name} -p '${label}'\`.`,
-    ),
-  ];
+  const message = `The pods of ${pairWhere(discovery)} have no label that those of Deployment ${stable.name} have not.`;
+  const advice = `Give them one more: \`kubectl -n ${discovery.request.namespace} patch deployment ${pair.name} -p '${label}'\`.`;
+  return [finding('pair-same-labels', pairWhere(discovery), message, advice)];
 };
 
 const namesOf = (services: readonly KubeObject[]): string => some(services.map(({ metadata }) => metadata.name));

@@ -68,12 +68,9 @@ export const previewFindings = (discovery: Discovery, next: Deployment, own: Pre
       const { name } = object.metadata;
       const where = `${kind} ${request.namespace}/${name}`;
       const remove = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
-      return finding(
-        'preview-name-taken',
-        where,
-        `${where} exists, and \`preview\` needs its name.`,
-        `Rename it, or remove it with \`${remove}\` if nothing needs it.`,
-      );
+      const message = `${where} exists, and \`preview\` needs its name.`;
+      const advice = `Rename it, or remove it with \`${remove}\` if nothing needs it.`;
+      return finding('preview-name-taken', where, message, advice);
     }),
     ...strangers
       .slice(0, 1)

@@ -27,14 +27,12 @@ const portFindings = (service: KubeObject, now: Fields, next: Fields, isRouted: 
   const lost = portsLost(service, now, next);
   if (lost.length === 0) return [];
   const where = `Service ${service.metadata.namespace}/${service.metadata.name}`;
+  const message = `${where} leads to the port ${plain(someOf(lost))} of the pods, which the new version does not declare.`;
+  const advice = 'Let `targetPort` be a name that the port has in both versions; its number may then differ.';
   return [
-    finding(
-      'service-port-lost',
-      where,
-      `${where} leads to the port ${plain(someOf(lost))} of the pods, which the new version does not declare.`,
-      'Let `targetPort` be a name that the port has in both versions; its number may then differ.',
-      { severity: isRouted && !getsTraffic(service, next) ? 'error' : 'warning' },
-    ),
+    finding('service-port-lost', where, message, advice, {
+      severity: isRouted && !getsTraffic(service, next) ? 'error' : 'warning',
+    }),
   ];
 };
 
@@ -62,12 +60,8 @@ const droppedFindings = ({ request: { version } }: Discovery, now: Fields, next:
   });
   const paths = [...absent(now, next), ...ofContainers];
   if (paths.length === 0) return [];
-  return [
-    finding(
-      'manifest-drops-fields',
-      version.manifest.file,
-      `the manifest leaves out what the pods have now: ${plain(someOf(paths))}`,
-      'If another tool or `kubectl set` has put it there and the new version needs it, write it into the manifest.',
-    ),
-  ];
+  const message = `the manifest leaves out what the pods have now: ${plain(someOf(paths))}`;
+  const advice =
+    'If another tool or `kubectl set` has put it there and the new version needs it, write it into the manifest.';
+  return [finding('manifest-drops-fields', version.manifest.file, message, advice)];
 };

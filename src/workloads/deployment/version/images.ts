@@ -31,26 +31,21 @@ const choose = (deployment: Containers, change: ImageChange): ContainerImage | F
       change.container,
       deployment.containers.map(({ name }) => name),
     );
-    return finding(
-      'image-container-missing',
-      'image',
-      `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${known}.`,
-      near === null ? null : `Did you mean "${near}=${change.image}"?`,
-    );
+    const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${known}.`;
+    const advice = near === null ? null : `Did you mean "${near}=${change.image}"?`;
+    return finding('image-container-missing', 'image', message, advice);
   }
   // Beside an agent or a proxy, the app is the one that runs this repository already.
   const same = main.filter(({ image }) => repositoryOf(image) === repositoryOf(change.image));
   const [only, ...others] = same.length === 1 ? same : main;
   if (only !== undefined && others.length === 0) return { container: only.name, image: change.image };
   const lineOf = ({ name }: Container): string => `${name}=${change.image}`;
-  return finding(
-    'image-container-ambiguous',
-    'image',
-    `${deployment.title ?? 'Deployment'} ${deployment.name} has ${main.length} containers (${known}), so an image must say which one it is for.`,
+  const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${main.length} containers (${known}), so an image must say which one it is for.`;
+  const advice =
     same.length > 1
       ? `To release all that run its repository, write:\nimage: |\n${same.map((one) => `  ${lineOf(one)}`).join('\n')}`
-      : main.map(lineOf).join(' or '),
-  );
+      : main.map(lineOf).join(' or ');
+  return finding('image-container-ambiguous', 'image', message, advice);
 };
 
 const nameOf = (image: string): string => repositoryOf(image).split('/').at(-1) ?? '';
@@ -133,12 +128,9 @@ export const leftBehind = (stable: Deployment, next: readonly Container[]): read
     const left = same.filter((one) => !isSameImage(one.image, released.image) && !isTool(one, released));
     if (left.length === 0) return [];
     const lines = [released, ...left].map(({ name }) => `  ${name}=IMAGE`);
-    return finding(
-      'image-container-left-behind',
-      'image',
-      `In Deployment ${stable.name} the ${left.map(state).join(', the ')}, while "${released.name}" gets another image of the same repository.`,
-      `To release them together, name each container in the workflow:\nimage: |\n${lines.join('\n')}`,
-    );
+    const message = `In Deployment ${stable.name} the ${left.map(state).join(', the ')}, while "${released.name}" gets another image of the same repository.`;
+    const advice = `To release them together, name each container in the workflow:\nimage: |\n${lines.join('\n')}`;
+    return finding('image-container-left-behind', 'image', message, advice);
   });
 };
 
@@ -191,14 +183,9 @@ const workers = (discovery: Discovery, stable: Deployment, images: readonly Cont
     );
   const commands = left.slice(0, MOST_COMMANDS).map(({ command }) => command);
   const more = left.length > MOST_COMMANDS ? [`# and ${left.length - MOST_COMMANDS} more`] : [];
-  return [
-    finding(
-      'image-worker-left-behind',
-      'image',
-      `${left.length} Deployments of ${namespace} run the image that stable has now, and keep it: ${someOf(left.map(({ name }) => name))}.`,
-      [then, ...commands, ...more].join('\n'),
-    ),
-  ];
+  const message = `${left.length} Deployments of ${namespace} run the image that stable has now, and keep it: ${someOf(left.map(({ name }) => name))}.`;
+  const advice = [then, ...commands, ...more].join('\n');
+  return [finding('image-worker-left-behind', 'image', message, advice)];
 };
 
 /** More share one warning: a report has room for few. */
@@ -227,14 +214,9 @@ const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readon
     if (old === undefined || !repositoryOf(image).startsWith('docker.io/')) return [];
     const running = repositoryOf(old);
     if (running === repositoryOf(image) || !running.endsWith(`/${name}`)) return [];
-    return [
-      finding(
-        'image-without-registry',
-        'image',
-        `${image} names no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}; container "${container}" runs ${old} now.`,
-        `If that is the name of the build before it was pushed, write ${running} in place of ${name}`,
-      ),
-    ];
+    const message = `${image} names no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}; container "${container}" runs ${old} now.`;
+    const advice = `If that is the name of the build before it was pushed, write ${running} in place of ${name}`;
+    return [finding('image-without-registry', 'image', message, advice)];
   });
 
 /** What is released as it was asked for, and may not be what was meant. */

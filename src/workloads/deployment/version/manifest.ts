@@ -23,17 +23,12 @@ const placeText = ({ file }: Manifest, { line, column }: FilePlace): string => `
 const namespaceFindings = (
   manifest: Manifest,
   { namespace, deployment }: Pick<WorkloadRequest, 'namespace' | 'deployment'>,
-): readonly Finding[] =>
-  manifest.namespace === null || manifest.namespace === namespace
-    ? []
-    : [
-        finding(
-          'manifest-namespace-mismatch',
-          placeText(manifest, manifest.places.namespace),
-          `the Deployment ${deployment} is for the namespace ${manifest.namespace}, and the release is in ${namespace}`,
-          `Give \`namespace: ${manifest.namespace}\`, or change the file.`,
-        ),
-      ];
+): readonly Finding[] => {
+  if (manifest.namespace === null || manifest.namespace === namespace) return [];
+  const message = `the Deployment ${deployment} is for the namespace ${manifest.namespace}, and the release is in ${namespace}`;
+  const advice = `Give \`namespace: ${manifest.namespace}\`, or change the file.`;
+  return [finding('manifest-namespace-mismatch', placeText(manifest, manifest.places.namespace), message, advice)];
+};
 
 const selectorText = (selector: unknown): string =>
   Object.entries(texts(fieldsOf(selector)['matchLabels']))
@@ -50,14 +45,9 @@ const selectorFindings = (manifest: Manifest, stable: Deployment): readonly Find
   const [live, written] = [stable.object['spec'], manifest.deployment['spec']];
   if (selectorOf(live) === selectorOf(written)) return [];
   const [now, next] = [fieldsOf(live)['selector'], fieldsOf(written)['selector']].map(selectorText);
-  return [
-    finding(
-      'manifest-selector-changed',
-      placeText(manifest, manifest.places.selector),
-      `the selector of the Deployment ${stable.name} is ${now} in the cluster and ${next} here, and it can never be changed`,
-      'Write the selector that the Deployment has, or release under another name.',
-    ),
-  ];
+  const message = `the selector of the Deployment ${stable.name} is ${now} in the cluster and ${next} here, and it can never be changed`;
+  const advice = 'Write the selector that the Deployment has, or release under another name.';
+  return [finding('manifest-selector-changed', placeText(manifest, manifest.places.selector), message, advice)];
 };
 
 const NOT_COMPARED = new Set(['selector', 'template', ...HOMES.flatMap(([, keys]) => keys)]);
@@ -92,15 +82,12 @@ const leftFindings = (manifest: Manifest, stable: Deployment): readonly Finding[
   const bringsRecreate = fieldsOf(spec['strategy'])['type'] === 'Recreate' && paths.includes('spec.strategy.type');
   if (paths.length === 0) return [];
   const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
+  const message = `of the ${String(manifest.deployment['kind'])} ${stable.name} only the pod template is released; these differ from the cluster and stay as they are there: ${paths.slice(0, LISTED).join(', ')}${more}`;
+  const advice = bringsRecreate
+    ? 'Take the strategy Recreate out of the file before you apply it: the next release would be refused for it.'
+    : 'Apply them with your own deploy step, and only after a promotion: the file has the new pod template too.';
   return [
-    finding(
-      'manifest-unreleased-fields',
-      `${manifest.file}:${manifest.places.deployment.line}`,
-      `of the ${String(manifest.deployment['kind'])} ${stable.name} only the pod template is released; these differ from the cluster and stay as they are there: ${paths.slice(0, LISTED).join(', ')}${more}`,
-      bringsRecreate
-        ? 'Take the strategy Recreate out of the file before you apply it: the next release would be refused for it.'
-        : 'Apply them with your own deploy step, and only after a promotion: the file has the new pod template too.',
-    ),
+    finding('manifest-unreleased-fields', `${manifest.file}:${manifest.places.deployment.line}`, message, advice),
   ];
 };
 
@@ -127,17 +114,11 @@ const creation = (manifest: Manifest, { namespace, deployment }: WorkloadRequest
   };
 };
 
-const noReplicas = (manifest: Manifest): readonly Finding[] =>
-  fieldsOf(manifest.deployment['spec'])['replicas'] === 0
-    ? [
-        finding(
-          'manifest-zero-replicas',
-          placeText(manifest, manifest.places.deployment),
-          'with `replicas: 0` nothing would run',
-          'Write at least 1.',
-        ),
-      ]
-    : [];
+const noReplicas = (manifest: Manifest): readonly Finding[] => {
+  if (fieldsOf(manifest.deployment['spec'])['replicas'] !== 0) return [];
+  const where = placeText(manifest, manifest.places.deployment);
+  return [finding('manifest-zero-replicas', where, 'with `replicas: 0` nothing would run', 'Write at least 1.')];
+};
 
 /**
  * What gives stable the manifest's pod template, as a patch of this template alone; where there is no such Deployment, the

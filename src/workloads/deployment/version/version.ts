@@ -37,14 +37,11 @@ const nothing = (discovery: Discovery, stable: Deployment): Finding => {
   const where = whereOf(discovery);
   const keepsNone = asKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
   const again = 'Release the earlier image with `command: run`';
-  return finding(
-    'rollback-no-revision',
-    where,
-    keepsNone
-      ? `${where} keeps no earlier ReplicaSet (revisionHistoryLimit: 0), so nothing says what it ran before.`
-      : `${where} has no earlier ReplicaSet with another pod template.`,
-    keepsNone ? `${again}, and set revisionHistoryLimit to 1 or more for the next time.` : `${again}.`,
-  );
+  const message = keepsNone
+    ? `${where} keeps no earlier ReplicaSet (revisionHistoryLimit: 0), so nothing says what it ran before.`
+    : `${where} has no earlier ReplicaSet with another pod template.`;
+  const advice = keepsNone ? `${again}, and set revisionHistoryLimit to 1 or more for the next time.` : `${again}.`;
+  return finding('rollback-no-revision', where, message, advice);
 };
 
 /** The newest ReplicaSet of stable's that is neither of its current version nor of a promotion that was undone. */
