@@ -54,7 +54,6 @@ export type PodSpec = Wire<k8s.V1PodSpec>;
 export type Container = Wire<k8s.V1Container>;
 export type ContainerStatus = Wire<k8s.V1ContainerStatus>;
 export type Probe = Wire<k8s.V1Probe>;
-export type Volume = Wire<k8s.V1Volume>;
 export type ServicePort = Wire<k8s.V1ServicePort>;
 export type Selector = Wire<k8s.V1LabelSelector>;
 export type IngressBackend = Wire<k8s.V1IngressBackend>;
