@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { withoutEntities } from '../../src/report/plain-text.ts';
 import type { ResultJson } from '../../src/report/result.ts';
 import { expectRejected, GOOD, type Inputs, inShop, type Release, releaseWithoutCluster, type Shop } from './shop.ts';
 import { give } from './steering.ts';
@@ -14,7 +16,7 @@ const severitiesOf = (release: Release, id: string): readonly string[] =>
 /** The id is printed and listed, and the older fields of `result` do not have it. */
 const expectWarning = (release: Release, id: string): void => {
   expect(severitiesOf(release, id), release.stdout).toEqual(['warning']);
-  expect(release.summary.replaceAll('\\', '')).toContain(`[${id}]`);
+  expect(withoutEntities(release.summary)).toContain(`[${id}]`);
   const { message = '' } = findingsOf(release).find(({ rule }) => rule === id) ?? {};
   expect(release.result.warnings).toContainEqual(expect.stringContaining(message.replace(/\.$/, '')));
   expect(`${message} ${release.result.warnings} ${release.result.reason}`).not.toContain(`[${id}]`);
@@ -62,7 +64,7 @@ describe.concurrent('a rule id', () => {
       const line = `${message} [route-missing]`;
       expect(JSON.stringify(release.annotations)).toContain(line);
       expect(release.stdout.replaceAll(/^::.*$/gm, '')).toContain(line);
-      expect(release.summary.replaceAll('\\', '')).toContain(line);
+      expect(withoutEntities(release.summary)).toContain(line);
     }),
   );
 
@@ -75,7 +77,7 @@ describe.concurrent('a rule id', () => {
 
     expect(errors).toHaveLength(1);
     expect(JSON.stringify(release.annotations)).toContain(`[${errors[0]?.rule}]`);
-    expect(release.summary.replaceAll('\\', '')).toContain(`[${errors[0]?.rule}]`);
+    expect(withoutEntities(release.summary)).toContain(`[${errors[0]?.rule}]`);
   });
 
   test(
@@ -120,10 +122,12 @@ describe.concurrent('a rule id in `allow`', () => {
 
   test(
     'downgrades an error that offers a word, as the word does; both together hide it',
-    inShop({}, async (shop) => {
+    inShop({ rps: 100 }, async (shop) => {
       const [id, word] = ['mirror-repeated-requests', 'repeated-requests'];
       const plans = await Promise.all(
-        ['', word, id, `${word}\n${id}`].map((allow) => shop.release({ command: 'plan', mirror: '50%', allow })),
+        ['', word, id, `${word}\n${id}`].map((allow) =>
+          shop.release({ command: 'plan', mirror: '50%', metrics: ERRORS_METRIC, allow }),
+        ),
       );
 
       expect(plans.map((plan) => [plan.result.status, ...severitiesOf(plan, id)])).toEqual([
