@@ -114,6 +114,10 @@ export const CLUSTER_CATALOG = {
     'ambiguous-route',
     'Several routes lead to the Service. List those to split in `route`; the report has a block to paste.',
   ),
+  'route-missing': error(
+    'route-not-found',
+    "The route named in `route` does not exist in the Deployment's namespace. Fix the name, or omit `route`.",
+  ),
   'route-without-service': error(
     'route-not-found',
     'No Service selects the pods, so no route can lead to them. For queue workers, set `route: replicas`.',
