@@ -2,7 +2,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { withoutEntities } from '../../src/report/plain-text.ts';
 import type { ResultJson } from '../../src/report/result.ts';
 import { expectRejected, GOOD, type Inputs, inShop, type Release, releaseWithoutCluster, type Shop } from './shop.ts';
@@ -30,13 +29,14 @@ const UNRELEASED = 'manifest-unreleased-objects';
 
 /** A Deployment, and a ConfigMap that is not released. */
 const releaseManifest = async (shop: Shop, inputs: Inputs = {}): Promise<Release> => {
+  const { deployment = 'basket' } = inputs;
   const labels = { app: 'basket' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'basket', image: GOOD }] } };
   const documents = [
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
-      metadata: { name: 'basket' },
+      metadata: { name: deployment },
       spec: { selector: { matchLabels: labels }, template },
     },
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'flags' }, data: { A: '1' } },
@@ -44,7 +44,7 @@ const releaseManifest = async (shop: Shop, inputs: Inputs = {}): Promise<Release
   const workspace = mkdtempSync(join(tmpdir(), 'canary-rules-'));
   try {
     writeFileSync(join(workspace, 'app.yaml'), documents.map((one) => JSON.stringify(one)).join('\n---\n'));
-    return await shop.release({ image: '', deployment: 'basket', manifest: 'app.yaml', ...inputs }, { workspace });
+    return await shop.release({ image: '', deployment, manifest: 'app.yaml', ...inputs }, { workspace });
   } finally {
     rmSync(workspace, { recursive: true, force: true });
   }
@@ -122,11 +122,11 @@ describe.concurrent('a rule id in `allow`', () => {
 
   test(
     'downgrades an error that offers a word, as the word does; both together hide it',
-    inShop({ rps: 100 }, async (shop) => {
-      const [id, word] = ['mirror-repeated-requests', 'repeated-requests'];
+    inShop({}, async (shop) => {
+      const [id, word] = ['helm-release-name', 'release-name'];
       const plans = await Promise.all(
         ['', word, id, `${word}\n${id}`].map((allow) =>
-          shop.release({ command: 'plan', mirror: '50%', metrics: ERRORS_METRIC, allow }),
+          releaseManifest(shop, { command: 'plan', deployment: 'release-name-app', allow }),
         ),
       );
 
