@@ -1,7 +1,7 @@
 import { relative, sep } from 'node:path';
 import { INPUTS } from '../config/inputs/inputs.ts';
 import { ignoredWarning, keysOfWith } from '../config/inputs/undeclared.ts';
-import { type ConfigRead, type ConfigText, readSpec } from '../config/read.ts';
+import { type ConfigRead, type ConfigText, readSpec, unlessFollowed } from '../config/read.ts';
 import type { Catalogue } from '../config/release/routes.ts';
 import { hiderOf } from '../config/secrets/without-credentials.ts';
 import { credentialsIn } from '../config/text/credentials.ts';
@@ -9,7 +9,6 @@ import { DEFAULT_CONFIG_PATHS, missingFile, pathProblem } from '../config/text/p
 import { unquoted } from '../config/text/quotes.ts';
 import { plain } from '../config/text/tree.ts';
 import { typedInput } from '../config/typed-inputs.ts';
-import { unlessFollowed } from '../config/unless-followed.ts';
 import { isAllowed } from '../findings/allow.ts';
 import { finding } from '../findings/finding.ts';
 import { atInput, type ConfigFinding, findingAt, renderFinding } from '../findings/position.ts';

@@ -1,13 +1,13 @@
 import { type ConfigFinding, findingAt } from '../findings/position.ts';
 import { ENVIRONMENTS, type Environment, environmentsIn, overlaid } from './fleet/environments.ts';
-import { openKeys } from './fleet/open-keys.ts';
+import { namesIn } from './fleet/settings.ts';
 import { inputInstead } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
 import { INPUTS, inputNamed } from './inputs/inputs.ts';
 import { holdsCredentials } from './providers/prometheus-address.ts';
 import { parseYaml } from './text/document.ts';
 import { unquoted } from './text/quotes.ts';
-import type { Entry, MapTree, Place } from './text/tree.ts';
+import { type Entry, inputTree, type MapTree, type Place } from './text/tree.ts';
 import { listed, nearest, quote, suggestion } from './text/words.ts';
 
 export interface ConfigFile {
@@ -122,3 +122,23 @@ const suggestible = (key: string): readonly string[] =>
   INPUT_NAMES.some((name) => name.toLowerCase() === key.toLowerCase().replaceAll('_', '-'))
     ? INPUT_NAMES
     : FILE_KEY_NAMES;
+
+/**
+ * What `config-keys` leaves to the config file. A list of what is open, not of what is fixed: else each new input of a later
+ * version would be a way round a platform's rules.
+ */
+const openKeys = (text = ''): { readonly keys: readonly string[]; readonly issues: readonly ConfigFinding[] } => {
+  if (['', 'all'].includes(text.trim())) return { keys: FILE_KEY_NAMES, issues: [] };
+  const tree = inputTree('config-keys', text);
+  const names = namesIn(tree).filter((name) => name !== 'none' && name !== 'environments');
+  const issues = names
+    .filter((name) => !FILE_KEY_NAMES.includes(name))
+    .map((name) =>
+      findingAt(
+        'invalid-config-key',
+        tree.place,
+        `${quote(name)} is no key of the config file${suggestion(name, FILE_KEY_NAMES)}`,
+      ),
+    );
+  return { keys: names.filter((name) => FILE_KEY_NAMES.includes(name)), issues };
+};

@@ -4,20 +4,17 @@ import { readClusterOptions } from './cluster-options.ts';
 import { readAnalysis } from './metrics/analysis.ts';
 import { withPodsApart } from './metrics/pods-preset.ts';
 import { readChecks } from './release/checks.ts';
-import { readFirstSeen } from './release/cohort.ts';
+import { readFirstSeen, readMirror } from './release/cohort.ts';
 import { readEngine } from './release/followed.ts';
 import { readImages } from './release/images.ts';
-import { readMirror } from './release/mirror.ts';
 import { readOthers, readRolloutPolicy } from './release/policy.ts';
 import { type Catalogue, readRoute } from './release/routes.ts';
 import { readSteps } from './release/steps.ts';
 import { readWatchdog } from './release/watchdog.ts';
+import { MINUTE, SECOND } from './text/durations.ts';
 import { choiceOf, durationOf, flagOf, nameOf, type Reading, soundOf } from './text/fields.ts';
 import { under } from './text/tree.ts';
 import { readMetricsAndVendor } from './vendors/metrics.ts';
-
-const SECOND = 1_000;
-const MINUTE = 60 * SECOND;
 
 /** What can be read without knowing what is asked for: nothing is missed here. null: not given, or reported. */
 export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace' | 'steps' | 'metrics' | 'sources'> & {

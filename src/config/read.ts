@@ -2,7 +2,7 @@ import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { asWarning, atInput, type ConfigFinding, findingAt, renderFinding } from '../findings/position.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import { controlSpec, isEverywhere } from './control-spec.ts';
+import { concernsPage, concernsTarget, controlSpec, isEverywhere } from './control-spec.ts';
 import { type ConfigFile, readFile } from './file.ts';
 import { isReplaced } from './fleet/environments.ts';
 import { otherEnvironments } from './fleet/other-environments.ts';
@@ -14,7 +14,6 @@ import { INPUTS, inputNamed } from './inputs/inputs.ts';
 import { readParts } from './parts.ts';
 import type { Catalogue } from './release/routes.ts';
 import { releaseSpec } from './release-spec.ts';
-import { concernsPage, concernsTarget } from './required.ts';
 import { withoutCredentials } from './secrets/without-credentials.ts';
 import { readSettings, type Settings } from './settings.ts';
 import { parseYaml } from './text/document.ts';
@@ -230,3 +229,12 @@ const inOrder = (issues: readonly ConfigFinding[]): readonly ConfigFinding[] =>
       (one.line ?? 0) - (other.line ?? 0) ||
       (one.column ?? 0) - (other.column ?? 0),
   );
+
+/** Mistakes that are none under an engine (`until` at a weight of its own, a Rollout) wait until the cluster was asked. */
+export const unlessFollowed = (own: Extract<ConfigRead, { issues: unknown }>, other: ConfigRead): ConfigRead => {
+  if ('control' in other) return other.control.engine === 'none' ? own : other;
+  if (!('spec' in other)) return own;
+  const { followed, engine } = other.spec;
+  if (followed === undefined || engine === 'none' || (followed.foreign.length > 0 && !followed.isKindNamed)) return own;
+  return { ...other, spec: { ...other.spec, followed: { ...followed, otherwise: own.issues } } };
+};

@@ -1,10 +1,11 @@
+import { CLUSTER_NAME_RULE, isClusterName } from '../rollout/model/cluster-name.ts';
 import type { ReceiverSettings } from '../rollout/model/notification.ts';
-import { readClusterName } from './cluster-name.ts';
 import { type FleetSettings, readFleet } from './fleet/settings.ts';
-import { warnOfSources } from './providers/warnings.ts';
+import { warnOfSources } from './providers/providers.ts';
 import { readReceivers } from './receivers.ts';
-import { choiceOf, type Reading, textOf } from './text/fields.ts';
+import { choiceOf, type Reading, scalarOf, textOf } from './text/fields.ts';
 import { under } from './text/tree.ts';
+import { quote } from './text/words.ts';
 
 /** Inputs that only the surroundings need: they say nothing about the rollout itself. */
 export interface Settings extends FleetSettings {
@@ -38,4 +39,14 @@ export const readSettings = (reading: Reading): Settings => {
     ...(clusterName === null ? {} : { clusterName }),
     ...readFleet(reading, clusterName),
   };
+};
+
+/** null: none was given, or it was reported. */
+const readClusterName = (reading: Reading): string | null => {
+  const tree = scalarOf(reading, 'cluster-name');
+  const name = tree?.text.trim() ?? '';
+  if (tree === null || name === '') return null;
+  if (isClusterName(name)) return name;
+  reading.report(tree.place, `${quote(name)} cannot be the name of a cluster in reports: ${CLUSTER_NAME_RULE}`);
+  return null;
 };

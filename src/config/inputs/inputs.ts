@@ -1,16 +1,49 @@
-import { ANALYSIS_INPUTS } from './analysis-inputs.ts';
+import { MODES, ODDS } from '../metrics/analysis.ts';
 import { ALL_COMMANDS } from './commands.ts';
-import { ENGINE_INPUT } from './engine-input.ts';
-import { FLEET_INPUTS } from './fleet-inputs.ts';
 import { type InputDefinition, input } from './input-definition.ts';
-import { MIGRATE_INPUTS } from './migrate-inputs.ts';
 import { RECEIVER_INPUTS } from './receiver-inputs.ts';
-import { SOURCE_INPUTS } from './source-inputs.ts';
-import { TRIAL_INPUTS } from './trial-inputs.ts';
+
+/** Never in the config file: a pull request must not choose who the job is, nor where its token is exchanged. */
+const loginInput = (name: string, store: string): InputDefinition =>
+  input({
+    name,
+    inConfigFile: false,
+    meaning: `logs in to ${store} with the job's OIDC token, renewed for as long as the rollout takes: \`aws role=ARN\`, \`google provider=NAME\` or \`azure client-id=ID tenant-id=ID\`; the first word alone after that cloud's own login action`,
+  });
 
 /** Evaluated by the runner. */
 const GITHUB_TOKEN = `\${{ github.token }}`;
 const BOOLEAN = ['true', 'false'];
+
+/** None in the config file: each of them has a say in where the credentials go. */
+export const VENDOR_INPUTS: readonly InputDefinition[] = [
+  input({
+    name: 'store',
+    inConfigFile: false,
+    meaning:
+      'a store that does not speak PromQL, such as `datadog`, `cloudwatch` or `opensearch`; `requests`, `failures` and `query` are then in its language',
+  }),
+  input({
+    name: 'store-url',
+    inConfigFile: false,
+    meaning:
+      "its address, unless that is the vendor's usual one: `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT`",
+  }),
+  input({
+    name: 'store-settings',
+    inConfigFile: false,
+    meaning:
+      'one `name: value` per line: what the store needs, such as `region` or `index`; `pod`, the field with the name of the pod; `bucket` and `delay`',
+  }),
+  input({
+    name: 'store-headers',
+    secret: true,
+    inConfigFile: false,
+    meaning: 'headers for the store, one `Name: value` per line',
+  }),
+  loginInput('store-login', 'the store'),
+  input({ name: 'store-ca', inConfigFile: false, meaning: 'certificates that the store is verified with, as PEM' }),
+];
 
 /** Every input of the action, in the order of the documentation. action.yml and the tables are made from it. */
 export const INPUTS: readonly InputDefinition[] = [
@@ -96,9 +129,77 @@ export const INPUTS: readonly InputDefinition[] = [
       'instead of `weights` and `interval`: a YAML list of `{weight, interval, approval}`; with `approval: true` the weight is held, and judged, until somebody approves',
   }),
   input({ name: 'metrics', meaning: 'a YAML list of what is compared between canary and stable' }),
-  ...SOURCE_INPUTS,
-  ...TRIAL_INPUTS,
-  ENGINE_INPUT,
+  input({
+    name: 'prometheus',
+    meaning:
+      'where the metrics are: `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT` (through the API server); a path and parameters may follow',
+  }),
+  input({
+    name: 'prometheus-headers',
+    secret: true,
+    inConfigFile: false,
+    meaning: 'headers for Prometheus, one `Name: value` per line',
+  }),
+  loginInput('prometheus-login', 'a Prometheus of Amazon, Google or Azure'),
+  input({ name: 'prometheus-ca', meaning: 'certificates that Prometheus is verified with, as PEM' }),
+  input({
+    name: 'scrape',
+    meaning:
+      "the pods' own metrics as source, read every second: `:PORT/PATH`, such as `:9102/metrics` or `:http-metrics/metrics` (a named port), `auto` (by the annotations `prometheus.io/…`) or `off`; for counters and histograms, alone or beside `prometheus`; pods whose addresses do not answer are read through the API server, which needs the right to `get` `pods/proxy`. Left out, they are read beside `prometheus` where they say how and that right is given",
+  }),
+  input({
+    name: 'scrape-router',
+    default: 'off',
+    meaning:
+      'the metrics of the pods of the router as source: `service://NAMESPACE/NAME:PORT/PATH`, or `off`; the router sees failures that the pods never see',
+  }),
+  ...VENDOR_INPUTS,
+  // None is in the config file: a pull request must not choose who gets the headers.
+  input({
+    name: 'web',
+    inConfigFile: false,
+    meaning:
+      'the address that `web-headers` and `web-ca` are for, `https://…` or `service://NAMESPACE/NAME:PORT`; the `url` of a metric may be a path below it',
+  }),
+  input({
+    name: 'web-headers',
+    secret: true,
+    inConfigFile: false,
+    meaning: 'headers for `web`, one `Name: value` per line',
+  }),
+  input({ name: 'web-ca', inConfigFile: false, meaning: 'certificates that `web` is verified with, as PEM' }),
+  input({
+    name: 'checks',
+    meaning:
+      'what the canary has to pass before it gets users, and again at each weight: paths that it is asked, as `/healthz` or a YAML list of `{path, status, body, within, port}`, which need the right to `get` `pods/proxy`; workflows of the repository that test it, as `{workflow, within, at}`, which need `actions: write`; and Jobs of Kubernetes, as `{job, within, at}`, which need the right to create them; one that fails rolls it back',
+  }),
+  input({
+    name: 'preview',
+    meaning:
+      'who gets the new version before the others, and beside them until the end: `header x-canary=always` or `cookie canary=always`',
+  }),
+  input({
+    name: 'match',
+    meaning:
+      'chosen users who have the new version for `match-for`, before the weights: `header x-plan=beta` or `cookie beta=yes`; both sides are shown, and only a total failure decides',
+  }),
+  input({
+    name: 'match-for',
+    default: 'the first interval',
+    meaning: 'how long the users of `match` have the new version alone',
+  }),
+  input({
+    name: 'mirror',
+    meaning:
+      'a share of the requests, such as `20%`, of which the canary gets copies for an `interval` before its first user; it is judged by what it answers, and users wait for none of it',
+  }),
+  input({
+    name: 'engine',
+    default: 'auto',
+    allowed: ['auto', 'none'],
+    meaning:
+      'where Flagger, Argo Rollouts or Devtron has the workload, `auto` starts the release there and follows it; `none` refuses it',
+  }),
   input({
     name: 'kubeconfig',
     default: '$KUBECONFIG, else ~/.kube/config, else in-cluster',
@@ -118,7 +219,45 @@ export const INPUTS: readonly InputDefinition[] = [
     meaning:
       'what reports call the cluster, such as `eu-west`; needed where the same Deployment is released in several clusters, so that each has a comment and a commit status of its own',
   }),
-  ...FLEET_INPUTS,
+  input({
+    name: 'environment',
+    inConfigFile: false,
+    meaning: 'which of the `environments` of the config file applies, such as `production`; deployment records name it',
+  }),
+  input({
+    name: 'config-keys',
+    default: 'all',
+    inConfigFile: false,
+    meaning:
+      'the only keys that the config file may have, for a reusable workflow that fixes the rest; comma or newline',
+  }),
+  input({
+    name: 'clusters',
+    inConfigFile: false,
+    meaning:
+      'every `cluster-name` of this release, by commas, a line for each wave: they share one comment, and one commit status that is as bad as the worst',
+  }),
+  input({
+    name: 'deployment-record',
+    default: 'false',
+    allowed: ['true', 'false'],
+    inConfigFile: false,
+    meaning:
+      'whether GitHub is told which digest runs in `environment` after the release; needs `artifact-metadata: write`',
+  }),
+  input({
+    name: 'page',
+    inConfigFile: false,
+    meaning:
+      'with `status`: a folder of the workspace that gets `index.html`, a page of open and past rollouts; each step with the same folder adds its cluster',
+  }),
+  input({
+    name: 'page-history',
+    default: 'this repository',
+    inConfigFile: false,
+    meaning:
+      'with `page`: repositories whose past rollouts it shows, as `OWNER/NAME` or `OWNER/NAME@BRANCH`, by comma or newline; or `off`',
+  }),
   input({
     name: 'github-token',
     // In words: the runner refuses an expression anywhere but in the default itself, the description included.
@@ -249,8 +388,43 @@ export const INPUTS: readonly InputDefinition[] = [
     default: '1h',
     meaning: 'how long a step waits for its approval; then the rollout is rolled back',
   }),
-  ...ANALYSIS_INPUTS,
-  ...MIGRATE_INPUTS,
+  input({
+    name: 'odds',
+    default: 'balanced',
+    allowed: ODDS,
+    meaning:
+      'how sure a judgement on evidence must be: the canary is rolled back when it is 100 (`strict`), 30 (`balanced`) or 20 (`fast`) times likelier that it is worse than stable, and a weight is held from 10, 5 or 5 times on',
+  }),
+  input({
+    name: 'require-evidence',
+    meaning:
+      'before it is promoted, the canary must be shown, at 95 %, not to fail so many times as often as stable: a multiple such as `3x`, from `1.1x` to `100x`',
+  }),
+  input({
+    name: 'ignore-first',
+    default: '0s',
+    meaning: 'how long what a new pod counts is not judged, from when it is first seen: for pods that start cold',
+  }),
+  input({
+    name: 'min-requests',
+    default: '20',
+    meaning:
+      'user requests that the canary must have had in a step before the step ends; unless it is set, a step with too little traffic moves on, and the rollout as a whole needs so many',
+  }),
+  input({
+    name: 'mode',
+    default: 'decide',
+    allowed: MODES,
+    meaning:
+      '`decide`, or `dry-run`: every metric is judged and reported, and none rolls the canary back; what else goes wrong still does',
+  }),
+  input({
+    name: 'from',
+    default: 'the whole workspace',
+    inConfigFile: false,
+    meaning:
+      'what `migrate` reads: files, folders or patterns of the workspace, by comma or newline; or `cluster`, which also prints the order in which to leave Flagger or Argo Rollouts',
+  }),
   ...RECEIVER_INPUTS,
 ];
 

@@ -1,23 +1,29 @@
 import { PODS } from '../../rollout/model/pod-health.ts';
 import { SIGNALS } from '../../rollout/model/signals.ts';
-import type { AskedMetric } from '../../rollout/model/spec.ts';
+import type { AskedMetric, CountedSpec } from '../../rollout/model/spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { atEndpoint, isOfEndpoint, readEndpoint, readEndpointQuery, withQuery } from '../endpoints/metric.ts';
 import { keyInstead, type Listed } from '../hints/input-aliases.ts';
 import { unitOfBound } from '../hints/numbers.ts';
 import { presetNamed } from '../hints/preset-names.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { REPLICA_LABELS_DEFAULT, readReplicaLabels } from '../providers/replica-labels.ts';
 import { formatDuration } from '../text/durations.ts';
-import { entryOf, type MapTree, type Place, type Report, type Reports, type Tree, type Warn } from '../text/tree.ts';
+import {
+  entryOf,
+  type MapTree,
+  type Place,
+  piecesOf,
+  type Report,
+  type Reports,
+  type Tree,
+  type Warn,
+} from '../text/tree.ts';
 import { below, quote, suggestion } from '../text/words.ts';
 import { asStored, isForVendor, readVendorQuery } from '../vendors/queries.ts';
 import type { ProviderRead } from '../vendors/vendor.ts';
-import { readEvidenceLimits } from './evidence-limits.ts';
 import { conversionsOf, reportAmbiguousUnit, unitWarnings } from './limit-units.ts';
-import { readMeasuredLimits } from './measured-limits.ts';
-import { fieldsOf, type MetricFields } from './metric-fields.ts';
-import { kindOf } from './metric-kinds.ts';
+import { readEvidenceLimits, readMeasuredLimits } from './measured-limits.ts';
+import { fieldsOf, kindOf, type MetricFields } from './metric-fields.ts';
 import { corrections, normalisedQuery } from './normalise-query.ts';
 import { isOfPods, reportPodsKeys } from './pods-preset.ts';
 import { withQueryChecks } from './query-checks.ts';
@@ -240,4 +246,43 @@ const readQuery = ({ scalar, report }: MetricFields, key: string, use: PromqlUse
     report(place, hidden ? `${message} (character ${offset + 1} of the query)` : message);
   }
   return query.trim();
+};
+
+/** `failure-limit` counts anew in each step: where no step has more measurements than that, the worst version passes. */
+export const warnOfTolerance = (metrics: readonly AskedMetric[], longestMs: Ms, warn: Warn): void => {
+  for (const metric of metrics) {
+    if (metric.kind !== 'measured' || metric.store !== undefined || metric.dryRun) continue;
+    const most = Math.floor(longestMs / metric.everyMs) + 1;
+    if (metric.failureLimit < most) continue;
+    warn(
+      'failure-limit-unreachable',
+      `metric ${quote(metric.name)} may let every version pass: \`failure-limit: ${metric.failureLimit}\` counts anew in each step, and one of \`${formatDuration(longestMs)}\` has time for ${most === 1 ? 'one measurement' : `${most} measurements`}; write \`failed-checks: ${metric.failureLimit + 1}\` in its place, with which no step ends while one is bad`,
+    );
+  }
+};
+
+/** What Prometheus Operator, Thanos and Mimir call the store that scraped a series. */
+const REPLICA_LABELS_DEFAULT: CountedSpec['replicaLabels'] = ['prometheus_replica', 'replica'];
+
+// https://prometheus.io/docs/concepts/data_model/#metric-names-and-labels
+const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
+/** Without them series of different things would be taken for one. */
+const TELLS_SERIES_APART = ['__name__', 'namespace', 'pod', 'container', 'instance', 'le'];
+
+/** Names of labels, each once; none at all is an answer. What is wrong is reported and left out. */
+const readReplicaLabels = (tree: Tree, report: Report): readonly string[] => {
+  const labels = piecesOf(tree).flatMap(({ text, place }) => {
+    const wrong = labelProblem(text);
+    if (wrong !== null) report(place, wrong);
+    return wrong === null ? [text] : [];
+  });
+  return [...new Set(labels)];
+};
+
+const labelProblem = (label: string): string | null => {
+  if (label === '') return 'a label is missing between two commas';
+  if (!LABEL.test(label)) return `${quote(label)} is not the name of a label`;
+  return TELLS_SERIES_APART.includes(label)
+    ? `${quote(label)} tells series apart that must be counted each; name what differs between stores only`
+    : null;
 };

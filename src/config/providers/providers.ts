@@ -1,14 +1,17 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
 import { atInput } from '../../findings/position.ts';
 import type { SourcesSpec } from '../../rollout/model/providers-spec.ts';
 import type { Result } from '../../util/units.ts';
 import { isOfEndpoint } from '../endpoints/metric.ts';
 import { readWeb } from '../endpoints/web.ts';
 import type { Parts } from '../parts.ts';
-import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
+import { type Reading, scalarOf, soundOf, textOf } from '../text/fields.ts';
 import { entryOf, type MapTree } from '../text/tree.ts';
 import { listed } from '../text/words.ts';
+import { addressWarnings } from './normalise-address.ts';
 import { prometheusOf } from './prometheus.ts';
-import { OFF, parseRouterScrape, parseScrape } from './scrape.ts';
+import { headerWarnings } from './prometheus-headers.ts';
+import { OFF, parseRouterScrape, parseScrape, scrapeWarnings } from './scrape.ts';
 
 const POD_SOURCES = ['scrape', 'scrape-router'];
 
@@ -125,4 +128,23 @@ const warnOfUnread = (reading: Reading, metrics: Parts['metrics']): void => {
     'scrape-unused',
     `${listed(useless)} ${useless.length === 1 ? 'is' : 'are'} not used: counters and histograms are read from pods, and no metric has \`requests\`, \`histogram\` or \`preset\`${reading.given('store') === null ? '' : ' that is not for the `store`'}`,
   );
+};
+
+const WARNINGS: Readonly<Record<string, readonly [RuleId, (text: string) => readonly string[]]>> = {
+  prometheus: ['address-normalised', addressWarnings],
+  'store-url': ['address-normalised', addressWarnings],
+  scrape: ['scrape-address-normalised', scrapeWarnings],
+  'prometheus-headers': ['headers-suspect', headerWarnings],
+  'store-headers': ['headers-suspect', headerWarnings],
+  'web-headers': ['headers-suspect', headerWarnings],
+  'events-headers': ['headers-suspect', headerWarnings],
+};
+
+/** Addresses and headers that are not used as written, or that look like a mistake. No value is quoted. */
+export const warnOfSources = (reading: Reading): void => {
+  for (const [name, [rule, warningsFor]] of Object.entries(WARNINGS)) {
+    const tree = reading.given(name)?.tree;
+    if (tree?.kind === 'scalar' && textOf(reading, name) !== null)
+      for (const warning of warningsFor(tree.text)) reading.warn(rule, `\`${name}\`: ${warning}`);
+  }
 };

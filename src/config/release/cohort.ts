@@ -2,6 +2,7 @@ import { atInput } from '../../findings/position.ts';
 import { COHORT_NAME, COHORT_VALUE } from '../../rollout/model/cohort-text.ts';
 import type { Spec, Step } from '../../rollout/model/spec.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
+import type { BasisPoints } from '../../util/units.ts';
 import { durationOf, type Reading, soundOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
@@ -71,4 +72,20 @@ export const withCohortStep = (steps: readonly Step[], reading: Reading): readon
   return first?.weight === 0
     ? steps.with(0, { ...first, intervalMs })
     : [{ weight: 0, intervalMs, approval: false }, ...steps];
+};
+
+const WHOLE = /^(\d{1,3})\s*%?$/;
+
+/** Routers take whole percents of copies. null: none are wanted, or it was reported. */
+export const readMirror = (reading: Reading): BasisPoints | null => {
+  const tree = soundOf(reading, 'mirror');
+  if (tree?.kind !== 'scalar') return null;
+  const text = tree.text.trim();
+  const percent = Number(WHOLE.exec(text)?.[1] ?? Number.NaN);
+  if (percent >= 1 && percent <= 100) return percent * 100;
+  reading.report(
+    tree.place,
+    `${quote(text)} is no share of the requests; write a whole percentage from 1 to 100, such as \`20%\``,
+  );
+  return null;
 };

@@ -1,8 +1,10 @@
 import { atInput } from '../../findings/position.ts';
 import type { RouteChoice, Spec } from '../../rollout/model/spec.ts';
+import { ALL_TRAFFIC } from '../../util/units.ts';
 import type { Parts } from '../parts.ts';
 import { type Reading, releasedKind } from '../text/fields.ts';
-import { quote } from '../text/words.ts';
+import { listed, quote } from '../text/words.ts';
+import { formatPercent } from './weights.ts';
 
 /** The word of its route, and of itself. */
 const KNATIVE = 'ksvc';
@@ -64,4 +66,39 @@ export const ownRoute = (
       `a ${other.title} splits its traffic itself; leave \`route\` out, or write ${quote(`${KNATIVE}/${name}`)}`,
     );
   return { workload: other.workload, route: { kind: 'objects', routes: [{ kind: KNATIVE, name: name ?? '' }] } };
+};
+
+/** The two Deployments of a pair, and what else would say what the canary is. */
+export const reportPair = (reading: Reading, deployment: string | null, canary: string | null): void => {
+  const given = reading.given('canary-deployment');
+  if (given === null || canary === null) return;
+  const { place } = given.tree;
+  if (canary === deployment)
+    reading.report(place, `names stable itself, as \`deployment\` does; name the other Deployment`);
+  if (reading.given('manifest') !== null)
+    reading.report(
+      place,
+      'not with `manifest`, whose whole template a Deployment of your own would not keep; use `image`, or leave `canary-deployment` out',
+    );
+};
+
+/** Updated in place, stable has users all the time: what needs all of them on the canary does not go with it. */
+export const reportInPlace = (
+  reading: Reading,
+  { steps, splitBy, conduct, surroundings }: Pick<Parts, 'steps' | 'splitBy' | 'conduct' | 'surroundings'>,
+): void => {
+  // Where pods are the weight, stable is always updated in place.
+  if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
+  const weights = steps.map(({ weight }) => weight);
+  const placeOf = (name: string) => reading.given(name)?.tree.place ?? atInput(name);
+  if (conduct.until?.kind === 'promotion')
+    reading.report(
+      placeOf('until'),
+      `\`promotion\` waits with all traffic on the canary, which it never has with \`promote-at: last-step\`; write one of the weights ${listed(weights.map(formatPercent))}, or leave \`promote-at\` out`,
+    );
+  if (weights.at(-1) === ALL_TRAFFIC)
+    reading.report(
+      placeOf('promote-at'),
+      '`last-step` updates stable while it has users, and at the last weight, 100 %, it has none; end the weights below 100, or leave `promote-at` out',
+    );
 };

@@ -1,12 +1,11 @@
-import type { RolloutPolicy, Spec, Step } from '../../rollout/model/spec.ts';
-import type { Ms } from '../../util/units.ts';
-import { formatDuration } from '../text/durations.ts';
+import type { RolloutPolicy, Spec, Step, Until } from '../../rollout/model/spec.ts';
+import type { BasisPoints, Ms } from '../../util/units.ts';
+import { formatDuration, HOUR, SECOND } from '../text/durations.ts';
 import { choiceOf, durationOf, flagOf, type Reading, soundOf } from '../text/fields.ts';
-import { readLogins } from '../text/logins.ts';
-import { readUntil } from './until.ts';
+import { type Part, type Place, piecesOf, type Report, type Tree } from '../text/tree.ts';
+import { listed, nearest, quote } from '../text/words.ts';
+import { formatPercent, parseWeight } from './weights.ts';
 
-const SECOND = 1_000;
-const HOUR = 3_600 * SECOND;
 const LONGEST_HOLD: Ms = 24 * HOUR;
 
 /** What a rollout does where a person, or nobody, is in charge. */
@@ -44,3 +43,86 @@ export const warnOfLateApproval = (
     `an approval may take \`${formatDuration(approvalMs)}\` (\`approval-timeout\`), but the \`timeout\` of \`${formatDuration(timeoutMs)}\` ends the rollout before`,
   );
 };
+
+// Also the `_` that managed users have, and the hyphens in a row or at the end of old accounts.
+// https://docs.github.com/en/enterprise-cloud@latest/admin/managing-iam/iam-configuration-reference/username-considerations-for-external-authentication
+const LOGIN = /^[a-z0-9][a-z0-9_-]{0,38}$/;
+
+const loginProblem = (written: string, login: string): string | null => {
+  if (LOGIN.test(login)) return null;
+  if (login === '') return written === '' ? 'a login is missing between two commas' : 'a login is missing after `@`';
+  if (login.includes('/')) return `${quote(written)} is a team; write the logins of its members`;
+  if (login.endsWith('[bot]')) return `${quote(written)} is an app; only people approve`;
+  if (/^[a-z0-9_-]+(?:\s+@?[a-z0-9_-]+)+$/.test(login))
+    return `${quote(written)}: logins are separated by commas or newlines`;
+  return `${quote(written)} is not a login of GitHub; write it like \`octocat\``;
+};
+
+const readLogin = (part: Part, report: Report): string | null => {
+  const login = part.text.replace(/^@/, '').toLowerCase();
+  const wrong = loginProblem(part.text, login);
+  if (wrong !== null) report(part.place, wrong);
+  return wrong === null ? login : null;
+};
+
+/** Logins in lower case, each once; what is wrong is reported and left out. */
+const readLogins = (tree: Tree, report: Report): readonly string[] => {
+  const parts = piecesOf(tree);
+  if (parts.length === 0)
+    report(tree.place, 'no login is named; leave `approvers` out where everybody who may send commands may approve');
+  const logins = parts.flatMap((part) => readLogin(part, report) ?? []);
+  return [...new Set(logins)];
+};
+
+const PROMOTION = 'promotion';
+
+/** A weight, or `promotion`; null after reporting. */
+const readUntil = (tree: Tree, report: Report): Until | null => {
+  if (tree.kind !== 'scalar') return null;
+  const text = tree.text.trim();
+  if (text === PROMOTION) return { kind: 'promotion' };
+  const weight = parseWeight(text);
+  if (weight.ok) return { kind: 'weight', weight: weight.value };
+  const isWord = !/^[-\d]/.test(text);
+  report(tree.place, isWord ? wordProblem(text) : weight.problem);
+  return null;
+};
+
+const wordProblem = (text: string): string => {
+  const hint = nearest(text, [PROMOTION]) === null ? '' : '; did you mean `promotion`?';
+  return text === ''
+    ? 'it is empty; write one of the weights, or `promotion`'
+    : `${quote(text)} is neither a weight nor \`promotion\`${hint}`;
+};
+
+/** The rollout must come by the place where it should stop. */
+export const reportUnreachable = (
+  until: Until,
+  steps: readonly Step[],
+  splitBy: 'router' | 'replicas',
+  at: { readonly place: Place; readonly report: Report },
+): void => {
+  const weights = steps.map(({ weight }) => weight);
+  const named = listed(weights.map(formatPercent));
+  const isPod = splitBy === 'replicas';
+  if (until.kind === 'promotion') {
+    if (isPod)
+      at.report(
+        at.place,
+        `\`promotion\` is never reached with \`route: replicas\`, where the canary never has all the traffic; write one of the weights ${named}`,
+      );
+    return;
+  }
+  if (weights.includes(until.weight)) return;
+  const also = isPod ? '' : ', or `promotion`';
+  at.report(
+    at.place,
+    `\`${formatPercent(until.weight)}\` is not the weight of a step; did you mean \`${formatPercent(closest(until.weight, weights))}\`? The steps: ${named}${also}`,
+  );
+};
+
+const closest = (wanted: BasisPoints, weights: readonly BasisPoints[]): BasisPoints =>
+  weights.reduce(
+    (best, weight) => (Math.abs(weight - wanted) < Math.abs(best - wanted) ? weight : best),
+    weights[0] ?? 0,
+  );

@@ -2,14 +2,13 @@ import type { Step } from '../../rollout/model/spec.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
 import { reportKeys } from '../metrics/metrics.ts';
-import { formatDuration, parseDuration } from '../text/durations.ts';
+import { formatDuration, parseDuration, SECOND } from '../text/durations.ts';
 import { choiceOf, durationOf, type Given, type Reading } from '../text/fields.ts';
 import { entryOf, type MapTree, type Place, piecesOf } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 import { withCohortStep } from './cohort.ts';
 import { formatPercent, parseWeight, readWeights, risingProblem } from './weights.ts';
 
-const SECOND = 1_000;
 const INTERVAL_DEFAULT_MS = 60 * SECOND;
 const SHORT_INTERVAL_MS = 10 * SECOND;
 const WEIGHTS_DEFAULT: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000, 8_000];
@@ -56,7 +55,7 @@ const reportUnseen = ([first, ...others]: readonly Step[], reading: Reading): vo
 };
 
 /** Where mistakes that concern all steps are shown. */
-export const placeOfSteps = (reading: Reading): Place =>
+const placeOfSteps = (reading: Reading): Place =>
   (reading.given('steps') ?? reading.given('weights') ?? reading.given('interval'))?.tree.place ?? {
     file: 'weights',
     line: null,

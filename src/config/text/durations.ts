@@ -1,9 +1,9 @@
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { quote } from './words.ts';
 
-const SECOND = 1_000;
-const MINUTE = 60 * SECOND;
-const HOUR = 60 * MINUTE;
+export const SECOND = 1_000;
+export const MINUTE = 60 * SECOND;
+export const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
 /** As long as GitHub lets a job run on the user's own runners; also far below the longest timer of Node. */

@@ -3,6 +3,7 @@ import { ok, problem, type Result } from '../../util/units.ts';
 import { MINUTE } from '../course.ts';
 import {
   type AnalysisInput,
+  accepted,
   addressRow,
   headersRow,
   type Limited,
@@ -32,7 +33,6 @@ import { METRIC_TEMPLATE } from '../read/kinds.ts';
 import { named } from '../read/sources.ts';
 import { notRead } from '../release.ts';
 import { byHand, carried, changed, fatesIn, type Keys, lost, type Row } from '../row.ts';
-import { externalMetric } from './external.ts';
 import { apexOf, metricsServerOf } from './provider.ts';
 import { intervalOf } from './steps.ts';
 
@@ -245,4 +245,21 @@ export const metricRows = (analysed: Analysed): readonly Row[] => {
     ...fatesIn(analysis, [['threshold', changed, threshold]]),
   ];
   return metrics.length === 0 ? rows : stillJudged(at(analysis, 'metrics'), rows, server);
+};
+
+/** `NAMESPACE/NAME?labelSelector=…`: flagger 1.44.0, pkg/metrics/providers/externalmetrics.go */
+const QUERY = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
+
+const externalMetric = ({ name, field, query, limits, pace }: Limited, judging: AnalysisInput): Translated => {
+  const [, external, search] = QUERY.exec(query) ?? [];
+  if (external === undefined) return problem('its query is not `NAMESPACE/NAME?labelSelector=…`');
+  const { deployment, services } = judging.names;
+  const labels = (new URLSearchParams(search).get('labelSelector') ?? '').replace(/(?<==)[\w.-]+/g, (value) => {
+    if (value === deployment) return '{{deployment}}';
+    return services.includes(value) ? '{{service}}' : value;
+  });
+  const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
+  const text =
+    "`external`, asked of the cluster's API server, in the namespace of the release. Check that `labels` tell the versions apart.";
+  return accepted([changed(field, text, { metrics })], judging);
 };
