@@ -1,4 +1,5 @@
-import type { Finding, Position } from '../../findings/finding.ts';
+import type { RuleId } from '../../findings/catalog/index.ts';
+import { type Finding, finding, type Position } from '../../findings/finding.ts';
 import type { ConfigFinding } from '../../findings/position.ts';
 import type { Outcome, Subject } from './outcome.ts';
 import type { ReasonCode } from './reason.ts';
@@ -13,12 +14,11 @@ export const rejection = (code: ReasonCode, text: string, subject: Subject | nul
 });
 
 /** The kubeconfig leads to no cluster. With `advice` the cause is known, and nobody is sent to look at the network. */
-export const unconnected = ({ message, advice }: { readonly message: string; readonly advice?: string }): Outcome => {
-  const code = 'cluster-unreachable';
-  return advice === undefined
-    ? rejection(code, message)
-    : refused([{ severity: 'error', code, message, where: 'kubeconfig', advice }], null);
-};
+export const unconnected = (problem: {
+  readonly rule: RuleId;
+  readonly message: string;
+  readonly advice?: string;
+}): Outcome => refused([finding(problem.rule, 'kubeconfig', problem.message, problem.advice)], null);
 
 /** Mistakes in what the user wrote. */
 export const misconfigured = (
