@@ -1,5 +1,6 @@
+import { nodesOf, readable } from '../../promql/tree.ts';
 import type { MetricFields } from './metric-fields.ts';
-import { LONGEST_QUERY, nodesOf, onlySelector, type PromqlUse, promqlProblems, readable } from './syntax.ts';
+import { LONGEST_QUERY, onlySelector, type PromqlUse, promqlProblems } from './syntax.ts';
 
 /** The time that a dashboard or Flagger looks at: https://grafana.com/docs/grafana/latest/datasources/prometheus/template-variables/ */
 const OTHER_WINDOWS =

@@ -1,17 +1,17 @@
 import type { SyntaxNode } from '@lezer/common';
 import { parseQuery, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
+import { unquote } from '../../promql/matcher.ts';
 import { childrenOf, nodesOf, readable } from '../../promql/tree.ts';
 import { isPlaceholder, placeholdersIn, unclosedPlaceholders } from '../../rollout/model/placeholders.ts';
 import { PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import { syntaxHint } from '../hints/promql.ts';
 import { nearest, quote } from '../text/words.ts';
 
-export { nodesOf, readable };
-
 export interface PromqlProblem {
   /** Offset in the text as the user wrote it. */
   readonly offset: number;
   readonly message: string;
+  readonly isUnknownFunction?: true;
 }
 
 const KNOWN = PLACEHOLDERS.map((name) => `\`{{${name}}}\``).join(' ');
@@ -85,10 +85,8 @@ const METRICSQL = /^\s*(?:(?:default|if|ifnot|keep_metric_names|limit|or)\b|i\s*
  * What VictoriaMetrics has beyond PromQL, other stores refuse in words of their own before anything is written:
  * https://docs.victoriametrics.com/victoriametrics/metricsql/. So are functions that this parser does not know yet.
  */
-const isForTheStore = ({ offset, message }: PromqlProblem, query: string): boolean =>
-  message.startsWith(UNKNOWN_FUNCTION) || METRICSQL.test(query.slice(offset));
-
-const UNKNOWN_FUNCTION = 'invalid PromQL: unknown function';
+const isForTheStore = ({ offset, isUnknownFunction }: PromqlProblem, query: string): boolean =>
+  isUnknownFunction === true || METRICSQL.test(query.slice(offset));
 
 /** https://prometheus.io/docs/guides/utf8/#querying */
 const dotted = (name: string, isLabel: boolean): string => {
@@ -108,7 +106,11 @@ const syntaxProblem = (top: SyntaxNode, query: string, bound: string): PromqlPro
   if (rest.trim() === '') return { offset, message: 'invalid PromQL: the expression ends too early' };
   const call = /([A-Za-z_][A-Za-z0-9_]*)\s*$/.exec(bound.slice(0, offset));
   if (call !== null && rest.trimStart().startsWith('(')) {
-    return { offset: call.index, message: `${UNKNOWN_FUNCTION} ${quote(call[1] ?? '')}` };
+    return {
+      offset: call.index,
+      message: `invalid PromQL: unknown function ${quote(call[1] ?? '')}`,
+      isUnknownFunction: true,
+    };
   }
   if (/^\$(?:__|\{__)/.test(rest)) return { offset, message: ofGrafana(bound.slice(0, offset)) };
   const inserted = placeholdersIn(query).find((use) => use.from <= offset && offset < use.to);
@@ -190,9 +192,10 @@ const LABEL_NAMES = ['LabelName', 'QuotedLabelName'];
 const matchersOf = (top: SyntaxNode, text: string): readonly { readonly label: string; readonly node: SyntaxNode }[] =>
   nodesOf(top)
     .filter((node) => LABEL_NAMES.includes(node.name) && node.nextSibling?.name === 'MatchOp')
-    .map((node) => ({ label: unquoted(text.slice(node.from, node.to)), node }));
-
-const unquoted = (text: string): string => text.replace(/^(["'`])(.*)\1$/s, '$2');
+    .map((node) => ({
+      label: node.name === 'LabelName' ? text.slice(node.from, node.to) : unquote(text.slice(node.from, node.to)),
+      node,
+    }));
 
 const bucketProblems = (top: SyntaxNode, text: string): readonly PromqlProblem[] =>
   matchersOf(top, text)

@@ -65,12 +65,12 @@ export const holdsCredentials = (text: string): boolean => {
   return text.includes('@') || [...query.keys()].some(isCredentialName);
 };
 
-const notAnAddress = (text: string): string => {
+const notAnAddress = (text: string, title: string): string => {
   const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
   const best = scheme === undefined ? null : nearest(scheme, ['http', 'https', 'service']);
   const whole = scheme === undefined ? normalisedAddress(text) : best === null || best === scheme ? null : `${best}://`;
   const meant = whole === null ? '' : `; did you mean ${quote(whole)}?`;
-  return `${shown(text, 'this')} is not an address of Prometheus; ${FORMS}${meant}`;
+  return `${shown(text, 'this')} is not an address of ${title}; ${FORMS}${meant}`;
 };
 
 /**
@@ -91,7 +91,7 @@ const withEncodedLogin = (text: string): string => {
 const isCutByPassword = ({ pathname, search, hash }: URL): boolean => `${pathname}${search}${hash}`.includes('@');
 
 /** The base URL has no trailing slash. Credentials in it become a header, and are never shown. */
-export const readAddress = (tree: ScalarTree, report: Report): AddressRead | null => {
+export const readAddress = (tree: ScalarTree, report: Report, title = 'Prometheus'): AddressRead | null => {
   const text = withScheme(tree.text.trim());
   if (text.toLowerCase().startsWith('service:')) {
     const address = readService(withNamespaceFirst(text), tree, report);
@@ -100,11 +100,11 @@ export const readAddress = (tree: ScalarTree, report: Report): AddressRead | nul
   const url = webUrl(text) ?? webUrl(withEncodedLogin(text));
   const problem =
     url === null
-      ? notAnAddress(text)
+      ? notAnAddress(text, title)
       : isCutByPassword(url)
         ? 'there is an `@` behind the host; in a user or password write `/`, `?` and `#` as `%2F`, `%3F` and `%23`, and an `@` that belongs behind the host as `%40`'
         : url.hash !== '' && !isOfPage(url)
-          ? 'the address of Prometheus has no `#`'
+          ? `the address of ${title} has no \`#\``
           : null;
   if (problem !== null) report(tree.place, problem);
   if (url === null || problem !== null) return null;

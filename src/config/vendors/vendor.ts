@@ -47,13 +47,7 @@ const kindOf = (reading: Reading, kinds: readonly ProviderKind[]): ProviderKind 
 
 const addressOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings): AddressRead | null => {
   const tree = scalarOf(reading, 'store-url');
-  if (tree !== null)
-    return readAddress(tree, (place, message) =>
-      reading.report(
-        place,
-        message.replace('of Prometheus', `of ${kind.title}`).replace('prometheus-headers', 'store-headers'),
-      ),
-    );
+  if (tree !== null) return readAddress(tree, reading.report, kind.title);
   if (kind.url !== undefined) return { address: { kind: 'url', url: kind.url(settings) }, authorization: null };
   const other = kind.inCluster ? ' or `service://NAMESPACE/NAME:PORT`' : '';
   reportAt(

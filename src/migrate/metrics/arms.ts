@@ -1,4 +1,5 @@
-import { nodesOf, readable, tellsArmsApart } from '../../config/metrics/syntax.ts';
+import { tellsArmsApart } from '../../config/metrics/syntax.ts';
+import { nodesOf, readable } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
 /** Stand for the hashes of the pod templates, which an engine knows only during a release. */

@@ -1,6 +1,7 @@
 // What the syntax tree of a PromQL query says about its result.
 
-import { expressionOf, nodesOf, readable } from '../../config/metrics/syntax.ts';
+import { expressionOf } from '../../config/metrics/syntax.ts';
+import { nodesOf, readable } from '../../promql/tree.ts';
 import { matcherNodes, matcherOf, type Node, sliceOf } from './arms.ts';
 
 const rootOf = (query: string): Node | null => expressionOf(readable(query).top);

@@ -1,4 +1,5 @@
-import { expressionOf, readable } from '../../config/metrics/syntax.ts';
+import { expressionOf } from '../../config/metrics/syntax.ts';
+import { readable } from '../../promql/tree.ts';
 import { numberIn } from '../read/field.ts';
 import type { Keys } from '../row.ts';
 import { type Matcher, matcherNodes, matcherOf, matcherText, type Node, sliceOf } from './arms.ts';
