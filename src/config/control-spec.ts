@@ -82,12 +82,12 @@ export const concernsTarget = (at: Position, texts: Texts, reach: 'one' | 'all' 
   const isInFile = at.file === texts.file || at.file === 'config';
   if (concernsEnvironment(at, isInFile)) return reach === 'one' && !isGiven('deployment');
   if (!isInFile && inputNamed(at.file) !== null) return TARGET.includes(at.file);
-  const meant = isInFile ? keyOf(at.path) : nearest(at.file, NAMES);
+  const intended = isInFile ? keyOf(at.path) : nearest(at.file, NAMES);
   // A file that was not read may have named the Deployment; to see more than one is no harm.
-  const isFile = isInFile ? at.path === '' : meant === 'config';
+  const isFile = isInFile ? at.path === '' : intended === 'config';
   if (isFile) return reach === 'one' && !isGiven('deployment');
-  if (meant === null || !TARGET.includes(meant) || isGiven(meant)) return false;
-  return !(isInFile && reach === 'everywhere' && meant === 'deployment');
+  if (intended === null || !TARGET.includes(intended) || isGiven(intended)) return false;
+  return !(isInFile && reach === 'everywhere' && intended === 'deployment');
 };
 
 /** `metrics[1].max` is about `metrics`; a key that does not exist, about the one that was meant. */

@@ -48,10 +48,10 @@ export const readFile = (file: ConfigFile, inputs: Inputs = {}): FileRead => {
 };
 
 /** '': none. */
-export const environmentAsked = (inputs: Inputs): string => unquoted(inputs['environment'] ?? '').trim();
+export const requestedEnvironment = (inputs: Inputs): string => unquoted(inputs['environment'] ?? '').trim();
 
 const readKeys = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
-  const { all, chosen, issues } = environmentsIn(tree, environmentAsked(inputs));
+  const { all, chosen, issues } = environmentsIn(tree, requestedEnvironment(inputs));
   const open = openKeys(inputs['config-keys']);
   const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS);
   const written = [...base, ...(chosen ?? [])];
@@ -73,8 +73,8 @@ const readKeys = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
 const placeProblem = ({ key, value }: Entry): string | null => {
   if (key === ENVIRONMENTS)
     return 'an environment has no `environments` of its own; `<<: *anchor` shares keys between two';
-  const isMeant = value.kind === 'map' && (/^envs?$/.test(key) || nearest(key, [ENVIRONMENTS]) !== null);
-  return isMeant ? `unknown key ${quote(key)}; did you mean \`${ENVIRONMENTS}\`?` : null;
+  const isLikely = value.kind === 'map' && (/^envs?$/.test(key) || nearest(key, [ENVIRONMENTS]) !== null);
+  return isLikely ? `unknown key ${quote(key)}; did you mean \`${ENVIRONMENTS}\`?` : null;
 };
 
 const fixedProblem = ({ key }: Entry, open: readonly string[]): string | null =>

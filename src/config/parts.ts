@@ -1,10 +1,11 @@
+// Reads each input by itself. Rules between inputs are in release-spec.ts and control-spec.ts.
 import type { ProviderSpec } from '../rollout/model/providers-spec.ts';
 import type { AskedMetric, ImageChange, RouteChoice, Spec, Step } from '../rollout/model/spec.ts';
 import { readClusterOptions } from './cluster-options.ts';
 import { readAnalysis } from './metrics/analysis.ts';
 import { withPodsApart } from './metrics/pods-preset.ts';
 import { readChecks } from './release/checks.ts';
-import { readFirstSeen, readMirror } from './release/cohort.ts';
+import { readCohorts, readMirror } from './release/cohort.ts';
 import { readEngine } from './release/followed.ts';
 import { readImages } from './release/images.ts';
 import { readOthers, readRolloutPolicy } from './release/policy.ts';
@@ -28,7 +29,7 @@ export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace'
 export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
   const image = soundOf(reading, 'image');
   const route = routeOf(reading, catalogue);
-  const firstSeen = readFirstSeen(under('invalid-traffic-match', reading));
+  const cohort = readCohorts(under('invalid-traffic-match', reading));
   const mirror = readMirror(under('invalid-mirror', reading));
   const splitBy = route?.kind === 'replicas' ? 'replicas' : 'router';
   return {
@@ -56,7 +57,7 @@ export const readParts = (reading: Reading, catalogue: Catalogue): Parts => {
     canaryDeployment: nameOf(reading, 'canary-deployment', 'subdomain'),
     surroundings: readClusterOptions(reading),
     ...readChecks(under('invalid-check', reading)),
-    ...firstSeen,
+    ...cohort,
     ...(mirror === null ? {} : { mirror }),
   };
 };

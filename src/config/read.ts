@@ -21,7 +21,7 @@ import { choiceOf, type Given, type Reading } from './text/fields.ts';
 import type { WorkspaceText } from './text/path.ts';
 import { inputTree, type MapTree, type Tree } from './text/tree.ts';
 import { quote, suggestion } from './text/words.ts';
-import { asList, asMeant, typedInput } from './typed-inputs.ts';
+import { asList, normalisedChoice, typedInput } from './typed-inputs.ts';
 
 /** What the user wrote, as texts. */
 export interface ConfigText {
@@ -216,7 +216,8 @@ const merge = (inputs: ReadonlyMap<string, Tree | null>, file: MapTree | null): 
   const values = new Map<string, Given>();
   for (const entry of file?.entries ?? []) {
     const beaten = isReplaced(entry.key, [...inputs.keys()]);
-    if (!beaten) values.set(entry.key, { tree: asList(entry.key, asMeant(entry.key, entry.value)), source: 'file' });
+    if (!beaten)
+      values.set(entry.key, { tree: asList(entry.key, normalisedChoice(entry.key, entry.value)), source: 'file' });
   }
   for (const [name, tree] of inputs) if (tree !== null) values.set(name, { tree, source: 'input' });
   return values;

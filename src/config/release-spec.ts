@@ -3,12 +3,12 @@ import type { ImageChange, Spec } from '../rollout/model/spec.ts';
 import { belowWeb } from './endpoints/web.ts';
 import { warnOfRare, warnOfTolerance } from './metrics/metrics.ts';
 import { withNameChecks } from './metrics/query-checks.ts';
-import { tellsArmsApart } from './metrics/syntax.ts';
+import { selectsByVersion } from './metrics/syntax.ts';
 import type { Parts } from './parts.ts';
 import { readSources, reportWithoutSource } from './providers/providers.ts';
+import { ownRoute, reportInPlace, reportPair } from './release/conflicts.ts';
 import { NO_METRICS_WARNING, readFollowed } from './release/followed.ts';
 import { deploymentsHint, onlyDeployment, readManifest } from './release/manifest.ts';
-import { ownRoute, reportInPlace, reportPair } from './release/own-route.ts';
 import { reportUnreachable, warnOfLateApproval } from './release/policy.ts';
 import { reportTooLong } from './release/steps.ts';
 import { nameOf, type Reading, requireInput } from './text/fields.ts';
@@ -46,7 +46,7 @@ export const releaseSpec = (reading: Reading, parts: Parts, command: Spec['comma
   warnOfNoMetrics(reading);
   if (parts.judgement.pods === undefined || metrics?.length !== 0)
     reportWithoutSource(under('metrics-provider-missing', reading), metrics);
-  reportUnjudged(under('conflicting-inputs', reading), parts);
+  reportUnusedAnalysis(under('conflicting-inputs', reading), parts);
   // Pods that are read themselves are told apart anyway.
   if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSameCounts(reading, metrics ?? []);
   if (reading.follows !== true) reportBetween(under('conflicting-inputs', reading), parts);
@@ -99,7 +99,7 @@ const warnOfNoMetrics = (reading: Reading): void => {
 };
 
 /** What is asked of the judgement must have something to work on. */
-const reportUnjudged = (reading: Reading, { metrics, judgement }: Parts): void => {
+const reportUnusedAnalysis = (reading: Reading, { metrics, judgement }: Parts): void => {
   if (metrics === null || (reading.given('metrics') === null && reading.unread('metrics'))) return;
   const evidence = metrics.filter(({ kind }) => kind !== 'measured');
   const place = reading.given('require-evidence')?.tree.place;
@@ -126,7 +126,7 @@ const reportSameCounts = (reading: Reading, metrics: NonNullable<Parts['metrics'
   const isBlind = (metric: (typeof metrics)[number]): boolean =>
     (metric.kind === 'counted' || metric.kind === 'latency') &&
     [metric.store, metric.endpoint].every((other) => other == null) &&
-    !(metric.kind === 'counted' ? [metric.requests, metric.failures] : [metric.histogram]).some(tellsArmsApart);
+    !(metric.kind === 'counted' ? [metric.requests, metric.failures] : [metric.histogram]).some(selectsByVersion);
   const [first] = deciding;
   if (first === undefined || !deciding.every(isBlind)) return;
   reading.reportBlind(

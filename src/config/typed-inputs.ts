@@ -1,3 +1,4 @@
+// Normalises the ways in which an input can be written: quotes, lists, short forms, booleans.
 import { intendedNumber } from './hints/numbers.ts';
 import { inputNamed } from './inputs/inputs.ts';
 import { imagesInJson } from './release/build-output.ts';
@@ -27,7 +28,7 @@ export const typedInput = (name: string, text: string): Tree => {
   if (images !== null)
     return { kind: 'list', items: images.map((one) => inputTree(name, one)), place: inputTree(name, text).place };
   const list = LISTS.includes(name) && AS_LIST.test(bare) ? listIn(name, bare) : null;
-  return list ?? asMeant(name, inputTree(name, bare));
+  return list ?? normalisedChoice(name, inputTree(name, bare));
 };
 
 const LISTS_OF_MAPS = ['metrics', 'steps', 'checks'];
@@ -44,7 +45,9 @@ export const asList = (name: string, tree: Tree): Tree => {
   const short = (one: Tree): readonly Tree[] => (one.kind === 'scalar' ? (SHORT[name]?.(one) ?? [one]) : [one]);
   const items = own.kind === 'list' ? own.items : own.kind === 'map' ? [itemOf(name, own)] : short(own);
   if (own.kind === 'scalar' && items[0] === own) return own;
-  const whole = items.flatMap(short).map((one) => (name === 'checks' && one.kind === 'map' ? checkMeant(one) : one));
+  const whole = items
+    .flatMap(short)
+    .map((one) => (name === 'checks' && one.kind === 'map' ? normalisedCheck(one) : one));
   return { kind: 'list', items: whole.map(withoutQuotes), place: own.place };
 };
 
@@ -92,7 +95,7 @@ const typed = ({ key, value: tree }: Entry, item: MapTree): Tree => {
   const text = tree.value.trim();
   const number = NUMBERS.includes(key) ? intendedNumber(key, text, item) : null;
   if (number !== null) return { ...tree, value: number, text };
-  const flag = FLAGS.includes(key) ? meantOf(text.toLowerCase(), ['true', 'false']) : null;
+  const flag = FLAGS.includes(key) ? matchingChoice(text.toLowerCase(), ['true', 'false']) : null;
   return flag === null ? tree : { ...tree, value: flag === 'true', text: flag };
 };
 
@@ -104,10 +107,10 @@ const listIn = (name: string, text: string): ListTree | null => {
 };
 
 /** One of a closed list of values, whatever its capitals; and the words that YAML 1.1 has for `true` and `false`. */
-export const asMeant = (name: string, tree: Tree): Tree => {
+export const normalisedChoice = (name: string, tree: Tree): Tree => {
   const allowed = inputNamed(name)?.allowed ?? null;
   if (allowed === null || tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
-  const value = meantOf(tree.text.trim().toLowerCase(), allowed);
+  const value = matchingChoice(tree.text.trim().toLowerCase(), allowed);
   return value === null ? tree : { ...tree, value, text: value };
 };
 
@@ -126,7 +129,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
 /** `Blue/Green`, `dry_run` and `100%` are one of the list but for their marks. */
 const withoutMarks = (text: string): string => text.replaceAll(/[\s_/%-]/g, '');
 
-const meantOf = (lower: string, allowed: readonly string[]): string | null =>
+const matchingChoice = (lower: string, allowed: readonly string[]): string | null =>
   [lower, ...(WORDS[lower] ?? [])].find((word) => allowed.includes(word)) ??
   allowed.find((word) => withoutMarks(word) === withoutMarks(lower)) ??
   null;
@@ -178,7 +181,7 @@ const probeEntries = ({ entries }: MapTree): readonly Entry[] => {
 };
 
 /** `httpGet: {path, port}`, the probe of a container, and `/healthz: 200`. */
-const checkMeant = (check: MapTree): MapTree => {
+const normalisedCheck = (check: MapTree): MapTree => {
   const entries = check.entries.flatMap((one): readonly Entry[] => {
     const { key, value, place } = one;
     if (key === 'httpGet' && value.kind === 'map') return probeEntries(value);

@@ -1,3 +1,4 @@
+// The steps of a translated release.
 import { formatDuration } from '../config/text/durations.ts';
 import { COHORT_NAME, COHORT_VALUE } from '../rollout/model/cohort-text.ts';
 import type { Ms } from '../util/units.ts';

@@ -16,7 +16,7 @@ import { isA, type Read, type Skipped } from './read/sources.ts';
 import type { Release, World } from './release.ts';
 import { type Row, unaccounted } from './row.ts';
 
-export interface Asked {
+export interface MigrationRequest {
   /** null: all. */
   readonly deployment: string | null;
   readonly namespace: string | null;
@@ -97,26 +97,26 @@ const unused = (sources: readonly Source[], releases: readonly Release[]): reado
 const nameOf = ({ rows, field }: Release): string =>
   String(keysOf(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
 
-const isAsked = (release: Release, { deployment, namespace }: Asked): boolean => {
+const isRequested = (release: Release, { deployment, namespace }: MigrationRequest): boolean => {
   const { source } = release.field;
   const isHere = namespace === null || (source.namespace ?? namespace) === namespace;
   return isHere && (deployment === null || [nameOf(release), source.name].includes(deployment));
 };
 
 /** Each release that was found, as files that our own checks accept. */
-export const translate = (found: Found, asked: Asked): Translation => {
-  const world = { sources: found.sources, catalogue: asked.catalogue };
+export const translate = (found: Found, request: MigrationRequest): Translation => {
+  const world = { sources: found.sources, catalogue: request.catalogue };
   const all = found.sources.flatMap((source) => releasesOf(source, world));
   const settled = all
-    .filter((one) => isAsked(one, asked))
-    .map((one) => ({ ...one, name: nameOf(one), ...settle(one.rows, asked.catalogue) }));
+    .filter((one) => isRequested(one, request))
+    .map((one) => ({ ...one, name: nameOf(one), ...settle(one.rows, request.catalogue) }));
   const whole = settled.filter(({ keys }) => keys !== null);
   const migrations = settled.map((one): Migration => {
     const { keys, rows, name, ...rest } = one;
     if (keys === null)
       return { ...rest, name, rows: rows.filter(({ fate }) => fate !== 'carried'), files: [], leaving: null };
     const nth = whole.filter((other) => other.name === name).indexOf(one) + 1;
-    const naming = { name: nth === 1 ? name : `${name}_${nth}`, isAlone: whole.length === 1, action: asked.action };
+    const naming = { name: nth === 1 ? name : `${name}_${nth}`, isAlone: whole.length === 1, action: request.action };
     return {
       ...rest,
       name,
@@ -125,5 +125,8 @@ export const translate = (found: Found, asked: Asked): Translation => {
       leaving: leavingOf(one.field.source, world, found),
     };
   });
-  return { migrations, skipped: [...found.skipped, ...(asked.deployment === null ? unused(found.sources, all) : [])] };
+  return {
+    migrations,
+    skipped: [...found.skipped, ...(request.deployment === null ? unused(found.sources, all) : [])],
+  };
 };

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { scriptOf, word } from '../../src/migrate/leave/order.ts';
 import { sourceOf } from '../../src/migrate/read/sources.ts';
 import { translate } from '../../src/migrate/translate.ts';
-import { ASKED, canary, objectOf, podsOf, ROUTED, rollout } from './translated.ts';
+import { canary, objectOf, podsOf, REQUEST, ROUTED, rollout } from './translated.ts';
 
 /** All that is said about leaving. That the scripts do what they say shows on the real controllers: e2e/suites/migrate/. */
-const told = (objects: Readonly<Record<string, object>>): string => {
-  const leaving = translate({ sources: Object.values(objects).map((one) => sourceOf(one)), skipped: [] }, ASKED)
+const printed = (objects: Readonly<Record<string, object>>): string => {
+  const leaving = translate({ sources: Object.values(objects).map((one) => sourceOf(one)), skipped: [] }, REQUEST)
     .migrations[0]?.leaving;
   if (!leaving?.ok) return `no order: ${leaving?.problem}`;
   return `${[...leaving.value.before, scriptOf(leaving.value), ...leaving.value.after].join('\n\n')}\n`;
@@ -56,8 +56,8 @@ describe('leaving Flagger', () => {
   };
 
   test('stops Flux first, holds the autoscaler, and prints no secret', async () => {
-    expect(told(usual)).not.toContain('opensesame');
-    await expect(told(usual)).toMatchFileSnapshot('leave-flagger.golden.txt');
+    expect(printed(usual)).not.toContain('opensesame');
+    await expect(printed(usual)).toMatchFileSnapshot('leave-flagger.golden.txt');
   });
 
   test.each([
@@ -71,12 +71,12 @@ describe('leaving Flagger', () => {
     ['has not taken it over', { primary: {} }],
     ['`gloo`', { canary: { ...canary({}, { provider: 'gloo' }), status: idle } }],
   ])('has no order where it says "%s"', (why, changes) =>
-    expect(told({ ...usual, ...changes })).toMatch(new RegExp(`^no order: .*${why}`)),
+    expect(printed({ ...usual, ...changes })).toMatch(new RegExp(`^no order: .*${why}`)),
   );
 
   test("keeps a Service that a route of the user's names, and a copy that another primary uses", () => {
     const other = { ...canary({}, { targetRef: { name: 'api' } }), status: idle };
-    const text = told({ ...usual, other, preview: route(['web-canary'], 'preview') });
+    const text = printed({ ...usual, other, preview: route(['web-canary'], 'preview') });
 
     expect(text).not.toMatch(/delete (?:service\/web-canary|secret)/);
     expect(text).toContain('`VirtualService shop/preview` still names it');
@@ -98,8 +98,8 @@ describe('leaving Argo Rollouts', () => {
   };
 
   test('makes the Deployment of a template that is not printed', async () => {
-    expect(told(usual)).not.toContain('opensesame');
-    await expect(told(usual)).toMatchFileSnapshot('leave-argo.golden.txt');
+    expect(printed(usual)).not.toContain('opensesame');
+    await expect(printed(usual)).toMatchFileSnapshot('leave-argo.golden.txt');
   });
 
   test.each([
@@ -109,11 +109,11 @@ describe('leaving Argo Rollouts', () => {
     ['exists already', { deployment: objectOf('apps/v1', 'Deployment', podsOf()) }],
     ["Only Argo's hash", { worker: objectOf('v1', 'Pod', {}, 'worker', { labels: { app: 'web' } }) }],
   ])('has no order where it says "%s"', (why, changes) =>
-    expect(told({ ...usual, ...changes })).toMatch(new RegExp(`^no order: .*${why}`)),
+    expect(printed({ ...usual, ...changes })).toMatch(new RegExp(`^no order: .*${why}`)),
   );
 
   test("does not take a shared Service from others' pods", () => {
-    const text = told({
+    const text = printed({
       ...usual,
       shared: service('team', { team: 'a' }),
       other: objectOf('v1', 'Pod', {}, 'api', { labels: { team: 'a' } }),
@@ -124,7 +124,7 @@ describe('leaving Argo Rollouts', () => {
   });
 
   test("keeps the canary's Service where the route was not seen", () => {
-    const text = told({ ...usual, route: {} });
+    const text = printed({ ...usual, route: {} });
 
     expect(text).not.toContain('delete service');
     expect(text).toContain('`web-next` stays');

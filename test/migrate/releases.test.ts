@@ -5,7 +5,6 @@ import { summaryOf } from '../../src/migrate/print/report.ts';
 import { readSources, together } from '../../src/migrate/read/sources.ts';
 import { translate } from '../../src/migrate/translate.ts';
 import {
-  ASKED,
   canary,
   configOf,
   fromObjects,
@@ -15,6 +14,7 @@ import {
   ofArgo,
   ofFlagger,
   podsOf,
+  REQUEST,
   ROUTED,
   rollout,
   rowsOf,
@@ -163,7 +163,7 @@ describe('files', () => {
         canary({ metrics: [{ name: 'm', templateRef: { name: 'web' } }] }),
         ofFlagger('MetricTemplate', { query: `max(${folder}{app="web"})` }),
       ].map((one) => readSources({ path: `${folder}/${one.kind}.yaml`, text: stringify(one) }));
-    const { migrations } = translate(together(['staging', 'production'].flatMap(filesOf)), ASKED);
+    const { migrations } = translate(together(['staging', 'production'].flatMap(filesOf)), REQUEST);
 
     expect(migrations.map(({ files }) => files[0])).toEqual([
       { path: '.github/canary/web.yml', text: expect.stringContaining('max(staging') },

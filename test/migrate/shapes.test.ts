@@ -177,7 +177,7 @@ describe.each(
     const documents = parseAllDocuments(textOf(name));
     for (const document of documents) visit(document, (_, node) => void (isMap(node) && node.set('novelty', 'x')));
     const rows = fromText(documents.map(String).join('')).migrations.flatMap((one) => one.rows);
-    const told = rows.filter(({ fate, isRemark }) => fate !== 'carried' && !isRemark).map(({ field }) => field);
+    const printed = rows.filter(({ fate, isRemark }) => fate !== 'carried' && !isRemark).map(({ field }) => field);
     const pathsIn = (value: unknown, path: string): readonly string[] =>
       typeof value === 'object' && value !== null
         ? Object.entries(value).flatMap(([key, part]) => pathsIn(part, `${path}${key}.`))
@@ -188,12 +188,12 @@ describe.each(
         .filter((path) => /(?:^spec|\.with)\.(?!.*templateVariables).*novelty/.test(path))
         .map((path) => ({ source, path })),
     );
-    const untold = added.filter(
+    const unreported = added.filter(
       ({ source, path }) =>
-        !told.some((field) => field.source === source && path.startsWith(`${field.path.join('.')}.`)),
+        !printed.some((field) => field.source === source && path.startsWith(`${field.path.join('.')}.`)),
     );
 
     expect(added).not.toEqual([]);
-    expect(untold.map(({ path }) => path)).toEqual([]);
+    expect(unreported.map(({ path }) => path)).toEqual([]);
   });
 });

@@ -3,16 +3,16 @@ import { CATALOGUE } from '../../src/action/configure.ts';
 import { pathText, placeOf } from '../../src/migrate/read/field.ts';
 import { readSources } from '../../src/migrate/read/sources.ts';
 import type { Fate } from '../../src/migrate/row.ts';
-import { type Asked, type Translation, translate } from '../../src/migrate/translate.ts';
+import { type MigrationRequest, type Translation, translate } from '../../src/migrate/translate.ts';
 
-export const ASKED: Asked = {
+export const REQUEST: MigrationRequest = {
   deployment: null,
   namespace: null,
   action: 'acme/canary-rollout@v1',
   catalogue: CATALOGUE,
 };
 
-export const fromText = (text: string): Translation => translate(readSources({ path: 'k8s/app.yaml', text }), ASKED);
+export const fromText = (text: string): Translation => translate(readSources({ path: 'k8s/app.yaml', text }), REQUEST);
 export const fromObjects = (...objects: readonly object[]): Translation =>
   fromText(objects.map((one) => stringify(one)).join('---\n'));
 

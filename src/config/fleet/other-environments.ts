@@ -1,6 +1,6 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { asWarning, type ConfigFinding } from '../../findings/position.ts';
-import { type ConfigFile, environmentAsked, readFile } from '../file.ts';
+import { type ConfigFile, readFile, requestedEnvironment } from '../file.ts';
 import { listed, quote } from '../text/words.ts';
 import { ENVIRONMENTS, type Environment, isReplaced, isSameName } from './environments.ts';
 
@@ -46,7 +46,7 @@ export const otherEnvironments = (
 ): { readonly issues: readonly ConfigFinding[]; readonly warnings: readonly Finding[] } => {
   const { inputs, file } = written;
   const all = file?.text.includes(ENVIRONMENTS) === true ? (readFile(file).environments ?? []) : [];
-  const chosen = environmentAsked(inputs);
+  const chosen = requestedEnvironment(inputs);
   const issues: ConfigFinding[] = [];
   for (const one of all.filter(({ name }) => !isSameName(name, chosen))) {
     const news = issuesOf(one, written, read).filter((issue) => !isAmong(issue, [...known, ...issues]));

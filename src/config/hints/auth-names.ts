@@ -6,7 +6,7 @@ import { linesOf, type Part, type Report, type ScalarTree } from '../text/tree.t
 import { listed, suggestion } from '../text/words.ts';
 
 /** A login as it was written. No value of it is ever quoted: people put keys where a login is asked for. */
-export interface LoginWords {
+export interface AuthWords {
   readonly cloud: Cloud;
   readonly values: ReadonlyMap<string, string>;
 }
@@ -98,7 +98,7 @@ const problemOf = (cloud: Cloud, name: string, value: string): string | null => 
 };
 
 /** `implied`: the cloud, where its word is left out. null: there are mistakes, and all are reported. */
-export const readLoginWords = (tree: ScalarTree, implied: Cloud | null, report: Report): LoginWords | null => {
+export const readAuthWords = (tree: ScalarTree, implied: Cloud | null, report: Report): AuthWords | null => {
   const words = wordsIn(tree);
   const first = words[0]?.text.toLowerCase() ?? '';
   const cloud = CLOUDS.get(first) ?? (first.includes('=') ? implied : null);

@@ -83,8 +83,8 @@ export const imageProblem = (image: string): string | null => {
   const variable = unfilled(image);
   const small = image.includes(',,}') ? '; a repository is put in lower case here' : '';
   if (variable !== null) return `${quote(image)}: ${variable}${small}`;
-  const slip = TYPOS.find(({ found }) => found.test(image));
-  if (slip !== undefined) return `${quote(image)}: ${slip.why(image)}`;
+  const typo = TYPOS.find(({ found }) => found.test(image));
+  if (typo !== undefined) return `${quote(image)}: ${typo.why(image)}`;
   if (image.length > LONGEST) return `${quote(image)} is longer than ${LONGEST} characters`;
   const alone = ALONE.find(({ found }) => found.test(image));
   if (alone !== undefined) return `${quote(image)} ${alone.why(image)}`;

@@ -2,7 +2,7 @@ import { someOf } from '../../util/nearest.ts';
 import type { Reading } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
 
-const MOST_LOOKED_AT = 100;
+const MOST_FILES = 100;
 
 /** https://helm.sh/docs/topics/charts/#the-chart-file-structure */
 const CHART = /(?:^|\/)Chart\.yaml$/;
@@ -21,7 +21,7 @@ export const folderProblem = (
 ): string => {
   if (inside.some((file) => CHART.test(file)))
     return `${quote(path)} is a folder with a chart; let a step before this one write a file with \`helm template\`, by the release's name and values, and name that`;
-  const files = inside.slice(0, MOST_LOOKED_AT).map((file) => {
+  const files = inside.slice(0, MOST_FILES).map((file) => {
     const read = workspaceFile(file);
     return { file, text: read.kind === 'read' ? read.text : null };
   });

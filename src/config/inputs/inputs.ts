@@ -4,7 +4,7 @@ import { type InputDefinition, input } from './input-definition.ts';
 import { RECEIVER_INPUTS } from './receiver-inputs.ts';
 
 /** Never in the config file: a pull request must not choose who the job is, nor where its token is exchanged. */
-const loginInput = (name: string, store: string): InputDefinition =>
+const authInput = (name: string, store: string): InputDefinition =>
   input({
     name,
     inConfigFile: false,
@@ -41,7 +41,7 @@ export const VENDOR_INPUTS: readonly InputDefinition[] = [
     inConfigFile: false,
     meaning: 'headers for the store, one `Name: value` per line',
   }),
-  loginInput('store-login', 'the store'),
+  authInput('store-login', 'the store'),
   input({ name: 'store-ca', inConfigFile: false, meaning: 'certificates that the store is verified with, as PEM' }),
 ];
 
@@ -140,7 +140,7 @@ export const INPUTS: readonly InputDefinition[] = [
     inConfigFile: false,
     meaning: 'headers for Prometheus, one `Name: value` per line',
   }),
-  loginInput('prometheus-login', 'a Prometheus of Amazon, Google or Azure'),
+  authInput('prometheus-login', 'a Prometheus of Amazon, Google or Azure'),
   input({ name: 'prometheus-ca', meaning: 'certificates that Prometheus is verified with, as PEM' }),
   input({
     name: 'scrape',

@@ -19,15 +19,15 @@ import {
   type Warn,
 } from '../text/tree.ts';
 import { below, quote, suggestion } from '../text/words.ts';
-import { asStored, isForVendor, readVendorQuery } from '../vendors/queries.ts';
+import { asVendorMetric, isForVendor, readVendorQuery } from '../vendors/queries.ts';
 import type { ProviderRead } from '../vendors/vendor.ts';
 import { conversionsOf, reportAmbiguousUnit, unitWarnings } from './limit-units.ts';
-import { readEvidenceLimits, readMeasuredLimits } from './measured-limits.ts';
 import { fieldsOf, kindOf, type MetricFields } from './metric-fields.ts';
 import { corrections, normalisedQuery } from './normalise-query.ts';
 import { isOfPods, reportPodsKeys } from './pods-preset.ts';
 import { withQueryChecks } from './query-checks.ts';
 import { type PromqlUse, promqlProblems } from './syntax.ts';
+import { readEvidenceLimits, readMeasuredLimits } from './thresholds.ts';
 
 const LONGEST_NAME = 80;
 const LONGEST_UNIT = 16;
@@ -121,7 +121,7 @@ const readMetric = (tree: MapTree, known: Known, reports: Reports): AskedMetric 
   for (const text of isPromql ? corrections(fields) : []) warn('query-normalised', text);
   for (const warning of metric.kind === 'preset' ? [] : unitWarnings(fields)) warn(...warning);
   if (endpoint !== null) return atEndpoint(metric, endpoint, fields, reports);
-  if (known.store !== null) return asStored(metric, known.store, reports.warn);
+  if (known.store !== null) return asVendorMetric(metric, known.store, reports.warn);
   return withQueryChecks(metric, fields, reports);
 };
 
@@ -267,7 +267,7 @@ const REPLICA_LABELS_DEFAULT: CountedSpec['replicaLabels'] = ['prometheus_replic
 // https://prometheus.io/docs/concepts/data_model/#metric-names-and-labels
 const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
 /** Without them series of different things would be taken for one. */
-const TELLS_SERIES_APART = ['__name__', 'namespace', 'pod', 'container', 'instance', 'le'];
+const DISTINGUISHES_SERIES = ['__name__', 'namespace', 'pod', 'container', 'instance', 'le'];
 
 /** Names of labels, each once; none at all is an answer. What is wrong is reported and left out. */
 const readReplicaLabels = (tree: Tree, report: Report): readonly string[] => {
@@ -282,7 +282,7 @@ const readReplicaLabels = (tree: Tree, report: Report): readonly string[] => {
 const labelProblem = (label: string): string | null => {
   if (label === '') return 'a label is missing between two commas';
   if (!LABEL.test(label)) return `${quote(label)} is not the name of a label`;
-  return TELLS_SERIES_APART.includes(label)
+  return DISTINGUISHES_SERIES.includes(label)
     ? `${quote(label)} tells series apart that must be counted each; name what differs between stores only`
     : null;
 };

@@ -96,9 +96,9 @@ const USES: Readonly<Record<string, PromqlUse>> = {
 export const corrections = ({ scalar }: MetricFields): readonly string[] =>
   Object.entries(USES).flatMap(([key, use]) => {
     const written = scalar(key)?.text.trim() ?? '';
-    const meant = normalisedQuery(written, use).trim();
-    if (meant === written) return [];
-    const line = meant.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
+    const intended = normalisedQuery(written, use).trim();
+    if (intended === written) return [];
+    const line = intended.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
     const shown = line.length > LONGEST_SHOWN || line.includes('`') ? '`command: plan` shows' : `\`${line}\``;
     return [`\`${key}\` cannot be used as written, and is read as ${shown}. Write it that way to remove this warning`];
   });

@@ -5,8 +5,8 @@ import type { AskedMetric, StableCheck } from '../../rollout/model/spec.ts';
 import type { Reports, Warn } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
-import { beforeThePods, meaningProblems, ofBothAsOne, ofStableAlone } from './query-meaning.ts';
-import { metricNameOf, tellsArmsApart } from './syntax.ts';
+import { beforeThePods, meaningProblems, ofBothAsOne, ofStableAlone } from './query-mistakes.ts';
+import { metricNameOf, selectsByVersion } from './syntax.ts';
 import { unreachableThresholds } from './unreachable-threshold.ts';
 
 /** By their keys. */
@@ -53,7 +53,7 @@ export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, 
   const guesses = new Map(problems.filter((one) => !isError(one)).map(({ rule, message }) => [message, rule]));
   for (const [message, rule] of guesses) warn(rule, `: ${message}`);
   // Pods that are read themselves are told apart anyway, and beside other metrics it does no harm.
-  if (!Object.values(queriesOf(metric)).every(tellsArmsApart))
+  if (!Object.values(queriesOf(metric)).every(selectsByVersion))
     warn(
       'query-same-for-both-versions',
       ' reads the same for canary and stable: select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`',
@@ -92,7 +92,7 @@ export const withNameChecks = (
   deployment: string | null,
   warn: Reports['warn'],
 ): readonly AskedMetric[] => {
-  const seesCanary = metrics.some((one) => !one.dryRun && Object.values(queriesOf(one)).every(tellsArmsApart));
+  const seesCanary = metrics.some((one) => !one.dryRun && Object.values(queriesOf(one)).every(selectsByVersion));
   return metrics.map((metric) => {
     if (deployment === null || metric.kind !== 'measured' || metric.dryRun || metric.store !== undefined) return metric;
     const [alone, both] = [ofStableAlone(metric.query, deployment), ofBothAsOne(metric.query, deployment)];

@@ -1,3 +1,4 @@
+// Errors in a user's PromQL that need no metrics provider to find.
 import type { SyntaxNode } from '@lezer/common';
 import { parseQuery, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
 import { unquote } from '../../promql/matcher.ts';
@@ -32,7 +33,7 @@ export const promqlProblems = (query: string, use: PromqlUse): readonly PromqlPr
   const wrong = placeholderProblems(query).filter(isInQuery);
   if (wrong.length > 0) return wrong;
   const syntax = syntaxProblem(top, query, bound);
-  if (syntax !== null) return use === 'expression' && isForTheStore(syntax, bound) ? [] : [syntax];
+  if (syntax !== null) return use === 'expression' && isLeftToProvider(syntax, bound) ? [] : [syntax];
   return [
     ...placementProblems(top, query).filter(isInQuery),
     ...kindProblems(top, use, query),
@@ -85,7 +86,7 @@ const METRICSQL = /^\s*(?:(?:default|if|ifnot|keep_metric_names|limit|or)\b|i\s*
  * What VictoriaMetrics has beyond PromQL, other stores refuse in words of their own before anything is written:
  * https://docs.victoriametrics.com/victoriametrics/metricsql/. So are functions that this parser does not know yet.
  */
-const isForTheStore = ({ offset, isUnknownFunction }: PromqlProblem, query: string): boolean =>
+const isLeftToProvider = ({ offset, isUnknownFunction }: PromqlProblem, query: string): boolean =>
   isUnknownFunction === true || METRICSQL.test(query.slice(offset));
 
 /** https://prometheus.io/docs/guides/utf8/#querying */
@@ -169,8 +170,8 @@ const kindProblems = (top: SyntaxNode, use: PromqlUse, query: string): readonly 
   if (use !== 'expression') {
     if (whole.name === 'VectorSelector') return [];
     const example = use === 'counter' ? 'http_requests_total' : 'http_request_duration_seconds_bucket';
-    const meant = onlySelector(whole, query);
-    const instead = meant === null ? '' : `; write \`${meant}\``;
+    const intended = onlySelector(whole, query);
+    const instead = intended === null ? '' : `; write \`${intended}\``;
     const message = `must be a plain selector such as \`${example}{…}\`: the raw counters are read and their increase is taken here, so no function, operator, range or offset${instead}`;
     return [{ offset: whole.from, message }];
   }
@@ -212,5 +213,5 @@ export const metricNameOf = (selector: string): string | null => {
 };
 
 /** Whether a query can tell the arms apart: one of its placeholders has another value for each. */
-export const tellsArmsApart = (query: string): boolean =>
+export const selectsByVersion = (query: string): boolean =>
   placeholdersIn(query).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));

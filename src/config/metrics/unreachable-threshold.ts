@@ -72,8 +72,8 @@ const inPercent = ({ min, max, maxIncrease }: Limited): UnreachableThreshold | n
   if (limit === null) return null;
   const key = limit === min ? 'min' : 'max';
   const effect = key === 'min' ? 'no version can pass' : 'no version can fail';
-  const meant = limit < 100 ? `write \`${key}: ${rounded(limit / 100)}\`, or ` : '';
-  const message = `the query gives a share, between 0 and 1: with \`${key}: ${limit}\` ${effect}; ${meant}multiply the query by 100`;
+  const intended = limit < 100 ? `write \`${key}: ${rounded(limit / 100)}\`, or ` : '';
+  const message = `the query gives a share, between 0 and 1: with \`${key}: ${limit}\` ${effect}; ${intended}multiply the query by 100`;
   return { key, message, isSure: true };
 };
 

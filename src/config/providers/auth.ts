@@ -1,6 +1,6 @@
 import { atInput } from '../../findings/position.ts';
 import type { AuthSpec, Cloud } from '../../rollout/model/auth-spec.ts';
-import { isPrivateWay, type LoginWords, readLoginWords } from '../hints/auth-names.ts';
+import { type AuthWords, isPrivateWay, readAuthWords } from '../hints/auth-names.ts';
 import { type Reading, scalarOf } from '../text/fields.ts';
 import { type CloudHost, cloudHost } from './cloud-hosts.ts';
 import type { Header } from './prometheus-headers.ts';
@@ -19,13 +19,13 @@ const hasAuthorization = ({ headers = [] }: AuthTarget): boolean =>
   headers.some(([name]) => name.toLowerCase() === 'authorization');
 
 /** The login in the input `name`; null: there is none, or its mistakes are reported. */
-export const readLogin = (reading: Reading, name: string, target: AuthTarget): AuthSpec | null => {
+export const readAuth = (reading: Reading, name: string, target: AuthTarget): AuthSpec | null => {
   const tree = scalarOf(reading, name);
   const host = cloudHost(new URL(target.url));
   const words =
     tree === null
       ? unwritten(reading, name, target, host)
-      : readLoginWords(tree, target.cloud ?? host?.cloud ?? null, reading.report);
+      : readAuthWords(tree, target.cloud ?? host?.cloud ?? null, reading.report);
   if (words === null) return null;
   const problems = [...addressProblems(reading, words, target, host), ...settingProblems(words)];
   const place = tree?.place ?? reading.given(target.input)?.tree.place ?? atInput(name);
@@ -33,7 +33,7 @@ export const readLogin = (reading: Reading, name: string, target: AuthTarget): A
   return problems.length > 0 ? null : specOf(name, words, { ...target, ...host });
 };
 
-const unwritten = (reading: Reading, name: string, target: AuthTarget, host: CloudHost | null): LoginWords | null => {
+const unwritten = (reading: Reading, name: string, target: AuthTarget, host: CloudHost | null): AuthWords | null => {
   if (hasAuthorization(target)) return null;
   if (target.cloud !== undefined) return { cloud: target.cloud, values: new Map() };
   // A domain of OpenSearch may be open to its network.
@@ -47,7 +47,7 @@ const unwritten = (reading: Reading, name: string, target: AuthTarget, host: Clo
 
 const addressProblems = (
   reading: Reading,
-  { cloud }: LoginWords,
+  { cloud }: AuthWords,
   target: AuthTarget,
   host: CloudHost | null,
 ): readonly string[] => {
@@ -71,7 +71,7 @@ const addressProblems = (
   ].filter((message) => message !== false);
 };
 
-const settingProblems = ({ values }: LoginWords): readonly string[] =>
+const settingProblems = ({ values }: AuthWords): readonly string[] =>
   [
     values.has('role') && values.has('expires') && '`expires` is for keys of the job; leave it out: `role` is renewed',
     values.has('service-account') &&
@@ -79,7 +79,7 @@ const settingProblems = ({ values }: LoginWords): readonly string[] =>
       '`service-account` needs `provider`; or leave both to google-github-actions/auth in a step before',
   ].filter((message) => message !== false);
 
-const specOf = (input: string, { cloud, values }: LoginWords, target: AuthTarget): AuthSpec => {
+const specOf = (input: string, { cloud, values }: AuthWords, target: AuthTarget): AuthSpec => {
   const given = (name: string): string | null => values.get(name) ?? null;
   const endpoint = given('endpoint')?.replace(/\/$/, '') ?? null;
   const common = { input, origin: new URL(target.url).origin, audience: given('audience'), endpoint };

@@ -69,15 +69,15 @@ const notAnAddress = (text: string, title: string): string => {
   const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
   const best = scheme === undefined ? null : nearest(scheme, ['http', 'https', 'service']);
   const whole = scheme === undefined ? normalisedAddress(text) : best === null || best === scheme ? null : `${best}://`;
-  const meant = whole === null ? '' : `; did you mean ${quote(whole)}?`;
-  return `${shown(text, 'this')} is not an address of ${title}; ${FORMS}${meant}`;
+  const intended = whole === null ? '' : `; did you mean ${quote(whole)}?`;
+  return `${shown(text, 'this')} is not an address of ${title}; ${FORMS}${intended}`;
 };
 
 /**
  * Grafana Cloud's tokens are base64, with `/`, `+` and `=`. Where the text is no URL as it stands, what comes before the only
  * `@` can be nothing but a login.
  */
-const withEncodedLogin = (text: string): string => {
+const withEncodedUserinfo = (text: string): string => {
   const [, scheme = '', user = '', password = '', rest = ''] =
     /^(https?:\/\/)([^:@]*):([^@]*)@([^@]+)$/i.exec(text) ?? [];
   const encoded = [user, password].map((part) => encodeURIComponent(percentDecoded(part)));
@@ -97,7 +97,7 @@ export const readAddress = (tree: ScalarTree, report: Report, title = 'Prometheu
     const address = readService(withNamespaceFirst(text), tree, report);
     return address === null ? null : { address, authorization: null };
   }
-  const url = webUrl(text) ?? webUrl(withEncodedLogin(text));
+  const url = webUrl(text) ?? webUrl(withEncodedUserinfo(text));
   const problem =
     url === null
       ? notAnAddress(text, title)

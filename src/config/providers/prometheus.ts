@@ -1,7 +1,7 @@
 import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
 import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
 import type { Report, ScalarTree } from '../text/tree.ts';
-import { readLogin } from './auth.ts';
+import { readAuth } from './auth.ts';
 import { goesInClear, readAddress } from './prometheus-address.ts';
 import { readHeaders } from './prometheus-headers.ts';
 
@@ -37,7 +37,7 @@ const LOGIN = 'prometheus-login';
 const withLogin = (reading: Reading, spec: PrometheusSpec): PrometheusSpec => {
   const { address, headers } = spec;
   if (address.kind === 'url') {
-    const login = readLogin(reading, LOGIN, { input: 'prometheus', url: address.url, headers });
+    const login = readAuth(reading, LOGIN, { input: 'prometheus', url: address.url, headers });
     return login === null ? spec : { ...spec, login };
   }
   const tree = scalarOf(reading, LOGIN);

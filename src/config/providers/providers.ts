@@ -60,14 +60,14 @@ const parsed = <Source>(
 };
 
 /** Given, and not as `off`. What is wrong in its form counts: it was meant. */
-const isAsked = (reading: Reading, name: string): boolean =>
+const isEnabled = (reading: Reading, name: string): boolean =>
   reading.given(name) !== null && scalarOf(reading, name)?.text.trim() !== OFF;
 
 /** Every metric must have a source that can answer it. */
 export const reportWithoutSource = (reading: Reading, metrics: Parts['metrics']): void => {
   warnOfUnread(reading, metrics);
-  if (reading.given('metrics') === null || isAsked(reading, 'prometheus') || reading.unread('prometheus')) return;
-  if (POD_SOURCES.some((name) => isAsked(reading, name) || reading.unread(name))) {
+  if (reading.given('metrics') === null || isEnabled(reading, 'prometheus') || reading.unread('prometheus')) return;
+  if (POD_SOURCES.some((name) => isEnabled(reading, name) || reading.unread(name))) {
     reportQueries(reading);
     return;
   }
@@ -122,7 +122,7 @@ const reportQueries = (reading: Reading): void => {
 const warnOfUnread = (reading: Reading, metrics: Parts['metrics']): void => {
   if (metrics === null || metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined)) return;
   if (reading.given('metrics') === null && reading.unread('metrics')) return;
-  const useless = POD_SOURCES.filter((name) => isAsked(reading, name));
+  const useless = POD_SOURCES.filter((name) => isEnabled(reading, name));
   if (useless.length === 0) return;
   reading.warn(
     'scrape-unused',

@@ -26,14 +26,14 @@ export const parseScrape = (given: string): Result<ScrapeSpec | null, string> =>
 };
 
 const portlessProblem = (text: string): string => {
-  const meant = (form: string): string => `did you mean ${quote(form)}?`;
-  if (/^\d+(?:\/.*)?$/s.test(text)) return `${quote(text)} has no \`:\` before the port; ${meant(`:${text}`)}`;
+  const intended = (form: string): string => `did you mean ${quote(form)}?`;
+  if (/^\d+(?:\/.*)?$/s.test(text)) return `${quote(text)} has no \`:\` before the port; ${intended(`:${text}`)}`;
   const [, address] = /^(?:[a-z]+:\/\/)?[^/:]*(:\d+(?:\/.*)?)$/is.exec(text) ?? [];
-  if (address !== undefined) return `${quote(text)}: each pod is read at its own address; ${meant(address)}`;
+  if (address !== undefined) return `${quote(text)}: each pod is read at its own address; ${intended(address)}`;
   if (/^[a-z][a-z-]{0,14}$/.test(text) && isPort(text) && nearest(text, [AUTO, OFF]) === null)
     return `${quote(text)} is not where pods have their metrics; if it is the name of a port, write ${quote(`:${text}`)}`;
   const best = nearest(text, [AUTO, OFF]);
-  if (best !== null) return `unknown value ${quote(text)}; ${meant(best)}`;
+  if (best !== null) return `unknown value ${quote(text)}; ${intended(best)}`;
   const why = text.startsWith('/') ? ': the port is missing' : ' is not where pods have their metrics';
   return `${quote(text)}${why}; write ${FORM}, \`${AUTO}\` or \`${OFF}\``;
 };

@@ -82,11 +82,11 @@ const readCheck = (tree: MapTree, reading: Reading): SmokeCheck => {
 };
 
 const pathOf = (path: string, place: Place, { report }: Reading): string => {
-  if (!isPodPath(path)) report(place, `${quote(path)} is no path${meantPath(path)}`);
+  if (!isPodPath(path)) report(place, `${quote(path)} is no path${suggestedPath(path)}`);
   return path;
 };
 
-const meantPath = (path: string): string => {
+const suggestedPath = (path: string): string => {
   if (/^[^/]+\.ya?ml$/.test(path)) return `; a workflow is written as \`workflow: ${path.slice(0, 80)}\``;
   if (/^[\w./-]{1,80}\.ya?ml$/.test(path) && !path.includes('workflows/'))
     return `; a Job is written as \`job: ${path}\``;

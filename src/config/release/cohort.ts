@@ -1,3 +1,4 @@
+// `preview`, `match` and `mirror`: requests that reach the canary regardless of its weight.
 import { atInput } from '../../findings/position.ts';
 import { COHORT_NAME, COHORT_VALUE } from '../../rollout/model/cohort-text.ts';
 import type { Spec, Step } from '../../rollout/model/spec.ts';
@@ -46,7 +47,7 @@ const readCohort = (reading: Reading, input: 'preview' | 'match'): Cohort | null
 };
 
 /** Who gets the new version before the others: testers or chosen users, by the same rule of the route. */
-export const readFirstSeen = (reading: Reading): Pick<Spec, 'preview' | 'match'> => {
+export const readCohorts = (reading: Reading): Pick<Spec, 'preview' | 'match'> => {
   const [preview, match] = [readCohort(reading, 'preview'), readCohort(reading, 'match')];
   if (preview !== null && match !== null)
     reading.report(

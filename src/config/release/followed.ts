@@ -1,3 +1,4 @@
+// Inputs of a release that Argo Rollouts or Flagger carries out.
 import { finding } from '../../findings/finding.ts';
 import { findingAt, renderFinding } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../rollout/model/external-spec.ts';

@@ -73,11 +73,11 @@ export const readDocuments = (file: string, text: string, warn?: Warn): Manifest
       uniqueKeys: false,
     });
     const documents = Array.isArray(parsed) ? parsed : [];
-    // One slip makes the parser stumble over all that follows: its first error is the one to mend.
+    // One typo causes parser errors in all that follows, so only the first is reported.
     const [first] = documents.flatMap(({ errors }) => errors);
     if (first !== undefined) return refuse(`${syntaxMessage(first, text)}${templateHint(text)}`, placeAt(first.pos[0]));
-    const [slip] = documents.flatMap((document) => looseAlias(document) ?? contradiction(document) ?? []);
-    if (slip !== undefined) return refuse(`invalid YAML: ${slip.message}`, placeAt(slip.offset));
+    const [typo] = documents.flatMap((document) => looseAlias(document) ?? contradiction(document) ?? []);
+    if (typo !== undefined) return refuse(`invalid YAML: ${typo.message}`, placeAt(typo.offset));
     return gather(documents, placeAt);
   } catch (error) {
     return refuse(`it cannot be read as YAML: ${error instanceof Error ? error.message.split('\n')[0] : 'unknown'}`);
@@ -121,7 +121,7 @@ const looseAlias = (document: Document): Typo | null => {
  */
 const contradiction = (document: Document): Typo | null => {
   if (!/^(?:Deployment|Rollout|Job|\w*List)$/.test(String(document.get('kind'))) && !isTwoInOne(document)) return null;
-  const slips: Typo[] = [];
+  const typos: Typo[] = [];
   visit(document, {
     Map: (_, { items }, path) => {
       const way = isSeq(path.at(-1))
@@ -132,12 +132,12 @@ const contradiction = (document: Document): Typo | null => {
       for (const { key, value } of items) {
         if (!isScalar(key)) continue;
         if (known.has(key.value) && String(known.get(key.value)) !== String(value))
-          slips.push({ offset: key.range?.[0] ?? 0, message });
+          typos.push({ offset: key.range?.[0] ?? 0, message });
         known.set(key.value, value);
       }
     },
   });
-  return slips[0] ?? null;
+  return typos[0] ?? null;
 };
 
 /** Files that were joined without `---`. */

@@ -1,4 +1,4 @@
-// What the API server takes of a pod template, and no pod runs as it was meant.
+// Warnings about a pod template that the API server accepts, but that has placeholders or a suspect image.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';

@@ -1,3 +1,4 @@
+// Pauses, approvals, cancellation and the lock.
 import type { RolloutPolicy, Spec, Step, Until } from '../../rollout/model/spec.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
 import { formatDuration, HOUR, SECOND } from '../text/durations.ts';

@@ -35,14 +35,14 @@ export const readSteps = (reading: Reading, splitBy: 'router' | 'replicas'): rea
       'weight `100` cannot be reached with `route: replicas`, where stable keeps its pods; end below 100',
     );
   }
-  reportUnseen(steps, reading);
+  reportZeroWeight(steps, reading);
   warnOfShort(steps, reading);
   warnOfShares(steps, reading);
   return steps;
 };
 
 /** At 0 nobody meets the canary but those who ask for it. */
-const reportUnseen = ([first, ...others]: readonly Step[], reading: Reading): void => {
+const reportZeroWeight = ([first, ...others]: readonly Step[], reading: Reading): void => {
   if (first?.weight !== 0) return;
   const place = placeOfSteps(reading);
   if (others.length === 0)

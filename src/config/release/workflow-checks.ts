@@ -43,11 +43,11 @@ export const readTests = (trees: readonly MapTree[], reading: Reading, kind: Tes
 /** `smoke-test.yml`, also with its folder. */
 const fileOf = (text: string, place: Place, { report }: Reading): string => {
   const file = text.replace(/^(?:\.?\/)?\.github\/workflows\//, '');
-  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file)) report(place, `${quote(text)} is no workflow${meant(text)}`);
+  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file)) report(place, `${quote(text)} is no workflow${intended(text)}`);
   return file;
 };
 
-const meant = (text: string): string => {
+const intended = (text: string): string => {
   if (/\/\.github\/workflows\/|@/.test(text)) return ' of this repository; write the name of its file alone';
   return '; write the name of its file in `.github/workflows`, such as `smoke-test.yml`';
 };

@@ -64,7 +64,7 @@ export const parseYaml = (file: string, written: string, root: string): Parsed =
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
   const reading: Reading = { file, text, lines, document, issues: [], count: { nodes: 0 } };
-  // One slip makes the parser stumble over all that follows: its first error is the one to mend.
+  // One typo causes parser errors in all that follows, so only the first is reported.
   const [first] = document.errors;
   if (first !== undefined) {
     const message = typoIn(text, first, lines.linePos(first.pos[0]).line);

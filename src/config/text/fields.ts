@@ -73,7 +73,7 @@ const OTHER_WORDS: Readonly<Record<string, string>> = {
   undo: 'rollback',
 };
 
-const meant = (text: string, choices: readonly string[]): string => {
+const intended = (text: string, choices: readonly string[]): string => {
   const word = OTHER_WORDS[text.toLowerCase()] ?? '';
   return choices.includes(word) ? `; did you mean \`${word}\`?` : suggestion(text, choices);
 };
@@ -90,7 +90,7 @@ export const choiceOf = <const Choice extends string, const Fallback extends str
   const text = tree.text.trim();
   const found = choices.find((choice) => choice === text);
   if (found === undefined)
-    reading.report(tree.place, `unknown value ${quote(text)}${meant(text, choices)}`, 'unknown-value');
+    reading.report(tree.place, `unknown value ${quote(text)}${intended(text, choices)}`, 'unknown-value');
   return found ?? fallback;
 };
 
@@ -180,8 +180,8 @@ export const nameOf = (reading: Reading, name: string, form: NameForm): string |
  */
 const withLowerCase = (text: string, form: NameForm): string => {
   const lower = text.toLowerCase();
-  const isMeant = nameProblem(text, form) !== null && nameProblem(lower, form) === null;
-  return isMeant && randomIn(text).length === 0 ? lower : text;
+  const isLikely = nameProblem(text, form) !== null && nameProblem(lower, form) === null;
+  return isLikely && randomIn(text).length === 0 ? lower : text;
 };
 
 /** Says that an input is missing, unless it may stand in a text that could not be read. */

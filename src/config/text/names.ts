@@ -29,8 +29,8 @@ export const nameProblem = (name: string, form: NameForm): string | null => {
   if (name.includes('/'))
     return `${quote(name)} is not a name: ${allowed} only; write the name alone, without a kind or a namespace, and \`-\` for the \`/\` of a branch`;
   const lower = name.toLowerCase();
-  const meant = lower !== name && (form === 'label' ? isDnsLabel(lower) : isDnsSubdomain(lower));
-  return `${quote(name)} is not a name: ${allowed} only, with a letter or digit at both ends${meant ? `; did you mean \`${lower}\`?` : ''}`;
+  const intended = lower !== name && (form === 'label' ? isDnsLabel(lower) : isDnsSubdomain(lower));
+  return `${quote(name)} is not a name: ${allowed} only, with a letter or digit at both ends${intended ? `; did you mean \`${lower}\`?` : ''}`;
 };
 
 /** The name that an input or key holds, or null after reporting. */

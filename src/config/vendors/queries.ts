@@ -11,7 +11,7 @@ import {
 } from '../../rollout/model/query-language.ts';
 import { type AskedMetric, PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
-import { tellsArmsApart } from '../metrics/syntax.ts';
+import { selectsByVersion } from '../metrics/syntax.ts';
 import { entryOf, type MapTree, type Warn, type Warning } from '../text/tree.ts';
 import { quote, suggestion } from '../text/words.ts';
 import type { ProviderRead } from './vendor.ts';
@@ -38,7 +38,10 @@ const problemsOf = (kind: ProviderKind, query: ProviderQuery): readonly Problem[
   const known: readonly string[] = [...PLACEHOLDERS, ...(kind.language.hasTargetGroups ? [TARGET_GROUP] : [])];
   const uses = placeholdersOf(kind.language, text);
   const isBlind =
-    use === 'count' && uses.every(({ name }) => known.includes(name)) && !tellsArmsApart(text) && !hasTargetGroup(text);
+    use === 'count' &&
+    uses.every(({ name }) => known.includes(name)) &&
+    !selectsByVersion(text) &&
+    !hasTargetGroup(text);
   const problems: readonly Problem[] = [
     ...unclosedOf(kind.language, text).map(
       (offset): Problem => [offset, 'the placeholder that starts here is not closed: `}}` is missing'],
@@ -109,8 +112,8 @@ export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKin
 };
 
 /** A metric as one of the store. Its cost is known only with all others: `withCost`. */
-export const asStored = (metric: AskedMetric, { kind, spec }: ProviderRead, warn: Warn): AskedMetric => {
-  if (metric.kind === 'measured' && !tellsArmsApart(metric.query) && !hasTargetGroup(metric.query))
+export const asVendorMetric = (metric: AskedMetric, { kind, spec }: ProviderRead, warn: Warn): AskedMetric => {
+  if (metric.kind === 'measured' && !selectsByVersion(metric.query) && !hasTargetGroup(metric.query))
     warn(
       'query-same-for-both-versions',
       `metric ${quote(metric.name)} reads the same for canary and stable: select by a placeholder such as \`{{deployment}}\``,

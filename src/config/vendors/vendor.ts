@@ -3,7 +3,7 @@ import type { ProviderKind, ProviderSettings } from '../../rollout/model/provide
 import type { PrometheusSpec, ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { VENDOR_INPUTS } from '../inputs/inputs.ts';
-import { readLogin } from '../providers/auth.ts';
+import { readAuth } from '../providers/auth.ts';
 import { KEPT, readCertificates } from '../providers/prometheus.ts';
 import { type AddressRead, goesInClear, readAddress } from '../providers/prometheus-address.ts';
 import { type Header, readHeaders } from '../providers/prometheus-headers.ts';
@@ -100,7 +100,7 @@ const wayOf = (reading: Reading, kind: ProviderKind, settings: ProviderSettings)
     reading.warn('credentials-over-http', 'credentials go to `store-url` over plain `http://`, readable on the way');
   const { region } = settings;
   const input = reading.given('store-url') === null ? 'store' : 'store-url';
-  const login = readLogin(reading, 'store-login', {
+  const login = readAuth(reading, 'store-login', {
     input,
     url: address.url,
     headers,

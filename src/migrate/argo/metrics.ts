@@ -9,11 +9,11 @@ import {
   type Limited,
   leftOut,
   prometheusMetric,
-  stillJudged,
   type Translated,
   UNVERIFIED,
+  withFallbackPreset,
 } from '../metrics/prometheus.ts';
-import { storeMetric, whyNotOf } from '../metrics/stores.ts';
+import { vendorMetric, whyNotOf } from '../metrics/vendors.ts';
 import {
   at,
   durationIn,
@@ -133,17 +133,22 @@ const queryOf = (provider: Field): Field => {
   };
 };
 
-const metricOf = (limited: Limited, provider: Field, measuring: Measuring, judging: AnalysisInput): Translated => {
+const metricOf = (
+  limited: Limited,
+  provider: Field,
+  measuring: Measuring,
+  analysisInput: AnalysisInput,
+): Translated => {
   const type = keyOf(provider);
-  if (type === 'prometheus') return prometheusMetric(limited, judging);
+  if (type === 'prometheus') return prometheusMetric(limited, analysisInput);
   const address = settingOf(measuring, 'provider', type, 'address');
-  const made = storeMetric(limited, { type, field: provider, address, hasLogin: false }, judging);
+  const made = vendorMetric(limited, { type, field: provider, address, hasLogin: false }, analysisInput);
   return made.ok ? ok([...made.value, ...fatesIn(provider, OF_STORE)]) : made;
 };
 
-const translated = (measuring: Measuring, provider: Field, judging: AnalysisInput): Translated => {
+const translated = (measuring: Measuring, provider: Field, analysisInput: AnalysisInput): Translated => {
   const { metric, fill, isDry } = measuring;
-  if (keyOf(provider) === 'web') return webMetric(measuring, conditionOf(measuring), paceOf(measuring), judging);
+  if (keyOf(provider) === 'web') return webMetric(measuring, conditionOf(measuring), paceOf(measuring), analysisInput);
   const why = keyOf(provider) === 'prometheus' ? null : whyNotOf(keyOf(provider));
   if (why !== null) return problem(why);
   const field = queryOf(provider);
@@ -159,14 +164,15 @@ const translated = (measuring: Measuring, provider: Field, judging: AnalysisInpu
     isDry,
     isLate: isLate(measuring.analysis),
   };
-  const made = metricOf(limited, provider, measuring, judging);
+  const made = metricOf(limited, provider, measuring, analysisInput);
   return made.ok ? ok([...made.value, ...conditionRows(metric, condition.value)]) : made;
 };
 
-const rowsOf = (measuring: Measuring, judging: AnalysisInput): readonly Row[] => {
+const rowsOf = (measuring: Measuring, analysisInput: AnalysisInput): readonly Row[] => {
   const { metric } = measuring;
   const provider = partsOf(at(metric, 'provider')).find(isGiven);
-  const made = provider === undefined ? problem('it has no `provider`') : translated(measuring, provider, judging);
+  const made =
+    provider === undefined ? problem('it has no `provider`') : translated(measuring, provider, analysisInput);
   return [
     ...(made.ok
       ? [...made.value, ...fatesIn(metric, OF_METRIC), ...toleranceRows(measuring)]
@@ -179,16 +185,16 @@ const rowsOf = (measuring: Measuring, judging: AnalysisInput): readonly Row[] =>
 export const metricRows = (
   analyses: readonly Field[],
   experiments: readonly Field[],
-  judging: AnalysisInput,
+  analysisInput: AnalysisInput,
 ): readonly Row[] => {
   const rows = analyses.flatMap((analysis) => {
-    const read = readAnalysis(analysis, judging.world);
-    const made = read.metrics.flatMap((one) => rowsOf(one, judging));
+    const read = readAnalysis(analysis, analysisInput.world);
+    const made = read.metrics.flatMap((one) => rowsOf(one, analysisInput));
     const hasLimits = made.some(({ config = {} }) => 'metrics' in config);
     return [...read.rows, ...made, ...(hasLimits ? lateRows(analysis) : [])];
   });
   const [first] = [...analyses, ...experiments];
-  return first === undefined ? rows : stillJudged(first, rows);
+  return first === undefined ? rows : withFallbackPreset(first, rows);
 };
 
 // When an analysis of a Rollout runs, and how many bad measurements it tolerates.

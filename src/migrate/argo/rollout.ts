@@ -178,7 +178,7 @@ const namesOf = (strategy: Field, world: World): Names => {
   };
 };
 
-const judgedRows = (strategy: Field, world: World): readonly Row[] => {
+const analysisRows = (strategy: Field, world: World): readonly Row[] => {
   const steps = itemsOf(at(strategy, 'steps'));
   const analyses = [
     ...['analysis', 'prePromotionAnalysis', 'postPromotionAnalysis'].map((key) => at(strategy, key)),
@@ -216,7 +216,7 @@ const rowsOf = (spec: Field, world: World): readonly Row[] => {
     ...fatesIn(spec, OF_SPEC),
     ...fatesIn(strategy, OF_STRATEGY),
     ...(keyOf(strategy) === 'canary' ? canaryRows(strategy, world) : blueGreenRows(strategy, world)),
-    ...judgedRows(strategy, world),
+    ...analysisRows(strategy, world),
     ...notificationRows(source),
   ];
 };

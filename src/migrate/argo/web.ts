@@ -34,7 +34,7 @@ const urlOf = (written: string, { services, byPods }: Names): string | null => {
     : [address, parameters.join('&')].filter(Boolean).join('?');
 };
 
-const judgedBy = (measuring: Measuring, condition: Result<Condition, string>): Result<Keys, string> => {
+const thresholdsOf = (measuring: Measuring, condition: Result<Condition, string>): Result<Keys, string> => {
   const root = `$${settingOf(measuring, 'provider', 'web', 'jsonPath').replace(/^\{?\$?|\}$/g, '')}`;
   if (condition.ok) return ok({ query: `${root}${condition.value.path}`, ...condition.value.limits });
   const [, path, word] = VERDICT.exec(settingOf(measuring, 'successCondition')) ?? [];
@@ -48,7 +48,7 @@ export const webMetric = (
   measuring: Measuring,
   condition: Result<Condition, string>,
   pace: Keys,
-  judging: AnalysisInput,
+  analysisInput: AnalysisInput,
 ): Translated => {
   const { metric } = measuring;
   const web = at(metric, 'provider', 'web');
@@ -60,18 +60,18 @@ export const webMetric = (
   const written = settingOf(measuring, 'provider', 'web', 'url');
   const [, service = '', , path = '/'] = OF_A_SERVICE.exec(written) ?? [];
   const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'the limit']]);
-  if (conditions.length === 0 && !measuring.isDry && judging.names.services.includes(service)) {
+  if (conditions.length === 0 && !measuring.isDry && analysisInput.names.services.includes(service)) {
     const text =
       "One of `checks`: the canary's pods are asked at the start and at each weight, on the port of their users.";
     return ok([changed(metric, text, { checks: [{ path }] })]);
   }
   if (conditions.length === 0)
     return problem("it only asks whether an address answers; if that is the app's, add its path to `checks`");
-  const [url, judged] = [urlOf(written, judging.names), judgedBy(measuring, condition)];
+  const [url, judged] = [urlOf(written, analysisInput.names), thresholdsOf(measuring, condition)];
   if (url === null)
     return problem('its address may hold a key, or is none that a runner reaches; write it as a metric with `url`');
   if (!judged.ok) return judged;
   const metrics = [{ name: textAt(metric, 'name'), url, ...judged.value, ...pace, ...dryKeys(measuring) }];
   const text = '`url`, asked from the runner or through the API server. Only JSON is an answer.';
-  return accepted([changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, OF_WEB)], judging);
+  return accepted([changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, OF_WEB)], analysisInput);
 };

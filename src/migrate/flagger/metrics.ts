@@ -10,13 +10,13 @@ import {
   leftOut,
   ON_EVIDENCE,
   prometheusMetric,
-  stillJudged,
   type Translated,
   UNVERIFIED,
+  withFallbackPreset,
 } from '../metrics/prometheus.ts';
 import { type Limits, percentText } from '../metrics/share.ts';
-import { storeMetric } from '../metrics/stores.ts';
 import { filled } from '../metrics/variables.ts';
+import { vendorMetric } from '../metrics/vendors.ts';
 import {
   at,
   durationAt,
@@ -199,7 +199,7 @@ const translated = (metric: Field, holder: Field, analysed: Analysed): Translate
   const made =
     asking.type === 'externalmetrics'
       ? externalMetric(limited.value, analysed)
-      : storeMetric(limited.value, asking, analysed);
+      : vendorMetric(limited.value, asking, analysed);
   return made.ok
     ? ok([...made.value, ...fatesIn(provider, [['type address secretRef', carried, 'where it is asked']])])
     : made;
@@ -232,28 +232,28 @@ export const metricRows = (analysed: Analysed): readonly Row[] => {
     .filter((metric) => !builtIn.includes(metric))
     .flatMap((metric) => customRows(metric, analysed));
   const server = metricsServerOf(spec, world.sources);
-  const isAsked = metrics.some((metric) => !isGiven(at(metric, 'templateRef')));
-  const isTold = server !== '' || !custom.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
+  const hasBuiltIn = metrics.some((metric) => !isGiven(at(metric, 'templateRef')));
+  const hasAddress = server !== '' || !custom.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
   const threshold =
     '`failed-checks` of each `query`, counted for each by itself. Counted metrics and `checks` need none: they roll back as soon as they are sure.';
   const rows = [
     ...builtInRows(builtIn, analysed),
     ...custom,
-    ...(isAsked && isTold
+    ...(hasBuiltIn && hasAddress
       ? [addressRow(at(spec, 'metricsServer'), server)]
       : fatesIn(spec, [['metricsServer', carried, 'no metric asks it']])),
     ...fatesIn(analysis, [['threshold', changed, threshold]]),
   ];
-  return metrics.length === 0 ? rows : stillJudged(at(analysis, 'metrics'), rows, server);
+  return metrics.length === 0 ? rows : withFallbackPreset(at(analysis, 'metrics'), rows, server);
 };
 
 /** `NAMESPACE/NAME?labelSelector=…`: flagger 1.44.0, pkg/metrics/providers/externalmetrics.go */
 const QUERY = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 
-const externalMetric = ({ name, field, query, limits, pace }: Limited, judging: AnalysisInput): Translated => {
+const externalMetric = ({ name, field, query, limits, pace }: Limited, analysisInput: AnalysisInput): Translated => {
   const [, external, search] = QUERY.exec(query) ?? [];
   if (external === undefined) return problem('its query is not `NAMESPACE/NAME?labelSelector=…`');
-  const { deployment, services } = judging.names;
+  const { deployment, services } = analysisInput.names;
   const labels = (new URLSearchParams(search).get('labelSelector') ?? '').replace(/(?<==)[\w.-]+/g, (value) => {
     if (value === deployment) return '{{deployment}}';
     return services.includes(value) ? '{{service}}' : value;
@@ -261,5 +261,5 @@ const externalMetric = ({ name, field, query, limits, pace }: Limited, judging: 
   const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
   const text =
     "`external`, asked of the cluster's API server, in the namespace of the release. Check that `labels` tell the versions apart.";
-  return accepted([changed(field, text, { metrics })], judging);
+  return accepted([changed(field, text, { metrics })], analysisInput);
 };

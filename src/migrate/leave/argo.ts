@@ -69,7 +69,7 @@ const created = ({ rollout, deployment }: Scene): readonly string[] => {
 };
 
 /** Until the controller has seen a change, it would undo what follows. */
-const told = (rollout: Source, operation: object): readonly string[] => [
+const patchAndWait = (rollout: Source, operation: object): readonly string[] => [
   patch(rollout, [operation]),
   kubectl(
     'wait',
@@ -85,7 +85,7 @@ const startCommands = (scene: Scene): readonly string[] => {
   return [
     `replicas=${current(rollout, 'status.replicas')}`,
     ...(refers(rollout) ? [] : created(scene)),
-    ...(isKeptDown ? told(rollout, addAt('/spec/workloadRef/scaleDown', 'never')) : []),
+    ...(isKeptDown ? patchAndWait(rollout, addAt('/spec/workloadRef/scaleDown', 'never')) : []),
     ...scalersOf(deployment, sources).map(hold),
     ...started(deployment),
   ];
@@ -100,7 +100,7 @@ const letGo = ({ rollout, services, rule, rerouted }: Scene): readonly string[] 
     addAt(pointerOf(at(one, 'labels')), withoutHash(at(one, 'labels'))),
   ]);
   return [
-    ...told(
+    ...patchAndWait(
       rollout,
       addAt('/spec/strategy', { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} }),
     ),
@@ -298,7 +298,7 @@ const sceneOf = (rollout: Source, world: World): Scene => {
     canarySubset: textAt(subsetsOf(rollout), 'canarySubsetName'),
   });
   // A route that was not seen, as one of another namespace, may still name the Service.
-  const isSeen = written(rerouted).length > 0 || routes.length < routesIn(world).length;
+  const isRouteRead = written(rerouted).length > 0 || routes.length < routesIn(world).length;
   const isSpare = (one: Source): boolean =>
     isA(one, SERVICE) && one.name === canary && stillNamed(rerouted, canary) === null;
   return {
@@ -309,6 +309,6 @@ const sceneOf = (rollout: Source, world: World): Scene => {
     own: services.filter((one) => podsBehind(one, sources).every(isMine)),
     rule,
     rerouted,
-    spare: isSeen || !isGiven(at(strategyIn(rollout), 'trafficRouting')) ? sources.filter(isSpare) : [],
+    spare: isRouteRead || !isGiven(at(strategyIn(rollout), 'trafficRouting')) ? sources.filter(isSpare) : [],
   };
 };

@@ -1,4 +1,4 @@
-import { tellsArmsApart } from '../../config/metrics/syntax.ts';
+import { selectsByVersion } from '../../config/metrics/syntax.ts';
 import { nodesOf, readable } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
@@ -183,7 +183,7 @@ export const forArms = (written: string, names: Names): Result<ForArms, string> 
     all.filter(({ label, instead }) => instead?.startsWith(`${label}=`) === false).map(({ label }) => label),
   );
   const wasWider = !all.some((one) => isOfCanary(one, names));
-  if (tellsArmsApart(query) && !query.includes(CANARY_HASH)) return ok({ query, replaced: [...replaced], wasWider });
+  if (selectsByVersion(query) && !query.includes(CANARY_HASH)) return ok({ query, replaced: [...replaced], wasWider });
   return problem(
     query.includes('nginx_ingress')
       ? 'ingress-nginx counts each version in another way, which one query cannot ask; `preset: nginx` does'

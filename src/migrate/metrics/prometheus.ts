@@ -86,9 +86,9 @@ const queryRows = (written: string, limited: Limited): readonly Row[] => {
   ];
 };
 
-export const prometheusMetric = (limited: Limited, judging: AnalysisInput): Translated => {
+export const prometheusMetric = (limited: Limited, analysisInput: AnalysisInput): Translated => {
   const { name, field, limits, series, isLate } = limited;
-  const found = forArms(limited.query, judging.names);
+  const found = forArms(limited.query, analysisInput.names);
   if (!found.ok) return found;
   const { query, replaced, wasWider } = found.value;
   if ((wasWider || isLate === true) && (limits.min ?? 0) > ANY_AT_ALL && isTotal(query)) return problem(FLOOR);
@@ -104,7 +104,7 @@ export const prometheusMetric = (limited: Limited, judging: AnalysisInput): Tran
     ...(replaced.length > 0 ? [changed(field, relabelled)] : []),
     ...(wasWider ? [changed(field, WIDER)] : []),
   ];
-  return accepted(rows, judging);
+  return accepted(rows, analysisInput);
 };
 
 export const leftOut = (field: Field, name: string, why: string): Row =>
@@ -145,7 +145,7 @@ export const UNVERIFIED =
   'The certificate of an `https://` address is always checked: give its authority as `prometheus-ca`.';
 
 /** A release that was judged must not come over as one that is not. `address`: of the Prometheus to use where no row has one. */
-export const stillJudged = (field: Field, rows: readonly Row[], address = ''): readonly Row[] => {
+export const withFallbackPreset = (field: Field, rows: readonly Row[], address = ''): readonly Row[] => {
   const { config, inputs } = keysOf(rows);
   if ('metrics' in config || 'checks' in config) return rows;
   const text = 'None of its metrics came over. `preset: auto` stands in: failures and latency by their usual names.';

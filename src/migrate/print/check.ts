@@ -19,7 +19,7 @@ export const yamlOf = (keys: Keys): string => {
 };
 
 /** What the runner could put in for an expression. */
-const standIn = (expression: string): string => {
+const sampleValue = (expression: string): string => {
   if (/_HEADERS\b/.test(expression)) return 'X-Name: value';
   if (/_ACCOUNT\b/.test(expression)) return '1';
   return /_(?:URL|WEBHOOK)\b/.test(expression) ? 'https://example.com/a' : 'v1';
@@ -35,7 +35,7 @@ export const check = (config: Keys, given: Inputs, catalogue: Catalogue): Checke
   // An image or a manifest that the workflow makes is known only when it runs.
   const { manifest: _, image = '$', ...others } = given;
   const inputs = Object.entries({ ...others, image: image.includes('$') ? 'example.com/app:1' : image }).map(
-    ([name, text]) => [name, text.replace(/\$\{\{.*?\}\}/g, standIn)],
+    ([name, text]) => [name, text.replace(/\$\{\{.*?\}\}/g, sampleValue)],
   );
   const file = { path: CONFIG_PATH, text: yamlOf(config) };
   const read = readSpec({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);

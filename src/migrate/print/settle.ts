@@ -1,3 +1,4 @@
+// Merges rows into a configuration, and drops those that fail validation.
 import { INPUTS } from '../../config/inputs/inputs.ts';
 import type { Catalogue } from '../../config/release/routes.ts';
 import { listed } from '../../config/text/words.ts';

@@ -17,17 +17,17 @@ export interface Read {
   readonly skipped: readonly Skipped[];
 }
 
-const OF_AN_ENGINE =
+const OF_A_CONTROLLER =
   /\bkind["']?\s*:\s*["']?(?:Canary|MetricTemplate|AlertProvider|Rollout|(?:Cluster)?AnalysisTemplate|Experiment)\b|azure\/k8s-deploy@/i;
 /** What tells the image, and the settings of Flagger itself. */
-const BESIDE = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
+const SUPPORTING_KINDS = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 /** The engines' own definitions are long, and name their kinds. */
 const DEFINITION = /^kind: *CustomResourceDefinition/m;
 /** Queries and annotations have braces too. */
 const OF_HELM = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
 const RENDER = 'a template: render it first, with `helm template` for one, and name the result in `from`';
 
-const isWorthReading = (text: string): boolean => OF_AN_ENGINE.test(text) || BESIDE.test(text);
+const isWorthReading = (text: string): boolean => OF_A_CONTROLLER.test(text) || SUPPORTING_KINDS.test(text);
 
 export const sourceOf = (
   content: unknown,
@@ -56,13 +56,13 @@ const lineIn = (tree: Tree, [head, ...rest]: Path, line: number): number => {
 };
 
 const readDocument = (file: string, text: string, before: number): Read => {
-  const meant = text.replace(/^[ \t]*#.*$/gm, '');
+  const intended = text.replace(/^[ \t]*#.*$/gm, '');
   const skip = (line: number | null, why: string): Read => ({
     sources: [],
-    skipped: OF_AN_ENGINE.test(meant) ? [{ place: `${file}:${before + (line ?? 1)}`, why }] : [],
+    skipped: OF_A_CONTROLLER.test(intended) ? [{ place: `${file}:${before + (line ?? 1)}`, why }] : [],
   });
-  if (!isWorthReading(meant) || DEFINITION.test(meant)) return { sources: [], skipped: [] };
-  if (OF_HELM.test(meant)) return skip(meant.slice(0, meant.search(OF_HELM)).split('\n').length, RENDER);
+  if (!isWorthReading(intended) || DEFINITION.test(intended)) return { sources: [], skipped: [] };
+  if (OF_HELM.test(intended)) return skip(intended.slice(0, intended.search(OF_HELM)).split('\n').length, RENDER);
   const { tree, issues } = parseYaml(file, text, '');
   const [issue] = issues;
   if (issue !== undefined)

@@ -1,3 +1,4 @@
+// Inputs that conflict with the kind of release: a Knative Service, a hand-made pair, `promote-at`.
 import { atInput } from '../../findings/position.ts';
 import type { RouteChoice, Spec } from '../../rollout/model/spec.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';

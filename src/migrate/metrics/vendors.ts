@@ -1,4 +1,4 @@
-import { tellsArmsApart } from '../../config/metrics/syntax.ts';
+import { selectsByVersion } from '../../config/metrics/syntax.ts';
 import { isDnsSubdomain } from '../../config/text/names.ts';
 import { listed } from '../../config/text/words.ts';
 import { problem } from '../../util/units.ts';
@@ -107,16 +107,18 @@ const forArms = (query: string, store: string, { deployment, services, byPods }:
   );
 };
 
-export const storeMetric = (limited: Limited, asking: Asking, judging: AnalysisInput): Translated => {
+export const vendorMetric = (limited: Limited, asking: Asking, analysisInput: AnalysisInput): Translated => {
   const store = asking.type.toLowerCase();
   const vendor = entryIn(VENDORS, store);
   if (vendor === undefined) return problem(whyNotOf(store) ?? '');
-  const query = forArms(vendor.query(limited.query.replace(/\s+/g, ' ')), store, judging.names);
+  const query = forArms(vendor.query(limited.query.replace(/\s+/g, ' ')), store, analysisInput.names);
   const services = new Set(
-    limited.query.match(/(?<=_service\w*\W{1,5})[\w-]+/g)?.filter((name) => judging.names.services.includes(name)),
+    limited.query
+      .match(/(?<=_service\w*\W{1,5})[\w-]+/g)
+      ?.filter((name) => analysisInput.names.services.includes(name)),
   );
   if (query.includes(STABLE_HASH) || query.includes('-primary') || services.size > 1) return problem(READS_STABLE);
-  if (!tellsArmsApart(query) || query.includes(CANARY_HASH))
+  if (!selectsByVersion(query) || query.includes(CANARY_HASH))
     return problem(`${CANNOT_TELL}; write it for \`store: ${store}\`, and select by \`{{deployment}}\``);
   const { every: _, ...pace } = limited.pace;
   const metrics = [{ name: limited.name, query, ...limited.limits, ...pace, ...dryKeys(limited) }];
@@ -126,7 +128,7 @@ export const storeMetric = (limited: Limited, asking: Asking, judging: AnalysisI
       .join()
       .match(/(?<=secrets\.)\w+/g) ?? [];
   const text = `A \`query\` of \`store: ${store}\`, measured once a minute, over that minute: check a limit on a sum. As \`requests\` and \`failures\` it would be compared with stable.`;
-  const { isShared, canaryService } = judging.names;
+  const { isShared, canaryService } = analysisInput.names;
   const isOfCanary = [CANARY_HASH, canaryService || CANARY_HASH].some((name) => limited.query.includes(name));
   const wasWider = !isOfCanary && (isShared === true || !query.includes('{{deployment}}'));
   return accepted(
@@ -137,6 +139,6 @@ export const storeMetric = (limited: Limited, asking: Asking, judging: AnalysisI
         ? []
         : [remark(byHand(asking.field, `Make the secrets ${listed(secrets)}.${vendor.note ?? ''}`))]),
     ],
-    judging,
+    analysisInput,
   );
 };

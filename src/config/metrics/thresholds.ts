@@ -1,3 +1,4 @@
+// The thresholds of a metric: `min`, `max`, `max-increase`, `ceiling`, `slo`.
 import { constantOf } from '../../promql/arithmetic.ts';
 import { isOperator, parseQuery } from '../../promql/expression.ts';
 import type { CountedSpec, MeasuredSpec } from '../../rollout/model/spec.ts';

@@ -12,7 +12,7 @@ import type { Matcher } from '../../promql/matcher.ts';
 import { patternInstead } from '../../promql/statuses.ts';
 import { placeholdersIn } from '../../rollout/model/placeholders.ts';
 import { quote } from '../text/words.ts';
-import { tellsArmsApart } from './syntax.ts';
+import { selectsByVersion } from './syntax.ts';
 
 export interface MeaningProblem {
   readonly rule: RuleId;
@@ -126,7 +126,7 @@ export const ofBothAsOne = (query: string, deployment: string): string | null =>
         ?.text ?? null);
 
 const matchersFor = (query: string, deployment: string): readonly Matcher[] =>
-  tellsArmsApart(query)
+  selectsByVersion(query)
     ? []
     : selectorsOf(parseQuery(query))
         .flatMap(({ matchers }) => matchers)
