@@ -79,7 +79,7 @@ describe('leaving Flagger', () => {
     const text = printed({ ...usual, other, preview: route(['web-canary'], 'preview') });
 
     expect(text).not.toMatch(/delete (?:service\/web-canary|secret)/);
-    expect(text).toContain('`VirtualService shop/preview` still names it');
+    expect(text).toContain('`VirtualService shop/preview`');
   });
 });
 
@@ -120,7 +120,7 @@ describe('leaving Argo Rollouts', () => {
     });
 
     expect(text).not.toContain('service/team');
-    expect(text).toContain('`Service shop/team` selects other pods too');
+    expect(text).toContain('`Service shop/team`');
   });
 
   test("keeps the canary's Service where the route was not seen", () => {

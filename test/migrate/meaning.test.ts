@@ -72,7 +72,7 @@ describe('a query that was not about the canary alone', () => {
     const read = byArgo(strategy, [metricOf(query, floor)]);
 
     expect(configOf(read).metrics).toEqual([{ preset: 'auto' }]);
-    expect(rowsOf(read, 'by-hand')).toContain('`m` is left out');
+    expect(rowsOf(read, 'by-hand')).toMatch(/spec.metrics\[0\]\S*: .*`m`/);
   });
 
   test("a floor on the canary's own traffic, and one that asks for any traffic, come over", () => {

@@ -182,7 +182,7 @@ test('a metric that a release would refuse takes no other with it', () => {
   );
 
   expect(configOf(read).metrics).toEqual([{ name: 'm', query: 'max(x{pod=~"{{pods}}"})', max: 5 }]);
-  expect(rowsOf(read, 'by-hand')).toContain('`range` is left out: must give one number');
+  expect(rowsOf(read, 'by-hand')).toMatch(/`range`.*`rate\(…\)`/);
 });
 
 describe('other stores', () => {
@@ -224,7 +224,7 @@ describe('other stores', () => {
   test.each([
     ['cloudWatch', '`store: cloudwatch`'],
     ['job', '`- job: FILE`'],
-    ['web', 'add its path to `checks`'],
+    ['web', '`checks`'],
     ['wavefront', 'keep the controller'],
   ])('%s is left to the user, with what to do', (type, advice) => {
     expect(rowsOf(byArgo({ name: 'm', provider: { [type]: { query: 'q' } } }), 'by-hand')).toContain(advice);

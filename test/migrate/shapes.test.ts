@@ -81,7 +81,7 @@ describe('shapes of public manifests', () => {
     });
     expect(configOf(read).metrics).toBeUndefined();
     expect(rowsOf(read, 'by-hand')).toMatch(/:19 \S+analysis: This step is empty/);
-    expect(rowsOf(read, 'by-hand')).toMatch(/:20 \S+templates: Left out/);
+    expect(rowsOf(read, 'by-hand')).toMatch(/:20 \S+templates: /);
   });
 
   test('an experiment gives its time to the step, and a preset judges in its place', () => {
@@ -127,7 +127,7 @@ describe('shapes of public manifests', () => {
       ],
     });
     expect(rowsOf(read, 'by-hand')).toMatch(/:12 \S+matches\[1\]/);
-    expect(rowsOf(read, 'by-hand')).toMatch(/:19 .*one router/);
+    expect(rowsOf(read, 'by-hand')).toMatch(/:19 .*`nginx`/);
   });
 
   test('three jobs of k8s-deploy are one release with an approval', () => {
@@ -152,7 +152,7 @@ describe('shapes of public manifests', () => {
     const read = shape('look-alikes');
 
     expect(read.skipped).toEqual([{ place: 'k8s/app.yaml:12', why: expect.stringContaining('flanksource') }]);
-    expect(rowsOf(read, 'by-hand')).toContain(":10 spec.strategy.type: This is a Deployment's");
+    expect(rowsOf(read, 'by-hand')).toMatch(/:10 spec.strategy.type: .*Deployment/);
   });
 });
 

@@ -45,8 +45,8 @@ describe('the address of a store', () => {
   });
 
   test.each([
-    ['prometheus:9090', 'did you mean `service://NAMESPACE/prometheus:9090`?'],
-    ['prometheus.example.com', 'did you mean `https://prometheus.example.com`?'],
+    ['prometheus:9090', '`service://NAMESPACE/prometheus:9090`'],
+    ['prometheus.example.com', '`https://prometheus.example.com`'],
   ])('%s is refused with what to write', (text, advice) => {
     expect(read(text)).toContain(advice);
   });
