@@ -23,12 +23,11 @@ import { refused, rejection } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { contextOf, type Dependencies } from '../rollout/reconciler/context.ts';
+import { type FirstReady, firstRelease, settleFirst } from '../rollout/reconciler/first-release.ts';
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import type { Ms } from '../util/units.ts';
-import { type FirstReady, firstRelease } from './first-release/create.ts';
-import { settleFirst } from './first-release/resume.ts';
 import { lockHeld, recoverOpenRollout } from './recovery.ts';
 import { olderRunWarning, overtaken, repeatedRollback } from './run-order.ts';
 

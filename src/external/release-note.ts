@@ -5,11 +5,11 @@ import { LAST_RELEASE } from '../kube/objects/last-release.ts';
 import type { KubeObject, ObjectRef, Request } from '../kube/objects/objects.ts';
 import { NOTE, type Note } from '../rollout/model/external-note.ts';
 import type { Run } from '../rollout/model/plan.ts';
+import { planSchema } from '../rollout/model/plan.ts';
+import { rolloutSchema } from '../rollout/model/rollout.ts';
 import { attemptIn } from '../rollout/model/run-order.ts';
+import { count, image, instant, name, strings, text } from '../rollout/model/schema.ts';
 import { COMMAND } from '../rollout/state/command-text.ts';
-import { planSchema } from '../rollout/state/plan-schema.ts';
-import { rolloutSchema } from '../rollout/state/rollout-schema.ts';
-import { count, image, instant, name, nullable, strings, text } from '../rollout/state/schema-values.ts';
 
 const { run, fromImages, metrics, judgement, timings, conduct, ahead } = planSchema.shape;
 const { asked, steps, reason } = rolloutSchema.shape;
@@ -19,12 +19,12 @@ const noteSchema = z.object({
   deployment: name,
   revision: z.object({
     images: z.array(image).min(1).max(100),
-    mark: nullable(text),
+    mark: text.nullable(),
     baseline: strings,
     wasThere: z.boolean(),
   }),
   startedAt: instant,
-  leftAt: nullable(instant),
+  leftAt: instant.nullable(),
   stop: reason,
   told: text,
   tries: count,

@@ -290,6 +290,8 @@ describe('purity', () => {
 describe('form', () => {
   const tools = ['sandbox/**/*.ts', 'e2e/**/*.ts', 'explore/**/*.ts', 'scripts/*.ts'];
   const all = files('src/**/*.ts', ...tools, 'test/**/*.ts', 'bench/**/*.ts');
+  // Vitest dictates the form of a runner: a subclass, exported by default.
+  const plugins = [...textOf('vitest.config.ts').matchAll(/\brunner: '([^']+)'/g)].map(([, file]) => file);
 
   const forbidden: readonly (readonly [what: string, pattern: RegExp, example: string])[] = [
     ['a default export', /\bexport\s+default\b/, 'export default 1;'],
@@ -301,7 +303,7 @@ describe('form', () => {
   test.each(forbidden)('no file has %s', (_, pattern, example) => {
     expect(pattern.test(codeOf(example))).toBe(true);
     expect(pattern.test(codeOf('class LockError extends Error {}'))).toBe(false);
-    expect(all.filter((file) => pattern.test(codeOf(textOf(file))))).toEqual([]);
+    expect(all.filter((file) => !plugins.includes(file) && pattern.test(codeOf(textOf(file))))).toEqual([]);
   });
 
   test('no module of src/ keeps state', () => {
