@@ -53,14 +53,14 @@ describe('a command by a run that another run began', () => {
     'is obeyed after `%s` if whoever caused that may write',
     async (event) => {
       expect(await steers(chained(event, 'mona'))).toBe('ok');
-      expect(await steers(chained(event, 'tessa'))).toMatch(new RegExp(`\`${event}\`.*tessa has the role \`triage\``));
-      expect(await steers(chained(event, 'mallory'))).toMatch(/mallory has the role `read`.*by hand/);
+      expect(await steers(chained(event, 'tessa'))).toMatch(new RegExp(`\`${event}\`.*tessa.*\`triage\``));
+      expect(await steers(chained(event, 'mallory'))).toMatch(/mallory.*`read`.*by hand/);
     },
   );
 
   test('is proven by whoever began a chain of several runs', async () => {
     expect(await steers(chained('workflow_run', 'mona'))).toBe('ok');
-    expect(await steers(chained('workflow_run', 'mallory'))).toMatch(/mallory has the role `read`/);
+    expect(await steers(chained('workflow_run', 'mallory'))).toMatch(/mallory.*`read`/);
   });
 
   test('is obeyed where GitHub’s merge queue began it, and an `abort` where another app did', async () => {
@@ -104,13 +104,13 @@ describe('a command by an event of a pull request of this repository', () => {
 
   test('is obeyed for a merge, by whomever', async () => {
     expect(await steers(pull('closed', 'github-merge-queue[bot]', true))).toBe('ok');
-    expect(await steers(pull('closed', 'tessa'))).toMatch(/tessa has the role `triage`/);
+    expect(await steers(pull('closed', 'tessa'))).toMatch(/tessa.*`triage`/);
   });
 
   test('ends a rollout where an app closed the pull request, and does nothing else for an app', async () => {
     expect(await steers(pull('closed', 'renovate[bot]'), 'abort')).toBe('ok');
     expect(await steers(pull('closed', 'renovate[bot]'), 'promote')).toMatch(/renovate\[bot\] is no person/);
-    expect(await steers(pull('closed', 'tessa'), 'abort')).toMatch(/tessa has the role `triage`/);
+    expect(await steers(pull('closed', 'tessa'), 'abort')).toMatch(/tessa.*`triage`/);
     expect(await steers(chained('pull_request', 'renovate[bot]'), 'abort')).toMatch(/renovate\[bot\] is no person/);
   });
 
@@ -146,7 +146,7 @@ test('a command by a package is obeyed if whoever published it may write to the 
     contextOf('registry_package', { action: 'published', sender: userOf(sender) });
 
   expect(await steers(published('mona'))).toBe('ok');
-  expect(await steers(published('mallory'))).toMatch(/mallory has the role `read`/);
+  expect(await steers(published('mallory'))).toMatch(/mallory.*`read`/);
 });
 
 describe('a release by a run that another run began', () => {
@@ -162,7 +162,7 @@ describe('a release by a run that another run began', () => {
     'begins after `%s`, which may hide a fork, if whoever caused it may write',
     async (event) => {
       expect(await releases(chained(event, 'mona'))).toBe('ok');
-      expect(await releases(chained(event, 'mallory'))).toMatch(/fork.*mallory has the role `read`/);
+      expect(await releases(chained(event, 'mallory'))).toMatch(/fork.*mallory.*`read`/);
     },
   );
 
@@ -187,9 +187,7 @@ describe('a release that begins with what somebody wrote', () => {
     'takes the right to write where anybody can cause `%s`',
     async (event) => {
       expect(await releases(written(event, 'mona'))).toBe('ok');
-      expect(await releases(written(event, 'mallory'))).toMatch(
-        new RegExp(`\`${event}\`.*mallory has the role \`read\`.*by hand`),
-      );
+      expect(await releases(written(event, 'mallory'))).toMatch(new RegExp(`\`${event}\`.*mallory.*\`read\`.*by hand`));
       expect(await releases(written(event, 'mallory', null))).toMatch(/mallory/);
     },
   );

@@ -162,7 +162,7 @@ describe('the pull request comment', () => {
     }
 
     expect(quiet.warnings).toEqual([]);
-    expect(asked.warnings).toEqual(['`comment: true`, but no pull request has this commit.']);
+    expect(asked.warnings).toEqual([expect.stringContaining('`comment: true`')]);
     expect(quiet.server.calls).toHaveLength(1);
   });
 

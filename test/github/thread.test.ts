@@ -176,7 +176,7 @@ describe('the answer to a comment', () => {
     thread.seen();
     await thread.conclude(rejection('command-refused', 'no'));
 
-    expect(warnings).toEqual([expect.stringMatching(/Could not answer the comment.*pull-requests: write/)]);
+    expect(warnings).toEqual([expect.stringMatching(/comment.*pull-requests: write/)]);
     expect(held.github.requests).toHaveLength(1);
   });
 

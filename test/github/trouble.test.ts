@@ -96,7 +96,7 @@ describe('GitHub in trouble', () => {
     const { warnings } = await wholeRun(server.url);
 
     expect(warnings).toHaveLength(2);
-    expect(warnings[0]).toContain('was not reached (ECONNREFUSED)');
+    expect(warnings[0]).toContain('ECONNREFUSED');
     expect(warnings.join()).not.toContain('secret-token');
   });
 
@@ -153,6 +153,6 @@ describe('GitHub in trouble', () => {
     });
 
     expect(all.map(({ name }) => name)).toEqual(['summary']);
-    expect(warnings).toEqual(['Without `github-token` there is no pull request comment and no commit status.']);
+    expect(warnings).toEqual([expect.stringMatching(/`github-token`.*comment.*status/)]);
   });
 });

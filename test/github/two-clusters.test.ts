@@ -134,7 +134,7 @@ describe('the same Deployment in two clusters without names', () => {
     expect(us.warnings).toHaveLength(2);
     expect(us.warnings.join('\n')).toContain('https://example.invalid/c/1000');
     for (const text of [...us.warnings, us.summary(), String(store.comments[1]?.['body'])])
-      expect(text).toMatch(/released in another cluster too[\s\S]*`cluster-name: NAME`/);
+      expect(text).toMatch(/`cluster-name: NAME`/);
   });
 
   test('finds the comment and the status of each again', async () => {

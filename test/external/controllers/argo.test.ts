@@ -154,7 +154,7 @@ describe('Argo Rollouts', () => {
       { workloadRef: { kind: 'Deployment', name: 'app' } },
       object('Deployment', 'app', { spec: { replicas: 2 } }),
     );
-    expect(argo.obstacles(seen)[0]?.message).toContain('pods of its own');
+    expect(argo.obstacles(seen)).toMatchObject([{ rule: 'argo-workload-ref-pods' }]);
   });
 });
 

@@ -132,11 +132,10 @@ describe('Flagger', () => {
       'object: /spec/suspend=false',
     ]));
 
-  test.each([snapshot('Initializing'), snapshot('Failed', { status: { canaryWeight: 100 } })])(
-    'no image is written while its target has all users (%#)',
-    (seen) =>
-      expect(flagger.obstacles(seen)).toMatchObject([
-        { severity: 'error', message: expect.stringContaining('all users') },
-      ]),
+  test.each([
+    ['controller-not-ready', snapshot('Initializing')],
+    ['flagger-failed-promotion', snapshot('Failed', { status: { canaryWeight: 100 } })],
+  ])('no image is written while its target has all users (%s)', (rule, seen) =>
+    expect(flagger.obstacles(seen)).toMatchObject([{ severity: 'error', rule }]),
   );
 });
