@@ -1,12 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, POD, type ResourceKind } from '../../../src/kube/objects/objects.ts';
+import { type KubeObject, NODE, POD, RESOURCE_QUOTA } from '../../../src/kube/objects/objects.ts';
 import { capacity } from '../../../src/rules/workload/capacity.ts';
 import { PODS } from '../../rollout/plan.ts';
 import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
-
-const QUOTA: ResourceKind = { apiVersion: 'v1', kind: 'ResourceQuota', plural: 'resourcequotas' };
-const NODE: ResourceKind = { apiVersion: 'v1', kind: 'Node', plural: 'nodes' };
 
 /** Stable runs 4 pods of half a core and 256 MiB; the plan adds 4, and 1 while stable is updated. */
 const STABLE = deployment({
@@ -17,7 +14,7 @@ const STABLE = deployment({
 });
 
 const quota = (hard: Record<string, string>, used: Record<string, string>, spec: Record<string, unknown> = {}) =>
-  object(QUOTA, 'team', { spec: { hard, ...spec }, status: { hard, used } });
+  object(RESOURCE_QUOTA, 'team', { spec: { hard, ...spec }, status: { hard, used } });
 
 const found = (others: readonly KubeObject[], around: Around = {}) =>
   findAround(capacity, { stable: STABLE, others, ...around });
@@ -75,7 +72,7 @@ describe('a quota', () => {
   });
 
   test('whose numbers are none is passed over', () => {
-    expect(found([object(QUOTA, 'odd', { status: { hard: { pods: 'many' } } })])).toEqual([]);
+    expect(found([object(RESOURCE_QUOTA, 'odd', { status: { hard: { pods: 'many' } } })])).toEqual([]);
   });
 });
 

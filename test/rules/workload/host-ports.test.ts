@@ -1,10 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject, ResourceKind } from '../../../src/kube/objects/objects.ts';
+import { type KubeObject, NODE } from '../../../src/kube/objects/objects.ts';
 import { hostPorts } from '../../../src/rules/workload/host-ports.ts';
 import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
-const NODE: ResourceKind = { apiVersion: 'v1', kind: 'Node', plural: 'nodes' };
 const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
 
 const nodes = (count: number, rest: Record<string, unknown> = {}): readonly KubeObject[] =>

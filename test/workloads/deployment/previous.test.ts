@@ -10,6 +10,7 @@ import {
   naming,
   object,
   ofRule,
+  ownedBy,
   request,
   resolveIn,
   type Strings,
@@ -42,15 +43,7 @@ const revision = (number: number, of: KubeObject, labels: Strings = { app: 'chec
   object(REPLICA_SET, `checkout-${number}`, {
     metadata: {
       labels: { ...labels, 'pod-template-hash': `hash-${number}` },
-      ownerReferences: [
-        {
-          apiVersion: 'apps/v1',
-          kind: 'Deployment',
-          name: 'checkout',
-          uid: STABLE.metadata.uid ?? '',
-          controller: true,
-        },
-      ],
+      ownerReferences: ownedBy(STABLE),
       annotations: { 'deployment.kubernetes.io/revision': `${number}` },
     },
     spec: {

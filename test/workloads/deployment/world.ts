@@ -129,7 +129,7 @@ export const service = (
   });
 };
 
-const owner = (of: KubeObject) => [
+export const ownedBy = (of: KubeObject) => [
   { apiVersion: of.apiVersion, kind: of.kind, name: of.metadata.name, uid: of.metadata.uid ?? '', controller: true },
 ];
 
@@ -140,7 +140,7 @@ export const replicaSet = (of: KubeObject, hash: string, revision = 1, replicas 
   object(REPLICA_SET, `${of.metadata.name}-${hash}`, {
     metadata: {
       labels: labelsOf(of),
-      ownerReferences: owner(of),
+      ownerReferences: ownedBy(of),
       annotations: { 'deployment.kubernetes.io/revision': `${revision}` },
     },
     spec: { replicas },
@@ -161,7 +161,7 @@ export const pod = (of: KubeObject | null, suffix: string, options: PodOptions =
   return object(POD, options.name ?? `${base}${suffix}`, {
     metadata: {
       labels: options.labels ?? of?.metadata.labels ?? {},
-      ...(of === null ? {} : { ownerReferences: owner(of) }),
+      ...(of === null ? {} : { ownerReferences: ownedBy(of) }),
       ...options.metadata,
     },
     status: { phase: 'Running', ...READY, ...options.status },

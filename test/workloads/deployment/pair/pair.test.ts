@@ -7,6 +7,7 @@ import {
   naming,
   object,
   ofRule,
+  ownedBy,
   pod,
   resolveIn,
   service,
@@ -84,15 +85,7 @@ describe('a pair', () => {
   test('is released to by the images of the version before, when nothing else is different', () => {
     const replicaSet = object({ apiVersion: 'apps/v1', kind: 'ReplicaSet', plural: 'replicasets' }, 'checkout-1', {
       metadata: {
-        ownerReferences: [
-          {
-            apiVersion: 'apps/v1',
-            kind: 'Deployment',
-            name: 'checkout',
-            uid: STABLE.metadata.uid ?? '',
-            controller: true,
-          },
-        ],
+        ownerReferences: ownedBy(STABLE),
         annotations: { 'deployment.kubernetes.io/revision': '1' },
       },
       spec: {
