@@ -1,22 +1,6 @@
+import type { Advice, Cost, Sight } from '../rollout/model/forecast.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
-import { type Cost, costOfTotalFailure, type Outlook, type Scene, type Sight, sightsIn } from './power.ts';
-
-/** What would see more, or cost less, than the plan as it is. */
-export type Advice =
-  /** Another first weight: what a total failure costs now, and would. */
-  | { readonly kind: 'first-weight'; readonly weight: BasisPoints; readonly now: Cost; readonly better: Cost }
-  /** Every interval so many times as long: the smallest regression that 9 of 10 times is seen, now (null: none) and better. */
-  | {
-      readonly kind: 'interval';
-      readonly times: number;
-      readonly firstMs: Ms;
-      readonly now: number | null;
-      readonly better: number;
-    }
-  /** No interval of reasonable length would show so much as this. */
-  | { readonly kind: 'little-traffic'; readonly worse: number }
-  /** Counters that are read every second, from the pods themselves. */
-  | { readonly kind: 'sooner'; readonly now: Cost; readonly better: Cost };
+import { costOfTotalFailure, type Outlook, type Scene, sightsIn } from './power.ts';
 
 export interface Bounds {
   /** The smallest weight that the router can express; null: it splits pods, not requests. */
@@ -93,3 +77,5 @@ const sooner = (outlook: Outlook, scene: Scene): Advice | null => {
   ];
   return now !== null && better !== null && isWorth(now, better) ? { kind: 'sooner', now, better } : null;
 };
+
+export type { Advice } from '../rollout/model/forecast.ts';

@@ -1,3 +1,4 @@
+import type { Backtest, Remedy } from '../rollout/model/forecast.ts';
 import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
@@ -14,32 +15,6 @@ import {
 } from './backtest-grid.ts';
 import { addTallies, addTick, type Evidence, NO_EVIDENCE } from './evidence.ts';
 import { type Bench, type Case, judge, ODDS, settingsOf } from './verdict.ts';
-
-/** What would have become of releases of nothing new. */
-export type Backtest =
-  /** `pods`: one pod has nobody to be compared with. `short`: not one window with traffic on a pod and on the others. */
-  | { readonly kind: 'impossible'; readonly why: 'pods' | 'short' }
-  | {
-      readonly kind: 'replayed';
-      /** Of stable, each in turn the canary. */
-      readonly pods: number;
-      readonly windowMs: Ms;
-      /** Pseudo-releases: windows times pods that had data in them. */
-      readonly releases: number;
-      readonly rolledBack: number;
-      readonly held: number;
-      /** Pseudo-releases that each metric spoke against loudest; dry-run metrics too. */
-      readonly byMetric: Readonly<Record<string, number>>;
-      /** What would have brought the false alarms to 1 in 30 or below. Only where there were more. */
-      readonly remedies: readonly Remedy[];
-    };
-
-export type Remedy = { readonly rolledBack: number } & (
-  | { readonly kind: 'strict' }
-  | { readonly kind: 'floor'; readonly metric: string; readonly floor: number }
-  /** Failures taken for clumps of so many. */
-  | { readonly kind: 'phi'; readonly metric: string; readonly phi: number }
-);
 
 /** The guarantee of the balanced odds: more is a sign that failures do not split between pods as they should. */
 export const TOLERATED_ALARMS = 1 / 30;
@@ -251,3 +226,5 @@ const roundUp = (ratio: number): number => {
   const unit = 10 ** (Math.floor(Math.log10(ratio)) - 1);
   return Number((Math.ceil(ratio / unit) * unit).toPrecision(2));
 };
+
+export type { Backtest, Remedy } from '../rollout/model/forecast.ts';

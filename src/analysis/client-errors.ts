@@ -1,6 +1,7 @@
 // A version that answers 3xx or 4xx where stable succeeds. A bot that sticks to the canary looks the same at first, so more
 // client errors alone decide nothing. A bad version also loses successes, and its errors grow with the weight. A bot only adds
 // requests, at its own rate.
+import { statusClass } from '../promql/statuses.ts';
 import type { StepResponses } from '../rollout/model/metric.ts';
 import {
   addCounts,
@@ -42,7 +43,7 @@ const FEWEST = 5;
 const TOLERANCE = 1.25;
 
 /** Frameworks swap one redirect for another. */
-const groupOf = (status: string): string => (status.startsWith('3') ? '3xx' : status);
+const groupOf = (status: string): string => (statusClass(status) === 3 ? '3xx' : status);
 
 const errorsIn = (counts: Counts, { route, status }: Selection): number =>
   totalIn(

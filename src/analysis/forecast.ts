@@ -1,68 +1,17 @@
+import type { Forecast, Known, MetricForecast } from '../rollout/model/forecast.ts';
 import type { Calibration, Plan } from '../rollout/model/plan.ts';
 import type { Sample } from '../rollout/model/sample.ts';
-import type { BasisPoints, Ms } from '../util/units.ts';
-import { type Advice, adviceOn } from './advice.ts';
-import { type Backtest, runBacktest } from './backtest.ts';
+import type { Ms } from '../util/units.ts';
+import { adviceOn } from './advice.ts';
+import { runBacktest } from './backtest.ts';
 import type { PastMetric } from './backtest-grid.ts';
 import { AHEAD_MS } from './direct-scrape.ts';
 import { podTicks } from './history.ts';
-import { type Cost, costOfTotalFailure, type Outlook, type Scene, type Sight, sightsIn } from './power.ts';
+import { costOfTotalFailure, type Outlook, type Scene, sightsIn } from './power.ts';
 import { awaitedProvider } from './providers/planned-buckets.ts';
 import { heldAtLeast } from './query-windows.ts';
 import { ofUsers } from './user-history.ts';
 import { calibrationOf, type EvidenceSpec } from './verdict.ts';
-
-/** What stable's past tells about a plan: how often it would have cried wolf, and what it can see. */
-export interface Forecast {
-  /** How far back was asked for. */
-  readonly askedMs: Ms;
-  /** In the plan's order, those judged on evidence. */
-  readonly metrics: readonly MetricForecast[];
-  /** null: no metric has a past. */
-  readonly placebo: Backtest | null;
-  /** On the first metric that decides and has a past. */
-  readonly advice: readonly Advice[];
-}
-
-export type MetricForecast = { readonly name: string; readonly dryRun: boolean } & (
-  | {
-      readonly kind: 'unknown';
-      /**
-       * `empty`: the source has no points of it. `idle`: there were no requests. `bounds`: a latency of which no bound is
-       * judged. Else what the source said; hostile text.
-       */
-      readonly why:
-        | { readonly kind: 'empty' | 'idle' | 'bounds' }
-        | { readonly kind: 'error'; readonly message: string };
-    }
-  | Known
-);
-
-export interface Known {
-  readonly kind: 'known';
-  readonly phi: number;
-  readonly tolerance: number;
-  /** Between the first and the last point. */
-  readonly ms: Ms;
-  readonly requests: number;
-  readonly requestsPerSecond: number;
-  /** Of a counted metric one with bound null; of a latency one for each bound that is judged, in `unit`. */
-  readonly rates: readonly Rate[];
-  readonly unit: string | null;
-  /** By step: regressions that begin with it, seen before it ends. */
-  readonly steps: readonly { readonly weight: BasisPoints; readonly ms: Ms; readonly sights: readonly Sight[] }[];
-  /** Regressions that are there from the start, seen by the end of the plan. */
-  readonly whole: readonly Sight[];
-  /** null: not even that is seen. */
-  readonly cost: Cost | null;
-}
-
-export interface Rate {
-  readonly bound: number | null;
-  readonly failures: number;
-  /** 0 to 1. */
-  readonly failureRatio: number;
-}
 
 /** One of a plan judged on evidence that has a past. */
 interface Read {
@@ -176,3 +125,5 @@ const pastOf = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): P
     ticks: podTicks(sample, bound),
   })),
 });
+
+export type { Forecast, Known, MetricForecast } from '../rollout/model/forecast.ts';

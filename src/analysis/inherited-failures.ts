@@ -1,9 +1,10 @@
 import { parseQuery, selectorsOf } from '../promql/expression.ts';
+import { reachOf } from '../promql/ranges.ts';
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { MeasuredSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
-import { reachOf, shortestWindow } from './query-windows.ts';
+import { shortestWindow } from './query-windows.ts';
 import { measure } from './threshold.ts';
 
 /** `level:metric:rate5m`, https://prometheus.io/docs/practices/rules/#naming */

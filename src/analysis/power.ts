@@ -1,3 +1,4 @@
+import type { Cost, Sight, Worse } from '../rollout/model/forecast.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
@@ -23,18 +24,6 @@ export interface Scene {
   readonly scrapeMs: Ms;
   /** How late a store of buckets tells; absent: there is none. */
   readonly delayMs?: Ms;
-}
-
-/** How much worse: times as many failures, or every request fails. */
-export type Worse = number | 'all';
-
-/** When a regression is seen. */
-export interface Sight {
-  readonly worse: Worse;
-  /** From its first request on, by half of the releases that have it; null: by less than half in the time there is. */
-  readonly ms: Ms | null;
-  /** 9 of 10 are seen in the time there is. */
-  readonly isSure: boolean;
 }
 
 export const REGRESSIONS: readonly Worse[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
@@ -66,14 +55,6 @@ const regressionsOf = ({ rates }: Outlook): readonly Worse[] => {
   const most = Math.max(0, ...rates.map(({ failureRatio }) => failureRatio));
   return REGRESSIONS.filter((worse) => worse === 'all' || (most > 0 && most * worse < 1));
 };
-
-/** What a release that fails every request costs, from the first request on. */
-export interface Cost {
-  readonly ms: Ms;
-  readonly requests: number;
-  /** When the scrape comes as late as it can. */
-  readonly mostRequests: number;
-}
 
 /** null: the plan ends before it is seen. */
 export const costOfTotalFailure = (outlook: Outlook, scene: Scene): Cost | null => {
@@ -178,3 +159,5 @@ const ticksOf = (
     return part <= 0 ? [] : [{ canary: requests * share, stable: requests * (1 - share) }];
   });
 };
+
+export type { Cost, Sight, Worse } from '../rollout/model/forecast.ts';

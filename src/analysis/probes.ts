@@ -1,5 +1,6 @@
 // Probes, scrapes and the action's own checks are no users. Where no route label separates them from users, they are
 // subtracted: kubelet probes each pod at a fixed period, whatever the weight.
+import { statusClass } from '../promql/statuses.ts';
 import { FAILED, isHttpStatus, keyOf, partsOfKey, REQUESTS, type Reading } from '../rollout/model/readings.ts';
 import { isOn, type Signals } from '../rollout/model/signals.ts';
 import type { Arm, Ms } from '../util/units.ts';
@@ -23,14 +24,12 @@ const DISCOVERY_MS: Ms = 10_000;
 /** What frameworks answer a readiness probe with while they start. */
 const NOT_READY = '503';
 
-const isSuccess = (what: string): boolean => what.startsWith('2') && isHttpStatus(what);
-
 /** Takes up to `most` requests out of a reading. `status` null: successes. `route` null: of any route, the busiest first. */
 const without = (reading: Reading, most: number, route: string | null, status: string | null): Reading => {
   const hasStatuses = Object.keys(reading.counts).some((key) => isHttpStatus(partsOfKey(key)[0]));
   const fits = (what: string): boolean => {
     if (!hasStatuses) return status === null && what === REQUESTS;
-    return status === null ? isSuccess(what) : what === status || what === `${status[0]}xx`;
+    return status === null ? statusClass(what) === 2 : what === status || what === `${status[0]}xx`;
   };
   const counts = { ...reading.counts };
   let [left, failed] = [most, 0];
@@ -39,7 +38,7 @@ const without = (reading: Reading, most: number, route: string | null, status: s
     if (!fits(what) || (route !== null && own !== route)) continue;
     // Without statuses, as of gRPC, failed requests are among those counted, and must stay.
     const amount = Math.max(0, Math.min(left, count - (hasStatuses ? 0 : (counts[keyOf(FAILED, own)] ?? 0))));
-    const failures = what.startsWith('5') ? Math.min(amount, counts[keyOf(FAILED, own)] ?? 0) : 0;
+    const failures = statusClass(what) === 5 ? Math.min(amount, counts[keyOf(FAILED, own)] ?? 0) : 0;
     for (const one of new Set([key, keyOf(REQUESTS, own)])) counts[one] = (counts[one] ?? 0) - amount;
     if (failures > 0) counts[keyOf(FAILED, own)] = (counts[keyOf(FAILED, own)] ?? 0) - failures;
     [left, failed] = [left - amount, failed + failures];

@@ -1,59 +1,16 @@
-import { constantOf } from '../promql/arithmetic.ts';
-import {
-  type Expression,
-  isCall,
-  isOperator,
-  parseQuery,
-  partsOf,
-  type Range,
-  selectsVersion,
-} from '../promql/expression.ts';
-import { COUNTER_FUNCTIONS, comparesRanges, isAmount } from '../promql/ranges.ts';
+// A range such as `[5m]` reaches back to what is not analysed: a canary before this one, stable before its update, or an
+// incident that the canary was not there for.
+
+import { type Expression, parseQuery } from '../promql/expression.ts';
+import { comparesRanges, isAmount, isAverage, isCounted, type Ranged, rangedIn } from '../promql/ranges.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Cut, Sample } from '../rollout/model/sample.ts';
 import type { MeasuredSpec } from '../rollout/model/spec.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
 import { subjectOf } from './metric-state.ts';
 
-// A range such as `[5m]` reaches back to what is not analysed: a canary before this one, stable before its update, or an
-// incident that the canary was not there for.
-
-interface Ranged {
-  /** The function that it is given to. */
-  readonly of: string;
-  readonly selector: string;
-  /** 0: `{{window}}`, which is always filled. */
-  readonly ms: Ms;
-  readonly at: Range['at'];
-}
-
 const expressionOf = ({ query, store, endpoint }: MeasuredSpec): Expression | null =>
   store === undefined && endpoint === undefined ? parseQuery(query) : null;
-
-/** The range selectors of one version. None where subqueries, `offset` or `@` look back by themselves, whatever the range. */
-const rangedIn = (expression: Expression | null): readonly Ranged[] => {
-  const parts = partsOf(expression);
-  if (parts.some(({ kind }) => kind === 'subquery' || kind === 'shift')) return [];
-  return parts
-    .flatMap((call) => (call.kind === 'call' ? call.args.map((range) => ({ of: call.name, range })) : []))
-    .flatMap(({ of, range }): readonly Ranged[] => {
-      const [selector] = range.args;
-      if (range.kind !== 'range' || range.duration === null || selector?.kind !== 'selector') return [];
-      const ms = range.duration === 'window' ? 0 : range.duration;
-      return selector.matchers.some(selectsVersion) ? [{ of, selector: selector.text, ms, at: range.at }] : [];
-    })
-    .sort((one, other) => one.at[0] - other.at[0]);
-};
-
-const isCounted = ({ of }: Ranged): boolean => COUNTER_FUNCTIONS.includes(of);
-
-/** Whether a shorter range gives the same number, but for chance. A peak or a sum would be less, and a good canary look worse. */
-const isAverage = (expression: Expression | null, ranged: readonly Ranged[]): boolean => {
-  const isShare = partsOf(expression).some(
-    (part) => isCall(part, 'histogram_quantile') || (isOperator(part, '/') && constantOf(part.args[1]) === null),
-  );
-  return ranged.every(({ of }) => ['rate', 'avg_over_time'].includes(of) || (of === 'increase' && isShare));
-};
 
 /** From when on an arm's series count; null: as far back as the query says. */
 const countsSince = (

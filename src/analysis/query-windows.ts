@@ -1,5 +1,5 @@
-import { nodesOf, readable } from '../promql/tree.ts';
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
+// How long a weight is held before a query can measure it.
+import { reachOf } from '../promql/ranges.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
@@ -7,20 +7,6 @@ import { toldAfter } from './providers/planned-buckets.ts';
 
 /** A point has the time at which its scrape began, and can be asked for when that is over. */
 const STORED_MS: Ms = 1_000;
-
-/** What a query reads beside the newest points: nothing, the window that it is given, or a range of its own. */
-type Reach = 'nothing' | 'window' | 'range';
-
-/** By the syntax tree, which has these nodes even where MetricsQL makes the query invalid as PromQL. */
-export const reachOf = (query: string): Reach => {
-  const windows = placeholdersIn(query).filter(({ name }) => name === 'window');
-  const reaches = nodesOf(readable(query).top).flatMap((node): readonly Reach[] => {
-    if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') return ['range'];
-    if (node.name !== 'MatrixSelector' && node.name !== 'SubqueryExpr') return [];
-    return [windows.some(({ from }) => from === node.getChild('DurationExpr')?.from) ? 'window' : 'range'];
-  });
-  return reaches.includes('range') ? 'range' : (reaches[0] ?? 'nothing');
-};
 
 /** Index of a step, or the return of the traffic to the updated stable. */
 export type ControllerStatus = number | 'return';
@@ -86,3 +72,5 @@ export const heldAtLeast = (plan: Plan, standing: ControllerStatus): Ms => {
   const deciding = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
   return Math.max(least, toldAfter(plan, standing), ...deciding.map((metric) => tellsAfter(plan, standing, metric)));
 };
+
+export { reachOf };

@@ -2,6 +2,7 @@
 
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { PresetVariant } from '../ports/preset.ts';
+import { HTTP_ERRORS, isStatusLabel, statusClass } from '../promql/statuses.ts';
 import type { BoundQuery, Series } from '../rollout/model/sample.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
@@ -60,7 +61,7 @@ const countersIn = (series: readonly Series[], pods: string, deployment: string)
     return {
       calls: 'http',
       requests: `${name}{${pods}, ${status}!=""}`,
-      failures: `${name}{${pods}, ${status}=~"5.."}`,
+      failures: `${name}{${pods}, ${status}=~"${HTTP_ERRORS}"}`,
       ...timesOf(name, names, pods),
       isServed: /_(?:total|count)$/.test(name) && SERVED.test(withoutApp(name, deployment)),
     };
@@ -76,7 +77,9 @@ const withoutApp = (name: string, deployment: string): string => {
 const statusLabel = (all: readonly Labels[]): string | undefined =>
   all
     .flatMap((labels) => Object.entries(labels))
-    .find(([label, value]) => PLAIN.test(label) && /status|code/i.test(label) && /^[23](?:\d\d|xx)$/i.test(value))?.[0];
+    .find(
+      ([label, value]) => PLAIN.test(label) && isStatusLabel(label) && [2, 3].includes(statusClass(value) ?? 0),
+    )?.[0];
 
 /** The histogram that begins as the counter does. */
 const timesOf = (name: string, names: readonly string[], pods: string): Pick<PresetVariant, 'histogram' | 'unit'> => {

@@ -1,6 +1,7 @@
 // The metrics that one spelling of a preset becomes.
 
 import type { PresetVariant } from '../ports/preset.ts';
+import { HTTP_ERRORS } from '../promql/statuses.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { CountedSpec, LatencySpec, PresetSpec } from '../rollout/model/spec.ts';
 
@@ -30,10 +31,11 @@ export const countedOf = (
   { canary, unanswered, ...stable }: Pick<PresetVariant, 'requests' | 'failures' | 'canary' | 'unanswered'>,
   target: Target,
 ): CountedSpec => {
-  const statuses = unanswered === undefined || spec.off?.includes('unanswered') ? '"5.."' : `"5..|${unanswered}"`;
+  const statuses =
+    unanswered === undefined || spec.off?.includes('unanswered') ? HTTP_ERRORS : `${HTTP_ERRORS}|${unanswered}`;
   const ofArm = ({ requests, failures }: Pick<PresetVariant, 'requests' | 'failures'>) => ({
     requests: withRoutes(requests, target),
-    failures: withRoutes(failures.replace('"5.."', statuses), target),
+    failures: withRoutes(failures.replace(`"${HTTP_ERRORS}"`, `"${statuses}"`), target),
   });
   const { ceiling, floor, slo } = spec;
   const own = canary === undefined ? {} : { canary: ofArm(canary) };

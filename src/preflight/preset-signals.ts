@@ -1,4 +1,5 @@
 // How a preset's series are read: which labels hold status, route and pod, and which requests are probes.
+
 import { podTicks } from '../analysis/history.ts';
 import { requestSeries } from '../analysis/new-series.ts';
 import { total } from '../analysis/overdispersion-estimate.ts';
@@ -6,6 +7,7 @@ import { arePaths, isProbeRoute, routeLabelsOf, routeOf } from '../analysis/rout
 import { countedProbes, countsScrapes } from '../analysis/user-history.ts';
 import type { EvidenceSpec } from '../analysis/verdict.ts';
 import type { PodProbe } from '../kube/objects/pod-probes.ts';
+import { isStatus, isStatusLabel } from '../promql/statuses.ts';
 import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
 import { isOn, type Probe, type Signals } from '../rollout/model/signals.ts';
 import type { Ms } from '../util/units.ts';
@@ -18,9 +20,7 @@ const LATELY_MS: Ms = 2 * 60_000;
 type Labels = ReadonlyMap<string, string>;
 
 const statusLabelOf = (series: readonly Labels[]): string | null =>
-  series
-    .flatMap((labels) => [...labels])
-    .find(([name, value]) => /status|code/i.test(name) && /^[1-5](?:\d\d|xx)$/i.test(value))?.[0] ?? null;
+  series.flatMap((labels) => [...labels]).find(([name, value]) => isStatusLabel(name) && isStatus(value))?.[0] ?? null;
 
 /** Linkerd's inbound proxy counts for its pod, probes included. */
 const podLabelOf = (selector: string): string | null =>

@@ -1,4 +1,5 @@
-import { COMPARISONS, type Expression, isCall, isOperator } from './expression.ts';
+// Constant folding, and the linear factor around an expression.
+import { COMPARISONS, type Expression, isCall, isOperator, parseQuery } from './expression.ts';
 
 const OPERATIONS: Readonly<Record<string, (left: number, right: number) => number>> = {
   '+': (left, right) => left + right,
@@ -60,3 +61,11 @@ export const filtered = (expression: Expression): Expression | null => {
 
 /** Removes the noise of binary fractions: 99.9 / 100 is 0.999. */
 export const rounded = (value: number): number => Number(value.toPrecision(12));
+
+/** What a query multiplies a `histogram_quantile` by; null: it is something else than that and numbers. */
+export const quantileFactor = (query: string): number | null => {
+  const expression = parseQuery(query);
+  if (expression === null) return null;
+  const { offset, factor, of } = linearOf(expression);
+  return offset === 0 && factor > 0 && isCall(of, 'histogram_quantile') ? factor : null;
+};

@@ -1,16 +1,14 @@
 // A PromQL query without its spelling: parentheses, comments, quotes, the case of keywords and the notation of numbers are gone.
-import type { SyntaxNode } from '@lezer/common';
+
 import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import { promqlDurationMs } from '../util/promql-duration.ts';
 import type { Ms } from '../util/units.ts';
-import { type Matcher, matcherOf, unquote } from './matcher.ts';
-import { childrenOf, nodesOf, readable } from './tree.ts';
+import { type Matcher, matcherOf } from './matcher.ts';
+import { nameOf, type SelectorText, selectorAt } from './selectors.ts';
+import { childrenOf, hasError, readable, type SyntaxNode, textOf } from './tree.ts';
 
-export interface Selector {
+export interface Selector extends SelectorText {
   readonly kind: 'selector';
-  readonly text: string;
-  /** null: it does not name a single metric. */
-  readonly metric: string | null;
   readonly matchers: readonly Matcher[];
 }
 
@@ -48,7 +46,7 @@ const MAX_DEPTH = 300;
 /** null: not PromQL, such as MetricsQL or a query with a mistake. Nothing may be concluded about it. */
 export const parseQuery = (query: string): Expression | null => {
   const { top } = readable(query);
-  if (nodesOf(top).some(({ type }) => type.isError)) return null;
+  if (hasError(top)) return null;
   try {
     return convert(childrenOf(top)[0], query, 0);
   } catch {
@@ -76,9 +74,6 @@ export const VERSION_PLACEHOLDERS: readonly string[] = ['pods', 'deployment', 's
 
 export const selectsVersion = ({ value }: Matcher): boolean =>
   placeholdersIn(value).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));
-
-const textOf = (node: SyntaxNode | null | undefined, query: string): string =>
-  node == null ? '' : query.slice(node.from, node.to);
 
 /** Throws where the parser accepts more than can be read here. */
 const convert = (node: SyntaxNode | undefined, query: string, depth: number): Expression => {
@@ -160,33 +155,15 @@ const numberOf = (literal: string): number => {
   return sign * (ms === null ? Number(digits) : ms / 1000);
 };
 
-const labelOf = (node: SyntaxNode | undefined, query: string): string =>
-  node?.name === 'QuotedLabelName' ? unquote(textOf(node, query)) : textOf(node, query);
-
 const groupingOf = (clause: SyntaxNode | null, query: string): Grouping | null =>
   clause === null
     ? null
     : {
         isExcluding: (clause.getChild('Without') ?? clause.getChild('Ignoring')) !== null,
-        labels: childrenOf(clause.getChild('GroupingLabels')).map((label) => labelOf(label, query)),
+        labels: childrenOf(clause.getChild('GroupingLabels')).map((label) => nameOf(label, query)),
       };
 
 const selectorOf = (node: SyntaxNode, query: string): Selector => {
-  const items = childrenOf(node.getChild('LabelMatchers'));
-  // Prometheus 3 takes the metric's name in quotes: https://prometheus.io/docs/guides/utf8/#querying
-  const name = node.getChild('Identifier') ?? items.find((item) => item.name === 'QuotedLabelName');
-  const matchers = items
-    .filter((item) => item.name !== 'QuotedLabelName')
-    .map((item) => {
-      const [label, operator, value] = childrenOf(item);
-      const literal = unquote(textOf(value, query));
-      return matcherOf(textOf(item, query), labelOf(label, query), textOf(operator, query), literal);
-    });
-  const named = matchers.find(({ label, operator }) => label === '__name__' && operator === '=');
-  return {
-    kind: 'selector',
-    text: textOf(node, query),
-    metric: labelOf(name, query) || named?.value || null,
-    matchers: matchers.filter((matcher) => matcher !== named),
-  };
+  const { selector, terms, naming } = selectorAt(node, query);
+  return { kind: 'selector', ...selector, matchers: terms.filter((term) => term !== naming).map(matcherOf) };
 };

@@ -1,3 +1,4 @@
+// Label matchers, evaluated as Prometheus does.
 import { RE2JS } from 're2js';
 
 export interface Matcher {
@@ -10,7 +11,7 @@ export interface Matcher {
 }
 
 /** Throws where its regular expression is invalid. */
-export const matcherOf = (text: string, label: string, operator: string, value: string): Matcher => {
+export const matcherOf = ({ text, label, operator, value }: Omit<Matcher, 'matches'>): Matcher => {
   const isSame = operator === '=' || operator === '!=' ? (one: string) => one === value : expression(value);
   const isNegative = operator.startsWith('!');
   return { text, label, operator, value, matches: (one) => isSame(one) !== isNegative };

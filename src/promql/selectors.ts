@@ -1,18 +1,85 @@
-import { parser } from '@prometheus-io/lezer-promql';
-import { promqlDurationMs } from '../util/promql-duration.ts';
-import type { Ms } from '../util/units.ts';
-import { linearOf } from './arithmetic.ts';
-import { isCall, parseQuery } from './expression.ts';
+// Vector selectors, read from the syntax tree.
+import { type Ms, ok, problem, type Result } from '../util/units.ts';
+import { type Matcher, matcherOf, unquote } from './matcher.ts';
+import { childrenOf, functionOf, hasError, nodesNamed, nodesOf, type SyntaxNode, textOf, treeOf } from './tree.ts';
 
-/** A vector selector of an expression, without range, offset or @. */
-export interface Selector {
+/** A vector selector without range, offset or @. This much can be read even of an invalid query. */
+export interface SelectorText {
   /** As written: `http_requests_total{code=~"5.."}`. */
   readonly text: string;
-  /** null when the selector names no single metric. */
+  /** null: it does not name a single metric. */
   readonly metric: string | null;
-  /** Names of the labels it matches on, `__name__` left out. */
+  /** Names of the labels it matches on, without `__name__`. */
   readonly labels: readonly string[];
 }
+
+/** A selector that can be run on series. */
+export interface Selector extends SelectorText {
+  /** Those on labels, not on the name. */
+  readonly matchers: readonly Matcher[];
+  readonly matchesName: (name: string) => boolean;
+  /** A label that is not there has the value ''. */
+  readonly matchesLabels: (labels: ReadonlyMap<string, string>) => boolean;
+}
+
+/** One series of a query's result: its labels, and points with the provider's timestamps (epoch ms), oldest first. */
+export interface LabelledSeries {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly points: readonly (readonly [at: Ms, value: number])[];
+}
+
+const NAME = '__name__';
+
+/** Prometheus 3 takes any name in quotes: https://prometheus.io/docs/guides/utf8/#querying */
+export const nameOf = (node: SyntaxNode | null | undefined, query: string): string =>
+  node?.name === 'QuotedLabelName' ? unquote(textOf(node, query)) : textOf(node, query);
+
+/** `name`: written before or inside the braces. `terms`: all matchers, not compiled. `naming`: the first `__name__="…"`. */
+export const selectorAt = (node: SyntaxNode, query: string) => {
+  const block = node.getChild('LabelMatchers');
+  const name = nameOf(node.getChild('Identifier') ?? block?.getChild('QuotedLabelName'), query);
+  const terms = childrenOf(block)
+    .filter((item) => item.name.endsWith('LabelMatcher'))
+    .map((item) => ({
+      text: textOf(item, query),
+      label: nameOf(item.getChild('LabelName') ?? item.getChild('QuotedLabelName'), query),
+      operator: textOf(item.getChild('MatchOp'), query),
+      value: unquote(textOf(item.getChild('StringLiteral'), query)),
+    }));
+  const naming = terms.find(({ label, operator }) => label === NAME && operator === '=');
+  const labels = terms.map(({ label }) => label).filter((label) => label !== NAME);
+  const selector: SelectorText = { text: textOf(node, query), metric: name || naming?.value || null, labels };
+  return { selector, name, terms, naming };
+};
+
+/** Every vector selector of a query, in order, each once. */
+export const selectorsIn = (query: string): readonly SelectorText[] => {
+  const all = nodesNamed(treeOf(query), 'VectorSelector').map((node) => selectorAt(node, query).selector);
+  return [...new Map(all.map((selector) => [selector.text, selector])).values()];
+};
+
+/** Reads a selector as Prometheus would. Parentheses and comments around it are left out; a problem is a clause. */
+export const readSelector = (text: string): Result<Selector, string> => {
+  const top = treeOf(text);
+  let [node] = childrenOf(top);
+  while (node?.name === 'ParenExpr') [node] = childrenOf(node);
+  if (node?.name !== 'VectorSelector' || hasError(top))
+    return problem('it is no plain selector such as `http_requests_total{…}`');
+  const { selector, name, terms } = selectorAt(node, text);
+  try {
+    const all = terms.map(matcherOf);
+    const onName = all.filter(({ label }) => label === NAME);
+    const matchers = all.filter(({ label }) => label !== NAME);
+    return ok({
+      ...selector,
+      matchers,
+      matchesName: (one) => (name === '' || one === name) && onName.every(({ matches }) => matches(one)),
+      matchesLabels: (labels) => matchers.every(({ label, matches }) => matches(labels.get(label) ?? '')),
+    });
+  } catch (error) {
+    return problem(error instanceof Error ? error.message : 'it cannot be read');
+  }
+};
 
 /** The raw points of a selector over a duration. A comment or a parenthesis around the selector is left out. */
 export const rangeOf = (selector: string, duration: string): string =>
@@ -25,77 +92,8 @@ export const sumOfHistogram = (histogram: string): string | null => {
   return selector.text.replace(selector.metric, () => `${selector.metric?.slice(0, -'_bucket'.length)}_sum`);
 };
 
-type Node = ReturnType<typeof parser.parse>['topNode'];
-
-/** Every vector selector of a PromQL expression, in order, each once. An expression that is wrong gives what can be read of it. */
-export const selectorsIn = (expression: string): readonly Selector[] => {
-  const found = new Map<string, Selector>();
-  parser.parse(expression).iterate({
-    enter: ({ name, node }) => {
-      if (name !== 'VectorSelector') return true;
-      const selector = toSelector(node, expression);
-      found.set(selector.text, selector);
-      return false;
-    },
-  });
-  return [...found.values()];
-};
-
-const toSelector = (node: Node, expression: string): Selector => {
-  const textOf = (part: Node | null): string | null => (part === null ? null : expression.slice(part.from, part.to));
-  const matchers = node.getChild('LabelMatchers');
-  // Prometheus 3 takes any name in quotes: https://prometheus.io/docs/guides/utf8/#querying
-  const quotedIn = (parent: Node | null): string | null =>
-    textOf(parent?.getChild('QuotedLabelName') ?? null)?.slice(1, -1) ?? null;
-  const pairs = ['UnquotedLabelMatcher', 'QuotedLabelMatcher']
-    .flatMap((type) => matchers?.getChildren(type) ?? [])
-    .map((matcher) => ({
-      label: textOf(matcher.getChild('LabelName')) ?? quotedIn(matcher) ?? '',
-      isEqual: textOf(matcher.getChild('MatchOp')) === '=',
-      value: unquote(textOf(matcher.getChild('StringLiteral')) ?? ''),
-    }));
-  const named = pairs.find((pair) => pair.label === '__name__' && pair.isEqual);
-  return {
-    text: expression.slice(node.from, node.to),
-    metric: textOf(node.getChild('Identifier')) ?? quotedIn(matchers) ?? named?.value ?? null,
-    labels: pairs.map((pair) => pair.label).filter((label) => label !== '__name__'),
-  };
-};
-
-const unquote = (literal: string): string => literal.slice(1, -1);
-
-/** What a query multiplies a `histogram_quantile` by; null: it is something else than that and numbers. */
-export const quantileFactor = (query: string): number | null => {
-  const expression = parseQuery(query);
-  if (expression === null) return null;
-  const { offset, factor, of } = linearOf(expression);
-  return offset === 0 && factor > 0 && isCall(of, 'histogram_quantile') ? factor : null;
-};
-
-/** The shortest `[…]` behind a selector, without subqueries; null: there is none, or it is no plain duration. */
-export const shortestRange = (expression: string): { readonly text: string; readonly ms: Ms } | null => {
-  const found: { readonly text: string; readonly ms: Ms }[] = [];
-  parser.parse(expression).iterate({
-    enter: ({ name, node }) => {
-      const duration = name === 'MatrixSelector' ? node.getChild('DurationExpr') : null;
-      if (duration === null) return;
-      const text = expression.slice(duration.from, duration.to).trim();
-      const ms = promqlDurationMs(text);
-      if (ms !== null) found.push({ text, ms });
-    },
-  });
-  return found.sort((one, other) => one.ms - other.ms)[0] ?? null;
-};
-
-/** What each `scalar(…)` of an expression is given. */
-export const scalarsIn = (expression: string): readonly string[] => {
-  const found: string[] = [];
-  parser.parse(expression).iterate({
-    enter: ({ node }) => {
-      const isScalar = node.getChild('FunctionIdentifier')?.firstChild?.name === 'Scalar';
-      const body = isScalar ? node.getChild('FunctionCallBody') : null;
-      if (body !== null) found.push(expression.slice(body.from, body.to));
-    },
-  });
-  return found;
-};
+/** The argument of each `scalar(…)` in a query. */
+export const scalarsIn = (query: string): readonly string[] =>
+  nodesOf(treeOf(query))
+    .flatMap((node) => (functionOf(node) === 'Scalar' ? (node.getChild('FunctionCallBody') ?? []) : []))
+    .map((body) => textOf(body, query));

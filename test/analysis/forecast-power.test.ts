@@ -1,14 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { addTick, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
-import {
-  costOfTotalFailure,
-  type Outlook,
-  type Scene,
-  type Sight,
-  sightsIn,
-  type Worse,
-} from '../../src/analysis/power.ts';
+import { costOfTotalFailure, type Outlook, type Scene, sightsIn } from '../../src/analysis/power.ts';
 import { settingsOf } from '../../src/analysis/verdict.ts';
+import type { Sight, Worse } from '../../src/rollout/model/forecast.ts';
 import { seeded } from '../rollout/random.ts';
 import { aCalibration, ERRORS, JUDGEMENT, poisson } from '../rollout/stable-past.ts';
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Forecast, foresee, type Known } from '../../src/analysis/forecast.ts';
+import { foresee } from '../../src/analysis/forecast.ts';
+import type { Forecast, Known } from '../../src/rollout/model/forecast.ts';
 import type { Calibration, Plan } from '../../src/rollout/model/plan.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import type { LatencySpec, MetricSpec } from '../../src/rollout/model/spec.ts';

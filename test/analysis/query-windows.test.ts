@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { firstAsked, heldAtLeast, reachOf, shortestWindow } from '../../src/analysis/query-windows.ts';
+import { firstAsked, heldAtLeast, shortestWindow } from '../../src/analysis/query-windows.ts';
+import { reachOf } from '../../src/promql/ranges.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import { aPlan, ERRORS, LATENCY, PODS } from '../rollout/plan.ts';
 

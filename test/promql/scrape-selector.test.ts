@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { readSelector } from '../../src/promql/scrape-selector.ts';
+import { readSelector } from '../../src/promql/selectors.ts';
 
 const matches = (text: string, name: string, labels: Readonly<Record<string, string>> = {}): boolean => {
   const selector = readSelector(text);

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { promqlProblems, tellsArmsApart } from '../../src/config/metrics/syntax.ts';
 import type { Selected } from '../../src/ports/preset.ts';
-import { readSelector } from '../../src/promql/scrape-selector.ts';
-import { prospectOf } from '../../src/promql/status-matchers.ts';
+import { readSelector } from '../../src/promql/selectors.ts';
+import { prospectOf } from '../../src/promql/statuses.ts';
 import { PRESET_NAMES, PRESETS } from '../../src/providers/presets/index.ts';
 import { placeholdersIn } from '../../src/rollout/model/placeholders.ts';
 import type { Arm } from '../../src/util/units.ts';

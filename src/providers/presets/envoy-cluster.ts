@@ -1,5 +1,5 @@
 import type { PresetVariant } from '../../ports/preset.ts';
-import { HTTP_ERRORS } from './codes.ts';
+import { HTTP_ERRORS } from '../../promql/statuses.ts';
 
 /** Of an Envoy that names its clusters by Service: what it counts of one, selected by that name. */
 export const envoyCluster = (cluster: string): PresetVariant => ({

@@ -1,5 +1,5 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
-import { HTTP_ERRORS } from './codes.ts';
+import { HTTP_ERRORS } from '../../promql/statuses.ts';
 
 const PODS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 

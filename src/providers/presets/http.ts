@@ -1,5 +1,5 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
-import { GRPC_NAMES, GRPC_WORDS, HTTP_ERRORS } from './codes.ts';
+import { GRPC_ERRORS, HTTP_ERRORS } from '../../promql/statuses.ts';
 
 const PODS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 
@@ -30,7 +30,7 @@ export const http: Preset = {
     {
       calls: 'grpc',
       requests: `grpc_server_handled_total{${PODS}}`,
-      failures: `grpc_server_handled_total{${PODS}, grpc_code=~"${GRPC_WORDS}|${GRPC_NAMES}"}`,
+      failures: `grpc_server_handled_total{${PODS}, grpc_code=~"${GRPC_ERRORS.words}|${GRPC_ERRORS.capitals}"}`,
       histogram: `grpc_server_handling_seconds_bucket{${PODS}}`,
       unit: 's',
     },

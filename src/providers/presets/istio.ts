@@ -1,5 +1,5 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
-import { GRPC_NUMBERS, HTTP_ERRORS } from './codes.ts';
+import { GRPC_ERRORS, HTTP_ERRORS } from '../../promql/statuses.ts';
 
 /** By Service, requests that found no pod count too; they have no workload (istio.io, standard metrics). */
 const BY_SERVICE = 'destination_service_namespace="{{namespace}}", destination_service_name="{{service}}"';
@@ -11,7 +11,8 @@ const variant = (
   destination: string,
 ): PresetVariant => {
   const all = `reporter="${reporter}", ${destination}, request_protocol${calls === 'http' ? '!' : ''}="grpc"`;
-  const failed = calls === 'http' ? `response_code=~"${HTTP_ERRORS}"` : `grpc_response_status=~"${GRPC_NUMBERS}"`;
+  const failed =
+    calls === 'http' ? `response_code=~"${HTTP_ERRORS}"` : `grpc_response_status=~"${GRPC_ERRORS.numbers}"`;
   return {
     calls,
     requests: `istio_requests_total{${all}}`,

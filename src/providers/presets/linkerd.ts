@@ -1,5 +1,5 @@
 import type { Preset } from '../../ports/preset.ts';
-import { GRPC_NAMES } from './codes.ts';
+import { GRPC_ERRORS } from '../../promql/statuses.ts';
 
 /** Of this route only: what clients send past it, to stable's Service alone, is no traffic that is split. */
 const BACKEND =
@@ -22,7 +22,7 @@ export const linkerd: Preset = {
     {
       calls: 'grpc',
       requests: `outbound_grpc_route_backend_response_statuses_total{${BACKEND}}`,
-      failures: `outbound_grpc_route_backend_response_statuses_total{${BACKEND}, grpc_status=~"${GRPC_NAMES}"}`,
+      failures: `outbound_grpc_route_backend_response_statuses_total{${BACKEND}, grpc_status=~"${GRPC_ERRORS.capitals}"}`,
       histogram: `outbound_grpc_route_backend_response_duration_seconds_bucket{${BACKEND}}`,
       unit: 's',
     },

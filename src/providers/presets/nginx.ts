@@ -1,5 +1,5 @@
 import type { Preset, PresetVariant, Selected } from '../../ports/preset.ts';
-import { HTTP_ERRORS } from './codes.ts';
+import { HTTP_ERRORS } from '../../promql/statuses.ts';
 
 /**
  * What is answered before a version is chosen is counted as stable's: redirects to HTTPS and preflights of CORS

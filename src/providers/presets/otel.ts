@@ -1,5 +1,5 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
-import { GRPC_NUMBERS, HTTP_ERRORS } from './codes.ts';
+import { GRPC_ERRORS, HTTP_ERRORS } from '../../promql/statuses.ts';
 
 /** Scraped from the pods, or sent through a collector that turns resource attributes into labels. */
 const PODS = [
@@ -29,7 +29,7 @@ export const otel: Preset = {
   variants: [
     ...variants('http', 'http_server_request_duration_seconds', 's', `http_response_status_code=~"${HTTP_ERRORS}"`),
     ...variants('http', 'http_server_duration_milliseconds', 'ms', `http_status_code=~"${HTTP_ERRORS}"`),
-    ...variants('grpc', 'rpc_server_duration_milliseconds', 'ms', `rpc_grpc_status_code=~"${GRPC_NUMBERS}"`),
+    ...variants('grpc', 'rpc_server_duration_milliseconds', 'ms', `rpc_grpc_status_code=~"${GRPC_ERRORS.numbers}"`),
   ],
   blended: null,
   advice:

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
+import { HTTP_ERRORS } from '../../promql/statuses.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { HTTP_ERRORS } from './codes.ts';
 
 /**
  * Of HTTP only: a gRPC call's `code` is read where servers seldom put it, before the trailers (pkg/middlewares/metrics).

@@ -1,4 +1,4 @@
-import { rangeOf, type Selector, selectorsIn } from '../../promql/selectors.ts';
+import { rangeOf, type SelectorText, selectorsIn } from '../../promql/selectors.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Ask } from './response.ts';
@@ -17,7 +17,7 @@ export const sampleArrivals = async (
   { metric, arm, query, replicaLabels, points, targets = [] }: BoundQuery & { readonly kind: 'measured' },
   { from, to, signal }: { readonly from: Ms; readonly to: Ms; readonly signal: AbortSignal },
 ): Promise<Sample> => {
-  const isWanted = ({ metric }: Selector): boolean => metric !== null && (points === true || COUNTS.test(metric));
+  const isWanted = ({ metric }: SelectorText): boolean => metric !== null && (points === true || COUNTS.test(metric));
   const counters = selectorsIn(query).filter(isWanted);
   const range = `${Math.max(1_000, Math.round(to - from))}ms`;
   const answers = await Promise.all(counters.map(({ text }) => ask(rangeOf(text, range), to, signal)));

@@ -1,6 +1,7 @@
+import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { Catalogue } from '../../rules/metrics/empty-selector.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Ask, LabelledSeries } from './response.ts';
+import type { Ask } from './response.ts';
 
 /** For all questions about one selector together: who answers slowly is not waited for. */
 const TIMEOUT_MS: Ms = 8_000;

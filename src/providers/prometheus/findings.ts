@@ -1,9 +1,10 @@
 import { type Finding, finding } from '../../findings/finding.ts';
-import type { Selector } from '../../promql/selectors.ts';
+import type { LabelledSeries, SelectorText } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
+import { whereOf } from '../../rules/metrics/shown.ts';
 import { wrongMatcher } from '../../rules/metrics/wrong-matcher.ts';
 import { nearest } from '../../util/nearest.ts';
-import type { Ask, LabelledSeries, QueryProblem } from './response.ts';
+import type { Ask, QueryProblem } from './response.ts';
 
 /** Long enough for a few scrapes at the usual intervals. */
 export const RAW_RANGE = '5m';
@@ -16,8 +17,6 @@ export interface Checked {
   /** Raw series of stable, for the scrape interval. */
   readonly raw: readonly LabelledSeries[];
 }
-
-export const whereOf = (query: BoundQuery): string => `metric "${query.metric}"`;
 
 export const errorOf = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding =>
   code === 'metrics-unreachable'
@@ -56,7 +55,7 @@ export const notFound = (query: BoundQuery, message: string, missing: readonly M
 export const explain = async (
   ask: Ask,
   query: BoundQuery,
-  { text, metric, labels }: Selector,
+  { text, metric, labels }: SelectorText,
   signal: AbortSignal,
 ): Promise<Missing> => {
   const unknownMetric = 'See that the name is right and that the pods are scraped.';

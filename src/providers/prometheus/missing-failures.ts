@@ -1,17 +1,20 @@
-import { parser } from '@prometheus-io/lezer-promql';
 import { type Finding, finding } from '../../findings/finding.ts';
-import { type Selector as Readable, readSelector } from '../../promql/scrape-selector.ts';
-import { type Selector, selectorsIn } from '../../promql/selectors.ts';
-import { FIXED } from '../../promql/status-matchers.ts';
-import { withoutFailures } from '../../promql/zero-fill.ts';
+import {
+  type LabelledSeries,
+  readSelector,
+  type Selector,
+  type SelectorText,
+  selectorsIn,
+} from '../../promql/selectors.ts';
+import { selectsServerErrors } from '../../promql/statuses.ts';
+import { mayBeEmpty, withoutFailures } from '../../promql/zero-fill.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { emptyFailures, isError, joined, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
-import { codeOf } from '../../rules/metrics/shown.ts';
+import { codeOf, whereOf } from '../../rules/metrics/shown.ts';
 import { catalogueOf } from './catalogue.ts';
-import { whereOf } from './findings.ts';
-import type { Ask, LabelledSeries } from './response.ts';
+import type { Ask } from './response.ts';
 
-const read = (text: string): Readable | null => {
+const read = (text: string): Selector | null => {
   const selector = readSelector(text);
   return selector.ok ? selector.value : null;
 };
@@ -39,7 +42,7 @@ const ALERTS: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_STATE'];
 export const unseenInside = async (
   ask: Ask,
   query: BoundQuery & { readonly kind: 'measured' },
-  without: readonly Selector[],
+  without: readonly SelectorText[],
   signal: AbortSignal,
 ): Promise<Unseen> => {
   const texts = without.map(({ text }) => text);
@@ -52,7 +55,7 @@ export const unseenInside = async (
     return unseen(catalogue, { metric: query.metric, what, effect: 'the query goes without it', selector, others });
   });
   const told = await Promise.all(found);
-  const canMatch = ({ text }: Selector): boolean => told[texts.indexOf(text)]?.findings.some(isError) !== true;
+  const canMatch = ({ text }: SelectorText): boolean => told[texts.indexOf(text)]?.findings.some(isError) !== true;
   const standsIn = (part: string): boolean => !IS_ZERO.test(part) && selectorsIn(part).some(canMatch);
   return joined(told.filter((_, index) => !mayBeEmpty(query.query, texts[index] ?? '', standsIn)));
 };
@@ -66,20 +69,15 @@ const IS_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
  */
 export const onlyFailures = (
   query: BoundQuery & { readonly kind: 'measured' },
-  series: readonly { readonly selector: Selector; readonly found: readonly LabelledSeries[] }[],
+  series: readonly { readonly selector: SelectorText; readonly found: readonly LabelledSeries[] }[],
 ): readonly Finding[] => {
-  const isOfFailures = ({ text }: Selector): boolean =>
-    read(text)?.matchers.some(
-      ({ label, matches }) =>
-        !FIXED.includes(label) && !['', '200', '2xx'].some(matches) && ['500', '503'].some(matches),
-    ) === true;
   const filled = withoutFailures(query.query)?.selectors ?? [];
   const open = series.filter(
     ({ selector, found }) =>
       found.length > 0 &&
       !filled.includes(selector.text) &&
       found.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
-      isOfFailures(selector) &&
+      read(selector.text)?.matchers.some(selectsServerErrors) === true &&
       !mayBeEmpty(query.query, selector.text, () => true),
   );
   return open.map(({ selector }) =>
@@ -90,29 +88,4 @@ export const onlyFailures = (
       'Fill it in: `(… or vector(0))`.',
     ),
   );
-};
-
-type Node = ReturnType<typeof parser.parse>['topNode'];
-
-/** Whether an expression is made for a selector that finds nothing: another one stands in for it, or its absence is asked for. */
-const mayBeEmpty = (expression: string, text: string, standsIn: (text: string) => boolean): boolean => {
-  const places: Node[] = [];
-  parser.parse(expression).iterate({
-    enter: ({ name, node, from, to }) => {
-      if (name === 'VectorSelector' && expression.slice(from, to) === text) places.push(node);
-    },
-  });
-  return places.every((place) => {
-    for (let node = place; node.parent !== null; node = node.parent) {
-      const { parent } = node;
-      const called = parent.getChild('FunctionIdentifier')?.firstChild?.name;
-      if (called === 'Absent' || called === 'AbsentOverTime') return true;
-      const [left, right] = [parent.firstChild, parent.lastChild];
-      const other = left !== null && left.from === node.from ? right : left;
-      if (parent.getChild('Unless') !== null && other === left) return true;
-      if (parent.getChild('Or') !== null && other !== null && standsIn(expression.slice(other.from, other.to)))
-        return true;
-    }
-    return false;
-  });
 };

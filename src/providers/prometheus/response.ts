@@ -1,14 +1,8 @@
+import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { ReasonCode } from '../../rollout/model/reason.ts';
-import type { Ms, Result } from '../../util/units.ts';
-import { ok, problem } from '../../util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { wordsOf } from './error-text.ts';
 import { missingIn } from './partial-response.ts';
-
-/** One series of an instant query: its labels, and points with the store's timestamps (epoch ms), oldest first. */
-export interface LabelledSeries {
-  readonly labels: Readonly<Record<string, string>>;
-  readonly points: readonly (readonly [at: Ms, value: number])[];
-}
 
 export interface QueryProblem {
   readonly code: ReasonCode & ('metrics-unreachable' | 'metric-invalid');

@@ -1,12 +1,10 @@
-import { readSelector } from '../../promql/scrape-selector.ts';
-import { rangeOf, selectorsIn, sumOfHistogram } from '../../promql/selectors.ts';
-import { FIXED } from '../../promql/status-matchers.ts';
+import { type LabelledSeries, rangeOf, readSelector, selectorsIn, sumOfHistogram } from '../../promql/selectors.ts';
+import { FIXED } from '../../promql/statuses.ts';
 import { withoutFailures } from '../../promql/zero-fill.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import { sampleArrivals } from './arrivals.ts';
-import type { Ask, LabelledSeries, QueryAnswer, QueryProblem } from './response.ts';
-import { RANGE_MESSAGE } from './response.ts';
+import { type Ask, type QueryAnswer, type QueryProblem, RANGE_MESSAGE } from './response.ts';
 import { isUnscraped } from './scrape-targets.ts';
 import { boundOf, toBuckets, toSeries, withoutReplicas } from './series.ts';
 

@@ -1,5 +1,6 @@
+import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Ask, LabelledSeries } from './response.ts';
+import type { Ask } from './response.ts';
 
 /** The series of the first query that returns any. null: a query failed. */
 export const firstSeries = async (

@@ -1,6 +1,7 @@
+import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { BucketSeries, Series } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
-import { type LabelledSeries, toNumber } from './response.ts';
+import { toNumber } from './response.ts';
 
 type Labels = LabelledSeries['labels'];
 type Points = LabelledSeries['points'];

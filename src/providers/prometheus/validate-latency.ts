@@ -1,8 +1,9 @@
 import { type Finding, finding } from '../../findings/finding.ts';
-import { rangeOf, type Selector, selectorsIn } from '../../promql/selectors.ts';
+import { type LabelledSeries, rangeOf, type SelectorText, selectorsIn } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { type Checked, explain, failed, type Missing, notFound, RAW_RANGE, whereOf } from './findings.ts';
-import type { Ask, LabelledSeries } from './response.ts';
+import { whereOf } from '../../rules/metrics/shown.ts';
+import { type Checked, explain, failed, type Missing, notFound, RAW_RANGE } from './findings.ts';
+import type { Ask } from './response.ts';
 import { NO_BOUNDS_MESSAGE } from './sample.ts';
 import { boundOf, toBuckets } from './series.ts';
 
@@ -81,7 +82,7 @@ const BUCKET = '_bucket';
 const explainHistogram = async (
   ask: Ask,
   query: Latency,
-  selector: Selector,
+  selector: SelectorText,
   signal: AbortSignal,
 ): Promise<Missing> => {
   const { text, metric } = selector;

@@ -1,4 +1,3 @@
-import type { Selector } from '../../promql/scrape-selector.ts';
 import type { Asked, Catalogue } from '../../rules/metrics/empty-selector.ts';
 import { type Found, matchesIn } from './counters.ts';
 import type { Reading } from './rounds.ts';
@@ -11,7 +10,7 @@ const isOf = (labels: ReadonlyMap<string, string>, matchers: readonly Asked[]): 
 /** What the pods that answered show of a metric. They have no memory: what failed before they began is not there. */
 export const catalogueOf = (readings: readonly Reading[]): Catalogue => {
   const seriesOf = (metric: string): readonly Found[] => {
-    const all: Selector = { metric, matchers: [], matchesName: (name) => name === metric, matchesLabels: () => true };
+    const all = { metric, matchers: [], matchesName: (name: string) => name === metric, matchesLabels: () => true };
     return readings.flatMap((reading) => matchesIn(all, reading));
   };
   return {

@@ -1,7 +1,6 @@
 import { closest } from 'fastest-levenshtein';
 import { type Finding, finding } from '../../findings/finding.ts';
-import type { Selector } from '../../promql/scrape-selector.ts';
-import { selectorsIn } from '../../promql/selectors.ts';
+import type { Selector } from '../../promql/selectors.ts';
 import { emptyFailures, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
 import { gaugesIn } from '../../rules/metrics/gauges.ts';
 import { catalogueOf } from './catalogue.ts';
@@ -91,8 +90,7 @@ const explain = (text: string, selector: Selector, readings: readonly Reading[])
         near === null ? 'See that the name, the port and the path are right.' : `Did you mean ${JSON.stringify(near)}?`,
     };
   }
-  const asked = selectorsIn(text)[0]?.labels ?? [];
-  const unknown = asked.filter((label) => found.every(({ labels }) => !labels.has(label)));
+  const unknown = selector.labels.filter((label) => found.every(({ labels }) => !labels.has(label)));
   const without = unknown.length === 0 ? '' : ` Labels it does not have: ${unknown.join(', ')}.`;
   return {
     text: `${text} matches nothing.${without} There is: ${found.slice(0, MOST_EXAMPLES).map(exampleText).join(', ')}.`,

@@ -1,8 +1,6 @@
-import { readSelector, type Selector } from '../../promql/scrape-selector.ts';
-import { sumOfHistogram } from '../../promql/selectors.ts';
+import { readSelector, type Selector, sumOfHistogram } from '../../promql/selectors.ts';
 import type { BoundQuery, BucketSeries, Sample, Series } from '../../rollout/model/sample.ts';
-import type { Ms, Result } from '../../util/units.ts';
-import { ok, problem } from '../../util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { Exposed } from '../exposition.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { Reading } from './rounds.ts';
@@ -89,7 +87,7 @@ export const noData = ({ metric, arm }: BoundQuery): Sample => ({ metric, arm, k
 
 /** What a selector matches in a reading, each series once. */
 export const matchesIn = (
-  selector: Selector,
+  selector: Omit<Selector, 'text' | 'labels'>,
   { endpoint, series }: Pick<Reading, 'endpoint' | 'series'>,
 ): readonly Found[] =>
   series.flatMap((one) => {

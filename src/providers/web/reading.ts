@@ -1,8 +1,8 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import { whereOf } from '../../rules/metrics/shown.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { whereOf } from '../prometheus/findings.ts';
 import type { QueryProblem } from '../prometheus/response.ts';
 
 type Why = Extract<Sample, { kind: 'no-data' }>['why'];

@@ -1,7 +1,8 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import type { Matcher, Selector } from '../../promql/scrape-selector.ts';
-import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
+import type { Matcher } from '../../promql/matcher.ts';
+import type { Selector } from '../../promql/selectors.ts';
+import { comesWithFailure, isStatus, prospectOf } from '../../promql/statuses.ts';
 import { codeOf, listed, MOST_SHOWN, shown } from './shown.ts';
 
 export type ObjectCache = 'now' | 'past' | 'never' | 'unknown';
@@ -210,14 +211,6 @@ const noMetric = async (catalogue: Catalogue, about: Empty, metric: string): Pro
       : 'See that the name is right: a counter that comes with the first failure looks the same as one that does not exist.',
   );
 };
-
-/**
- * Whether only failures have the label: `error.type` of OpenTelemetry, which .NET writes too
- * (https://opentelemetry.io/docs/specs/semconv/http/http-metrics/), and each that is asked for with any value at all. If
- * what went well had one, that would count as failed.
- */
-const comesWithFailure = ({ label, matches }: Matcher): boolean =>
-  /^error[._]type$/.test(label) || ['200', 'ok', 'success'].every(matches);
 
 const noLabel = async (
   catalogue: Catalogue,

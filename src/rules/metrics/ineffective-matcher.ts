@@ -1,9 +1,8 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import { type Matcher, readSelector } from '../../promql/scrape-selector.ts';
-import { isStatus, prospectOf } from '../../promql/status-matchers.ts';
-import { patternInstead } from '../../promql/statuses.ts';
-import type { LabelledSeries } from '../../providers/prometheus/response.ts';
+import type { Matcher } from '../../promql/matcher.ts';
+import { type LabelledSeries, readSelector } from '../../promql/selectors.ts';
+import { excludesFailures, isStatus, prospectOf, SUCCESS_SPELLINGS } from '../../promql/statuses.ts';
 import { codeOf, listed, shown } from './shown.ts';
 
 /**
@@ -16,7 +15,7 @@ export const nothingLeftOut = (
   found: readonly LabelledSeries[],
 ): readonly Finding[] => {
   const read = readSelector(selector);
-  const matchers = read.ok && found.length > 0 ? read.value.matchers.filter(isAgainstFailures) : [];
+  const matchers = read.ok && found.length > 0 ? read.value.matchers.filter(excludesFailures) : [];
   const doubts = matchers.flatMap((matcher) => doubtOf(matcher, found) ?? []);
   // One query may be written for apps with either of two labels.
   if (doubts.length < matchers.length) return [];
@@ -29,13 +28,6 @@ export const nothingLeftOut = (
       { allow: METRIC_ALLOWANCES.unseen },
     ),
   );
-};
-
-/** A label for errors comes with the first one. */
-const isAgainstFailures = (matcher: Matcher): boolean => {
-  const { label, operator, matches } = matcher;
-  if (!operator.startsWith('!') || /error/i.test(label)) return false;
-  return patternInstead(matcher) !== null || (['', '200'].every(matches) && !['500', '5xx', '5XX'].every(matches));
 };
 
 const doubtOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
@@ -60,17 +52,6 @@ const doubtOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
   };
 };
 
-/** How a success is spelt, each way with its examples. */
-const SPELLINGS: readonly (readonly string[])[] = [
-  ['200', '201', '204'],
-  ['2xx'],
-  ['2XX'],
-  ['OK'],
-  ['ok'],
-  ['success'],
-  ['SUCCESS'],
-];
-
 /**
  * `status!="OK"` takes every request where a success is `200`. Only for a query that is above its `max` on stable: another may
  * mean all requests by it.
@@ -83,8 +64,8 @@ export const successesLeftIn = (
   const read = readSelector(selector);
   return (read.ok ? read.value.matchers : []).flatMap(({ text, label, operator, matches }): readonly Finding[] => {
     const values = [...new Set(found.flatMap(({ labels }) => labels[label] ?? []))];
-    const theirs = SPELLINGS.find((spelling) => spelling.some((one) => values.includes(one)));
-    const isAgainstSuccesses = operator.startsWith('!') && !SPELLINGS.flat().every(matches);
+    const theirs = SUCCESS_SPELLINGS.find((spelling) => spelling.some((one) => values.includes(one)));
+    const isAgainstSuccesses = operator.startsWith('!') && !SUCCESS_SPELLINGS.flat().every(matches);
     if (!isAgainstSuccesses || theirs === undefined || !theirs.every(matches)) return [];
     const instead = theirs.length === 1 ? `${label}!="${theirs[0]}"` : `${label}=~"5.."`;
     return [

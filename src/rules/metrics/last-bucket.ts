@@ -1,9 +1,9 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import { quantileFactor } from '../../promql/selectors.ts';
-import { whereOf } from '../../providers/prometheus/findings.ts';
-import type { LabelledSeries } from '../../providers/prometheus/response.ts';
+import { quantileFactor } from '../../promql/arithmetic.ts';
+import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
+import { whereOf } from './shown.ts';
 
 /**
  * A quantile that lies in the bucket `+Inf` is given as the bound before it, however slow the requests were:

@@ -1,3 +1,4 @@
+// Metric names, labels and values in messages: shortened, and safe inside Markdown.
 export const MOST_SHOWN = 8;
 const LONGEST_SHOWN = 60;
 
@@ -14,3 +15,6 @@ export const listed = (values: readonly string[]): string => {
   const some = values.slice(0, MOST_SHOWN).map(shown);
   return values.length > some.length ? `${some.join(', ')} and others` : some.join(', ');
 };
+
+/** The `where` of a finding about a metric. */
+export const whereOf = ({ metric }: { readonly metric: string }): string => `metric "${metric}"`;

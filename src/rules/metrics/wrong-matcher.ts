@@ -1,4 +1,5 @@
-import { type Matcher, readSelector } from '../../promql/scrape-selector.ts';
+import type { Matcher } from '../../promql/matcher.ts';
+import { readSelector } from '../../promql/selectors.ts';
 import type { Ask } from '../../providers/prometheus/response.ts';
 import { nearest } from '../../util/nearest.ts';
 import { listed } from './shown.ts';

@@ -1,4 +1,4 @@
-import { readSelector } from '../../../promql/scrape-selector.ts';
+import { readSelector } from '../../../promql/selectors.ts';
 import { labelsOf, type Series } from '../../../rollout/model/sample.ts';
 import type { CounterQuery } from '../counters.ts';
 import { type Told, twinsOf } from './twins.ts';
