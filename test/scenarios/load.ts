@@ -20,6 +20,10 @@ const STEP = z.strictObject({
   files: variables,
   /** Variables of the job. */
   env: variables,
+  /** Rule ids that must be reported. */
+  rules: texts,
+  /** All rule ids that are reported. */
+  'only-rules': z.array(z.string()).optional(),
   /** Data that must appear in the log, the annotations or the summary, and data that must not. */
   shows: texts,
   hides: texts,
@@ -49,6 +53,8 @@ const SCENARIO = STEP.extend({
   lacks: texts,
   /** `STATUS REASON-CODE`. */
   ends: z.string(),
+  /** A part of the output `result`. */
+  result: z.record(z.string(), z.unknown()).default({}),
 });
 
 export type Step = z.infer<typeof STEP> & { readonly name: string };

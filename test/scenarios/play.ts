@@ -62,6 +62,7 @@ const playFile = (file: string): void => {
       const run = await runStep({ ...it, with: inputs }, placeholdersOf(shop), shop.release);
 
       expectReported(it, it.ends, run);
+      expect(run.result).toMatchObject(it.result);
       expect(shop.traffic.report().lostBy).toEqual({});
       if (CLOSED.test(it.ends)) await shop.until('the collector', () => shop.remains().every((one) => own.has(one)));
     }),

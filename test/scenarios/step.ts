@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
+import { RULES } from '../../src/findings/catalog/index.ts';
 import type { Inputs, Release, Shop } from '../acceptance/shop.ts';
 import type { Step } from './load.ts';
 
@@ -37,15 +38,25 @@ export const runStep = async (step: Step, placeholders: Inputs, release: Shop['r
 const shownOf = ({ shown, annotations, summary, outputs }: Release): string =>
   [...shown, ...annotations.map(({ message }) => message), summary, outputs['reason'] ?? ''].join('\n');
 
+/** `[rule-id]`, as it is printed after a message, or escaped for Markdown. */
+const PRINTED_ID = new RegExp(`(?:\\[|&#91;)(${Object.keys(RULES).join('|')})(?:\\]|&#93;)`, 'g');
+
 export const expectReported = (step: Step, ends: string, run: Release): void => {
   const shown = shownOf(run);
+  // Warnings about the configuration are printed with their id, but are not in `result`.
+  const printed = [...shown.matchAll(PRINTED_ID)].map(([, rule]) => rule);
+  const rules = [...new Set([...run.result.findings.map(({ rule }) => rule), ...printed])].sort();
+  // A word in a rule id is not the data that `shows` and `hides` are about.
+  const text = shown.replaceAll(PRINTED_ID, '');
 
   expect(
     {
       ends: `${run.outputs['status']} ${run.outputs['reason-code']}`,
-      notShown: step.shows.filter((text) => !shown.includes(text)),
-      notHidden: step.hides.filter((text) => shown.includes(text)),
+      rules,
+      notFound: step.rules.filter((rule) => !rules.includes(rule)),
+      notShown: step.shows.filter((one) => !text.includes(one)),
+      notHidden: step.hides.filter((one) => text.includes(one)),
     },
     shown,
-  ).toEqual({ ends, notShown: [], notHidden: [] });
+  ).toEqual({ ends, rules: step['only-rules']?.toSorted() ?? rules, notFound: [], notShown: [], notHidden: [] });
 };

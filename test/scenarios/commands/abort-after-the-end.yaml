@@ -5,7 +5,7 @@ with:
   deployment: rollouts-demo
 users: virtualservice/rollouts-demo-vsvc
 ends: rejected no-rollout
-shows: ["rollback"]
+shows: [rollback]
 ---
 apiVersion: apps/v1
 kind: Deployment

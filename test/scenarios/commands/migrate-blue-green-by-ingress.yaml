@@ -106,9 +106,7 @@ files:
                 name: web
                 port:
                   number: 80
-shows:
-- 'deployment: web'
-- version-switch-buffer
+shows: ["deployment: web", version-switch-buffer]
 ---
 kind: Deployment
 spec:

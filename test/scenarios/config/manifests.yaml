@@ -25,7 +25,8 @@ affinity-as-a-text:
               - name: web
                 image: ghcr.io/acme/web:1
                 ports: [{ name: http, containerPort: 8080 }]
-  shows: ["affinity", "k8s/web.yaml"]
+  rules: [invalid-manifest]
+  shows: [affinity, k8s/web.yaml]
 annotations-beside-the-metadata:
   scenario: a manifest whose annotations stand beside the metadata of the pods is refused with where they belong
   source: https://github.com/helm/helm/issues/4233
@@ -50,6 +51,7 @@ annotations-beside-the-metadata:
               - name: web
                 image: ghcr.io/acme/web:2
                 ports: [{ name: http, containerPort: 8080 }]
+  rules: [invalid-manifest]
   shows: [annotations, metadata]
 baked-for-the-default-namespace:
   scenario: a chart that was baked without a namespace is refused with both namespaces
@@ -61,9 +63,6 @@ baked-for-the-default-namespace:
     metrics: |
       - preset: auto
     manifest: k8s/app.yaml
-  shows:
-  - default
-  - shop
   files:
     k8s/app.yaml: |
       apiVersion: apps/v1
@@ -86,6 +85,8 @@ baked-for-the-default-namespace:
               image: registry.example/web:2
               ports:
               - containerPort: 8080
+  rules: [manifest-deployment-not-found]
+  shows: [default, shop]
 blue-green-with-no-buffer:
   scenario: blue-green with the three files and the buffer of 0 of k8s-deploy is told what will do for each
   source: https://github.com/Azure/k8s-deploy/issues/143
@@ -142,11 +143,9 @@ blue-green-with-no-buffer:
                 service:
                   name: web
                   port: {number: 80}
-  shows:
-  - the shortest is `1s`
-  - put them together first
-  hides:
-  - '`0s`'
+  rules: [invalid-duration, invalid-manifest]
+  shows: ["`1s`"]
+  hides: ["`0s`"]
 chart-as-a-manifest:
   scenario: the Chart.yaml of a chart is refused with the command that renders it
   source: https://github.com/helm/helm/blob/main/pkg/chartutil/create.go
@@ -155,7 +154,8 @@ chart-as-a-manifest:
     manifest: chart/Chart.yaml
   files:
     chart/Chart.yaml: "apiVersion: v2\nname: web\ndescription: A Helm chart for Kubernetes\ntype: application\nversion: 0.1.0\nappVersion: \"1.16.0\"\n"
-  shows: ["helm template"]
+  rules: [invalid-yaml]
+  shows: [helm template]
 chart-folder-after-helm-upgrade:
   scenario: the folder of a chart, as helm upgrade was given it, is told to be rendered first
   source: https://github.com/koslib/helm-eks-action/issues/41
@@ -175,8 +175,8 @@ chart-folder-after-helm-upgrade:
       kind: Deployment
       metadata:
         name: {{ .Release.Name }}
-  shows:
-    - helm template
+  rules: [invalid-manifest]
+  shows: [helm template]
 compose-as-a-manifest:
   scenario: a docker-compose.yml is refused with the program that makes a manifest of it
   source: https://github.com/Azure/k8s-bake/issues/17
@@ -185,7 +185,8 @@ compose-as-a-manifest:
     manifest: docker-compose.yml
   files:
     docker-compose.yml: "version: \"3\"\nservices:\n  web:\n    image: ghcr.io/acme/web:2\n    ports: [\"80:8080\"]\n"
-  shows: ["kompose"]
+  rules: [invalid-yaml]
+  shows: [kompose]
 containers-as-a-map:
   scenario: containers without their dash are told that a list is expected
   source: https://github.com/Greenstand/treetracker-admin-api/pull/566
@@ -210,7 +211,8 @@ containers-as-a-map:
               image: ghcr.io/acme/web:2
               env:
                 - { name: PUBLISH, value: "true" }
-  shows: ["containers", "list"]
+  rules: [invalid-manifest]
+  shows: [containers]
 dash-glued-to-the-name:
   scenario: a container whose dash has no space behind it is refused with its line
   source: https://github.com/coreos/container-linux-update-operator/issues/189
@@ -235,7 +237,8 @@ dash-glued-to-the-name:
             -name: web
               image: ghcr.io/acme/web:2
               ports: [{ name: http, containerPort: 8080 }]
-  shows: ["k8s/web.yaml", "space"]
+  rules: [invalid-yaml]
+  shows: [k8s/web.yaml]
 dashes-glued-to-the-next-object:
   scenario: dashes that a template has glued to the next object are refused with their line
   source: https://github.com/fluxcd/helm-controller/issues/1423
@@ -264,6 +267,7 @@ dashes-glued-to-the-next-object:
               - name: web
                 image: ghcr.io/acme/web:2
                 ports: [{ name: http, containerPort: 8080 }]
+  rules: [invalid-yaml]
   shows: ["---"]
 dry-run-of-helm:
   scenario: what helm upgrade --dry-run prints is refused with the command that prints a manifest
@@ -302,6 +306,7 @@ dry-run-of-helm:
       NOTES:
       1. Open the shop with:
         kubectl port-forward service/web 8080:80
+  rules: [invalid-yaml]
   shows: [helm template]
 files-joined-without-dashes:
   scenario: a Service and a Deployment that cat has joined are told the dashes between them
@@ -331,6 +336,7 @@ files-joined-without-dashes:
               - name: web
                 image: ghcr.io/acme/web:2
                 ports: [{ name: http, containerPort: 8080 }]
+  rules: [invalid-yaml]
   shows: ["---"]
 folder-of-alerts:
   scenario: a folder with nothing but alerts is told that there is no Deployment in it
@@ -351,11 +357,7 @@ folder-of-alerts:
       kind: PrometheusRule
       metadata: { name: monitoring }
       spec: { groups: [{ name: monitoring, rules: [{ alert: Lag, expr: lag > 100 }] }] }
-  shows:
-    - folder
-    - no YAML file right in it has a Deployment
-  hides:
-    - "`deployment` is missing"
+  only-rules: [interval-short, invalid-manifest]
 folder-of-manifests:
   scenario: a folder of manifests is refused with how to make one of them
   source: https://github.com/Azure/k8s-deploy/issues/173
@@ -366,8 +368,7 @@ folder-of-manifests:
   files:
     manifests/deployment.yaml: |
       kind: Deployment
-  shows:
-    - "is a folder"
+  rules: [invalid-manifest]
 fragment-of-jkube:
   scenario: a fragment for JKube, which has only a spec, is refused as no whole Deployment
   source: https://github.com/eclipse-jkube/jkube/issues/450
@@ -384,7 +385,8 @@ fragment-of-jkube:
             containers:
               - ports:
                   - { name: http, containerPort: 8080 }
-  shows: ["kind"]
+  rules: [invalid-yaml]
+  shows: [kind]
 helm-warning-in-the-bundle:
   scenario: a warning of Helm on the first line of a baked manifest is refused with the file
   source: https://github.com/Azure/actions/issues/48
@@ -395,8 +397,6 @@ helm-warning-in-the-bundle:
     metrics: |
       - preset: auto
     manifest: k8s/app.yaml
-  shows:
-  - k8s/app.yaml
   files:
     k8s/app.yaml: |
       WARNING: others can read the kubeconfig. Location: /home/runner/work/_temp/kubeconfig_17
@@ -431,6 +431,8 @@ helm-warning-in-the-bundle:
               image: registry.example/web:2
               ports:
               - containerPort: 8080
+  rules: [invalid-yaml]
+  shows: [k8s/app.yaml]
 image-tells-which-deployment:
   scenario: of two Deployments in a manifest, none is taken unasked, and both are named
   source: https://github.com/Azure/k8s-deploy/issues/3
@@ -480,7 +482,8 @@ image-tells-which-deployment:
       kind: Service
       metadata: { name: vote-front }
       spec: { type: LoadBalancer, selector: { app: vote-front }, ports: [{ port: 80 }] }
-  shows: ["vote-front", "deployment"]
+  rules: [missing-input]
+  shows: [vote-front, deployment]
 image-that-kustomize-did-not-set:
   scenario: the capitals of a starter workflow, which kustomize edit has not replaced in the image, are refused
   source: google-github-actions/setup-gcloud, example-workflows/gke/deployment.yml
@@ -492,8 +495,6 @@ image-that-kustomize-did-not-set:
       - preset: auto
     route: replicas
     manifest: k8s/app.yaml
-  shows:
-  - PROJECT_ID
   files:
     k8s/app.yaml: |
       apiVersion: apps/v1
@@ -520,6 +521,8 @@ image-that-kustomize-did-not-set:
               image: registry.example/PROJECT_ID/IMAGE:TAG
               ports:
               - containerPort: 8080
+  rules: [invalid-manifest]
+  shows: [PROJECT_ID]
 init-container-without-an-image:
   scenario: an init container without an image is refused by its name
   source: https://github.com/databus23/helm-diff/pull/417
@@ -547,7 +550,8 @@ init-container-without-an-image:
             initContainers:
               - name: prepare
                 command: [sh, -c, "true"]
-  shows: ["image", "prepare"]
+  rules: [invalid-manifest]
+  shows: [image, prepare]
 kustomization-as-manifest:
   scenario: a kustomization is refused with the command that makes a manifest of it
   source: https://github.com/microsoft/azure-pipelines-tasks/issues/13173
@@ -562,7 +566,8 @@ kustomization-as-manifest:
       - name: web
         newName: ghcr.io/acme/web
         newTag: "2"
-  shows: ['kustomize build']
+  rules: [invalid-yaml]
+  shows: [kustomize build]
 labels-past-the-selector:
   scenario: a manifest whose pods do not have the label of its selector is refused with that label
   source: https://github.com/kubernetes-for-developers/kfd-flask/pull/6
@@ -586,6 +591,7 @@ labels-past-the-selector:
               - name: web
                 image: ghcr.io/acme/web:2
                 ports: [{ name: http, containerPort: 8080 }]
+  rules: [invalid-manifest]
   shows: [selector, app]
 licence-header-in-a-chart:
   scenario: a licence header that has swallowed the apiVersion of a ServiceAccount is refused with that object
@@ -597,7 +603,6 @@ licence-header-in-a-chart:
     metrics: |
       - preset: auto
     manifest: k8s/app.yaml
-  shows: ['`ServiceAccount` has no `apiVersion`']
   files:
     k8s/app.yaml: |
       ---
@@ -627,6 +632,8 @@ licence-header-in-a-chart:
               image: registry.example/web:2
               ports:
               - containerPort: 8080
+  rules: [invalid-yaml]
+  shows: ["`ServiceAccount`", "`apiVersion`"]
 manifest-by-its-address:
   scenario: the address of a manifest is refused, because a file is needed
   source: https://github.com/Azure/k8s-deploy/pull/251
@@ -637,8 +644,8 @@ manifest-by-its-address:
     metrics: |
       - preset: auto
     manifest: https://files.example/shop/web.yaml
-  shows:
-  - manifest
+  rules: [invalid-manifest]
+  shows: [manifest]
 manifest-of-a-cronjob:
   scenario: a manifest with only a CronJob is refused with its kind
   source: https://github.com/Azure/k8s-deploy/issues/243
@@ -650,8 +657,6 @@ manifest-of-a-cronjob:
     metrics: |
       - preset: auto
     manifest: k8s/app.yaml
-  shows:
-  - CronJob
   files:
     k8s/app.yaml: |
       apiVersion: batch/v1
@@ -668,6 +673,8 @@ manifest-of-a-cronjob:
                 containers:
                 - name: report
                   image: registry.example/report
+  rules: [missing-input]
+  shows: [CronJob]
 manifest-of-a-removed-api:
   scenario: a manifest of apps/v1beta1 without a selector is refused with the version to write
   source: do-community/example-doctl-action, config/deployment.yml
@@ -679,8 +686,6 @@ manifest-of-a-removed-api:
       - preset: auto
     route: replicas
     manifest: k8s/app.yaml
-  shows:
-  - apps/v1
   files:
     k8s/app.yaml: |
       apiVersion: apps/v1beta1
@@ -711,6 +716,8 @@ manifest-of-a-removed-api:
         - port: 80
           targetPort: 8080
         type: LoadBalancer
+  rules: [invalid-manifest]
+  shows: [apps/v1]
 manifest-that-came-out-empty:
   scenario: a manifest that came out empty is refused, and the image is not released without it
   source: https://github.com/Azure/k8s-deploy/issues/33
@@ -721,10 +728,10 @@ manifest-that-came-out-empty:
     metrics: |
       - preset: auto
     manifest: k8s/app.yaml
-  shows:
-  - k8s/app.yaml
   files:
     k8s/app.yaml: ''
+  rules: [manifest-deployment-not-found]
+  shows: [k8s/app.yaml]
 manifest-that-says-default:
   scenario: a manifest that says default, for a Deployment of another namespace, is told which line to change
   source: hasura/graphql-engine, install-manifests/kubernetes/deployment.yaml
@@ -752,7 +759,8 @@ manifest-that-says-default:
                 env: [{ name: HASURA_GRAPHQL_ENABLE_CONSOLE, value: "true" }]
                 readinessProbe: { httpGet: { path: /healthz, port: http } }
                 resources: {}
-  shows: ["default", "namespace"]
+  rules: [manifest-deployment-not-found]
+  shows: [default, namespace]
 manifest-with-a-prefix:
   scenario: a manifest whose Deployment got a prefix names that one
   source: https://github.com/kubernetes-sigs/kustomize/blob/master/api/types/kustomization.go
@@ -761,7 +769,8 @@ manifest-with-a-prefix:
     manifest: k8s/web.yaml
   files:
     k8s/web.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: prod-web\nspec:\n  replicas: 2\n  selector:\n    matchLabels:\n      app: web\n  template:\n    metadata:\n      labels:\n        app: web\n    spec:\n      containers:\n        - name: web\n          image: ghcr.io/acme/web:2\n          env:\n            - name: PORT\n              value: \"8080\"\n          ports:\n            - name: http\n              containerPort: 8080\n"
-  shows: ["prod-web"]
+  rules: [manifest-deployment-not-found]
+  shows: [prod-web]
 manifest-with-the-other-ending:
   scenario: a manifest that ends in yml where yaml was typed is refused with the file that there is
   source: https://github.com/Azure/k8s-deploy/issues/307
@@ -786,7 +795,8 @@ manifest-with-the-other-ending:
               - name: web
                 image: ghcr.io/acme/web:1
                 ports: [{ name: http, containerPort: 8080 }]
-  shows: ["k8s/web.yml"]
+  rules: [invalid-manifest]
+  shows: [k8s/web.yml]
 manifests-by-a-pattern:
   scenario: a pattern for manifests is refused with how to make one of them
   source: https://github.com/Azure/k8s-deploy/issues/322
@@ -796,7 +806,7 @@ manifests-by-a-pattern:
   files:
     k8s/web.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: web\nspec:\n  replicas: 2\n  selector:\n    matchLabels:\n      app: web\n  template:\n    metadata:\n      labels:\n        app: web\n    spec:\n      containers:\n        - name: web\n          image: ghcr.io/acme/web:2\n          ports:\n            - name: http\n              containerPort: 8080\n"
     k8s/service.yaml: "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n"
-  shows: ["one file"]
+  rules: [invalid-manifest]
 markers-of-a-merge:
   scenario: a manifest with the markers of a merge in it is refused with the cause
   source: https://github.com/openobserve/openobserve-helm-chart/pull/213
@@ -826,7 +836,8 @@ markers-of-a-merge:
       =======
             enableServiceLinks: false
       >>>>>>> main
-  shows: ["web.yaml", "conflict"]
+  rules: [invalid-yaml]
+  shows: [web.yaml]
 number-in-an-environment:
   scenario: a number in the environment of a manifest is refused with the quotes that it needs
   source: https://kubernetes.io/docs/tasks/inject-data-application/define-environment-variable-container/
@@ -835,7 +846,8 @@ number-in-an-environment:
     manifest: k8s/web.yaml
   files:
     k8s/web.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: web\nspec:\n  replicas: 2\n  selector:\n    matchLabels:\n      app: web\n  template:\n    metadata:\n      labels:\n        app: web\n    spec:\n      containers:\n        - name: web\n          image: ghcr.io/acme/web:2\n          env:\n            - name: PORT\n              value: 8080\n          ports:\n            - name: http\n              containerPort: 8080\n"
-  shows: ["PORT", "quotes"]
+  rules: [invalid-manifest]
+  shows: [PORT]
 overlay-patch-as-manifest:
   scenario: the patch of an overlay, which only has a name and a number of pods, is refused as no whole Deployment
   source: kubernetes-sigs/kustomize, examples/helloWorld/README.md
@@ -855,8 +867,8 @@ overlay-patch-as-manifest:
         name: shop-web
       spec:
         replicas: 6
-  shows:
-  - rendered.yaml
+  rules: [invalid-manifest]
+  shows: [rendered.yaml]
 page-of-github-in-place-of-the-file:
   scenario: the page that shows a manifest, downloaded in its place, is called a page
   source: https://github.com/cri-o/cri-o/issues/5285
@@ -879,7 +891,8 @@ page-of-github-in-place-of-the-file:
         </head>
         <body><td>kind: Deployment</td></body>
       </html>
-  shows: ["HTML"]
+  rules: [invalid-yaml]
+  shows: [HTML]
 patch-that-added-a-container:
   scenario: a container without an image, which a patch under another name has added, is refused
   source: https://github.com/kubernetes-sigs/kustomize/issues/5118
@@ -914,10 +927,8 @@ patch-that-added-a-container:
                 ports:
                   - name: http
                     containerPort: 8080
-  shows:
-    - storefront
-  hides:
-    - give `image`,
+  only-rules: [interval-short, invalid-manifest]
+  shows: [storefront]
 port-that-a-script-did-not-fill:
   scenario: a port that is still the variable of a script is refused as a placeholder
   source: https://github.com/inclusionAI/Avernet/pull/1558
@@ -947,6 +958,7 @@ port-that-a-script-did-not-fill:
                   httpGet:
                     path: ${PROBE_PATH}
                     port: ${PORT}
+  rules: [invalid-manifest]
   shows: ["${PORT}"]
 port-under-a-wrong-key:
   scenario: a manifest whose port has a key that Kubernetes does not know is refused with the right one
@@ -971,6 +983,7 @@ port-under-a-wrong-key:
               - name: web
                 image: ghcr.io/acme/web:2
                 ports: [{ name: http, container: 8080 }]
+  rules: [invalid-manifest]
   shows: [containerPort]
 registry-name-that-came-out-empty:
   scenario: an image whose variable before `.azurecr.io` is empty is refused
@@ -1005,9 +1018,8 @@ registry-name-that-came-out-empty:
               ports:
               - name: http
                 containerPort: 8080
-  shows:
-  - .azurecr.io/web:41
-  - is not an image
+  rules: [invalid-image]
+  shows: [".azurecr.io/web:41"]
 resources-written-twice:
   scenario: a container with resources twice, once empty, is told the line
   source: spring-petclinic/spring-petclinic-cloud, k8s/api-gateway-deployment.yaml
@@ -1036,7 +1048,8 @@ resources-written-twice:
                 readinessProbe: { httpGet: { path: /actuator/health, port: 8080 }, initialDelaySeconds: 15 }
                 resources: {}
       status: {}
-  shows: ["api-gateway.yaml:17", "stands twice"]
+  rules: [invalid-yaml]
+  shows: ["api-gateway.yaml:17"]
 scrape-port-without-quotes:
   scenario: annotations of the pods that are a number and a truth are refused with their quotes
   source: https://github.com/aws/eks-pod-identity-agent/pull/23
@@ -1071,10 +1084,8 @@ scrape-port-without-quotes:
                 ports:
                   - name: http
                     containerPort: 8080
-  shows:
-    - prometheus.io/port
-    - prometheus.io/scrape
-    - quot
+  rules: [invalid-manifest]
+  shows: [prometheus.io/port, prometheus.io/scrape, quot]
 several-manifests:
   scenario: two manifests are refused with how to make one of them
   source: https://github.com/Azure/k8s-deploy/issues/315
@@ -1084,8 +1095,7 @@ several-manifests:
     manifest: |
       manifests/deployment.yaml
       manifests/service.yaml
-  shows:
-    - "one file"
+  rules: [invalid-manifest]
 spaces-from-bake-overrides:
   scenario: an image with the spaces that overrides of k8s-bake leave in it is refused
   source: https://github.com/Azure/k8s-bake/issues/81
@@ -1096,9 +1106,6 @@ spaces-from-bake-overrides:
     metrics: |
       - preset: auto
     manifest: k8s/app.yaml
-  shows:
-  - k8s/app.yaml
-  - image
   files:
     k8s/app.yaml: |
       apiVersion: apps/v1
@@ -1120,6 +1127,8 @@ spaces-from-bake-overrides:
               image: ' registry.example/web: 4f2a9c1-main'
               ports:
               - containerPort: 8080
+  rules: [invalid-manifest]
+  shows: [k8s/app.yaml, image]
 stars-in-place-of-the-image:
   scenario: stars in place of the image, which YAML takes for an alias, are refused with their line
   source: https://github.com/Azure/k8s-deploy/issues/148
@@ -1150,9 +1159,8 @@ stars-in-place-of-the-image:
                 ports:
                   - name: http
                     containerPort: 8080
-  shows:
-    - k8s/web.yaml
-    - "17"
+  rules: [invalid-yaml]
+  shows: [k8s/web.yaml, "17"]
 stateful-app-whose-database-is-the-deployment:
   scenario: a file whose app is a StatefulSet and whose only Deployment is the database does not give the database the image
     of the app
@@ -1214,8 +1222,8 @@ stateful-app-whose-database-is-the-deployment:
         selector: {app: postgres}
         ports:
         - {name: http, port: 5432, targetPort: 5432}
-  shows:
-  - StatefulSet
+  rules: [missing-input]
+  shows: [StatefulSet]
 stateful-set-through-sed:
   scenario: a file in which the API is a StatefulSet is refused by that word, and shows no value of it
   source: choose-your-own-story/story-api, k8s/install.sh
@@ -1272,6 +1280,7 @@ stateful-set-through-sed:
                 service:
                   name: web
                   port: {number: 80}
+  rules: [manifest-deployment-not-found]
   shows: [StatefulSet]
   hides: [made-up-9921]
 strategy-basic-kept:
@@ -1286,9 +1295,6 @@ strategy-basic-kept:
     manifest: k8s/app.yaml
     strategy: basic
     ready-timeout: 2m
-  shows:
-  - strategy
-  - canary
   files:
     k8s/app.yaml: |
       apiVersion: apps/v1
@@ -1310,6 +1316,8 @@ strategy-basic-kept:
               image: registry.example/web
               ports:
               - containerPort: 8080
+  rules: [unknown-value]
+  shows: [strategy, canary]
 tag-with-exponent:
   scenario: a commit of digits that Helm has printed with an exponent is refused with that tag
   source: https://github.com/helm/helm/issues/5768
@@ -1361,8 +1369,8 @@ tag-with-exponent:
               ports:
               - name: http
                 containerPort: 8080
-  shows:
-  - '7.1340926e+07'
+  rules: [invalid-manifest]
+  shows: ["7.1340926e+07"]
 template-of-a-chart:
   scenario: a template of a chart is refused with the command that renders it
   source: https://github.com/helm/helm/blob/main/pkg/chartutil/create.go
@@ -1371,7 +1379,8 @@ template-of-a-chart:
     manifest: chart/templates/deployment.yaml
   files:
     chart/templates/deployment.yaml: "apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: {{ include \"web.fullname\" . }}\n  labels:\n    {{- include \"web.labels\" . | nindent 4 }}\nspec:\n  {{- if not .Values.autoscaling.enabled }}\n  replicas: {{ .Values.replicaCount }}\n  {{- end }}\n"
-  shows: ["helm template"]
+  rules: [invalid-yaml]
+  shows: [helm template]
 token-between-hashes:
   scenario: a tag that a step for tokens has not replaced is refused as a placeholder
   source: https://github.com/cschleiden/replace-tokens/issues/32
@@ -1403,8 +1412,7 @@ token-between-hashes:
                 ports:
                   - name: http
                     containerPort: 8080
-  shows:
-    - placeholder
+  rules: [invalid-manifest]
 values-as-manifest:
   scenario: the values of a chart are refused with the command that makes a manifest of them
   source: https://github.com/Azure/azure-dev/issues/3499
@@ -1418,13 +1426,15 @@ values-as-manifest:
         tag: "1"
       service:
         port: 80
-  shows: ['helm template']
+  rules: [invalid-yaml]
+  shows: [helm template]
 variable-in-a-path:
   scenario: a variable within the path of a manifest is told how a workflow writes it
   source: https://github.com/Azure/k8s-deploy/issues/278
   with:
     manifest: k8s/$STAGE/web.yaml
-  shows: ['${{ env.STAGE }}']
+  rules: [invalid-manifest]
+  shows: ["${{ env.STAGE }}"]
 variable-without-its-dash:
   scenario: a variable without its dash, which would replace the one before it, is refused
   source: https://github.com/kubernetes-retired/dashboard/issues/1603
@@ -1461,9 +1471,8 @@ variable-without-its-dash:
                     value: db
                     name: DB_NAME
                     value: orders
-  shows:
-    - twice
-    - "`- `"
+  rules: [invalid-yaml]
+  shows: ["`- `"]
 variables-in-the-manifest:
   scenario: a manifest whose variables nobody has filled in is refused with the program that does it
   source: https://github.com/devth/helm-docker/pull/34
@@ -1480,7 +1489,8 @@ variables-in-the-manifest:
         template:
           metadata: { labels: { app: $CI_PROJECT_NAME } }
           spec: { containers: [{ name: web, image: $REGISTRY_IMAGE_COMMIT }] }
-  shows: ['envsubst']
+  rules: [manifest-deployment-not-found]
+  shows: [envsubst]
 version-of-a-job-not-needed:
   scenario: an image that ends at its colon, because needs lacks the job that makes the version, is refused
   source: https://github.com/Azure/k8s-deploy/issues/284
@@ -1492,9 +1502,6 @@ version-of-a-job-not-needed:
     metrics: |
       - preset: auto
     manifest: k8s/app.yaml
-  shows:
-  - image
-  - tag
   files:
     k8s/app.yaml: |
       apiVersion: apps/v1
@@ -1516,3 +1523,5 @@ version-of-a-job-not-needed:
               image: registry.example/web:latest
               ports:
               - containerPort: 8080
+  rules: [invalid-image]
+  shows: [image, tag]

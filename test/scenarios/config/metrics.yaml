@@ -11,8 +11,9 @@ alerting-rule-as-metric:
           severity: critical
         annotations:
           summary: Too many errors
-  shows: ["query", "max"]
-  hides: ["`external`", "nothing to judge"]
+  only-rules: [interval-short, invalid-metric, invalid-type]
+  shows: [query, max]
+  hides: ["`external`"]
 both-versions-read-the-same:
   scenario: counters that are the same for both versions are refused
   source: https://github.com/juspay/hyperswitch-helm/pull/308
@@ -24,8 +25,8 @@ both-versions-read-the-same:
       - name: errors
         requests: http_requests_total{app="web"}
         failures: http_requests_total{app="web", code=~"5.."}
-  shows:
-    - "{{pods}}"
+  rules: [metric-compares-with-itself]
+  shows: ["{{pods}}"]
 builtin-of-flagger:
   scenario: Flagger's own success rate, named without a query, is told the preset
   source: https://github.com/fluxcd/flagger/issues/247
@@ -34,7 +35,8 @@ builtin-of-flagger:
       - name: request-success-rate
         min: 99
     prometheus: '{{store}}'
-  shows: ['preset: auto']
+  rules: [invalid-metric]
+  shows: ["preset: auto"]
 flag-of-mimirtool-as-a-header:
   scenario: the flag by which mimirtool takes a token is told how a header is written, and the token is not shown
   source: https://github.com/grafana/mimir/pull/9587
@@ -43,10 +45,9 @@ flag-of-mimirtool-as-a-header:
       - preset: auto
     prometheus: "{{store}}"
     prometheus-headers: --auth-token=reader-4711-abc
-  shows:
-    - "Name: value"
-  hides:
-    - reader-4711-abc
+  rules: [invalid-provider]
+  shows: ["Name: value"]
+  hides: [reader-4711-abc]
 folded-metrics:
   scenario: a list that a > has folded into one line is refused with the sign that it needs
   source: https://github.com/WordPress/openverse/pull/3702
@@ -56,8 +57,8 @@ folded-metrics:
     metrics: >
       - preset: http
       - preset: istio
-  shows:
-    - "`|`"
+  rules: [invalid-yaml]
+  shows: ["`|`"]
 job-with-a-slash-of-the-collector:
   scenario: counts by the job that a collector makes of namespace and service are the same for both versions, and refused
   source: https://github.com/grafana/mcp-grafana/issues/681
@@ -68,8 +69,8 @@ job-with-a-slash-of-the-collector:
       - name: errors
         requests: rate(http_server_request_duration_seconds_count{job="shop/web"}[1h])
         failures: rate(http_server_request_duration_seconds_count{job="shop/web", http_response_status_code=~"5.."}[1h])
-  shows:
-    - "{{pods}}"
+  rules: [metric-compares-with-itself]
+  shows: ["{{pods}}"]
 limit-of-a-preset:
   scenario: a limit beside a preset is told the key that it has there
   source: https://github.com/fluxcd/flagger/blob/main/docs/gitbook/usage/metrics.md
@@ -78,7 +79,7 @@ limit-of-a-preset:
       - preset: auto
         max: 1%
     prometheus: '{{store}}'
-  shows: [ceiling]
+  rules: [invalid-metric, invalid-type]
 limit-of-nothing:
   scenario: a metric with a name and a limit, and nothing to ask, is told that it needs a query
   source: https://github.com/fluxcd/flagger/issues/1754
@@ -88,7 +89,8 @@ limit-of-nothing:
       - name: error-rate
         max: 1
         every: 30s
-  shows: ["query"]
+  rules: [invalid-metric]
+  shows: [query]
 metric-name-with-dots:
   scenario: a name with the dots of OpenTelemetry is refused with how PromQL writes it
   source: https://github.com/prometheus-community/helm-charts/issues/5787
@@ -98,8 +100,8 @@ metric-name-with-dots:
       - name: errors
         requests: http.server.request.duration_seconds_count{pod=~"{{pods}}"}
         failures: http.server.request.duration_seconds_count{pod=~"{{pods}}", code=~"5.."}
-  shows:
-    - '{"http.server.request.duration_seconds_count"'
+  rules: [invalid-metric]
+  shows: ['{"http.server.request.duration_seconds_count"']
 metric-with-a-limit-and-no-query:
   scenario: a metric of an unknown name that has only a limit is refused, and never passes
   source: https://github.com/fluxcd/flagger/issues/892
@@ -109,8 +111,8 @@ metric-with-a-limit-and-no-query:
     metrics: |
       - name: availability
         min: 99
-  shows:
-  - query
+  rules: [invalid-metric]
+  shows: [query]
 nginx-counters-by-ingress:
   scenario: a share of errors by the name of the Ingress counts both versions together, and is refused
   source: https://github.com/kubernetes/ingress-nginx/issues/7976
@@ -122,15 +124,16 @@ nginx-counters-by-ingress:
       - name: errors
         requests: nginx_ingress_controller_requests{ingress="{{route}}"}
         failures: nginx_ingress_controller_requests{ingress="{{route}}", status=~"5.."}
-  shows:
-  - errors
+  rules: [metric-compares-with-itself]
+  shows: [errors]
 no-metrics-on-purpose:
   scenario: an empty list of metrics releases nothing unjudged, and is told how to ask for that
   source: https://github.com/fluxcd/flagger/issues/1098
   with:
     prometheus: "{{store}}"
     metrics: '[]'
-  shows: ['leave `metrics` out to judge by readiness alone']
+  rules: [invalid-type]
+  shows: ["`metrics`"]
 objective-of-pyrra-as-counters:
   scenario: the two selectors of an objective, by the label service, are refused with the placeholder
   source: https://github.com/pyrra-dev/pyrra/issues/663
@@ -142,8 +145,8 @@ objective-of-pyrra-as-counters:
         requests: http_requests_total{service="web"}
         failures: http_requests_total{service="web",code=~"5.."}
         slo: "99.95"
-  shows:
-    - "{{pods}}"
+  rules: [metric-compares-with-itself]
+  shows: ["{{pods}}"]
 one-histogram-for-both-versions:
   scenario: a histogram that is the same for both versions, and alone judges, is refused with the placeholder
   source: docs/metrics/prometheus.md, with the selector of a dashboard
@@ -153,14 +156,16 @@ one-histogram-for-both-versions:
     metrics: |
       - name: latency
         histogram: http_request_duration_seconds_bucket{namespace="shop"}
-  shows: ["compares the same counts with themselves", "{{pods}}"]
+  rules: [metric-compares-with-itself]
+  shows: ["{{pods}}"]
 query-alone:
   scenario: a query alone, as a script has it in a variable, is told the metric that belongs round it
   source: workflows with a canary that is started by hand
   with:
     metrics: sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m]))
     prometheus: '{{store}}'
-  shows: ['query:']
+  rules: [invalid-type]
+  shows: ["query:"]
 selector-that-begins-with-a-brace:
   scenario: a selector that begins with its brace, which YAML takes for a map, is told the form that keeps it
   source: https://github.com/prometheus/prometheus/issues/5047
@@ -170,6 +175,7 @@ selector-that-begins-with-a-brace:
       - name: errors
         requests: {__name__="http_requests_total", pod=~"{{pods}}"}
         failures: {__name__="http_requests_total", pod=~"{{pods}}", code=~"5.."}
+  rules: [invalid-yaml]
   shows: ["requests: |"]
 series-as-a-name:
   scenario: a metric that only has the name of a series and a limit is refused with the keys that read it
@@ -179,6 +185,7 @@ series-as-a-name:
     metrics: |
       - name: http_requests_total
         min: 99
+  rules: [invalid-metric]
   shows: [query]
 tenant-that-came-out-empty:
   scenario: a tenant whose variable is not set is refused by the line of its header
@@ -189,8 +196,9 @@ tenant-that-came-out-empty:
       X-Scope-OrgID: 
     metrics: |
       - preset: auto
-  shows: ["line 1: the header has no value"]
-  hides: ["sandbox-reader-52be07a1"]
+  rules: [invalid-provider]
+  shows: [line 1]
+  hides: [sandbox-reader-52be07a1]
 token-through-the-api-server:
   scenario: "a token for a store behind service:// cannot arrive, and the refusal names the header"
   source: https://github.com/fluxcd/flagger/issues/717
@@ -201,5 +209,6 @@ token-through-the-api-server:
       Authorization: Bearer sandbox-reader-7c41d9e2
     metrics: |
       - preset: auto
-  shows: ["Authorization", "service://"]
-  hides: ["sandbox-reader-7c41d9e2"]
+  rules: [invalid-provider]
+  shows: [Authorization, "service://"]
+  hides: [sandbox-reader-7c41d9e2]

@@ -10,8 +10,7 @@ alert-as-query:
           sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}]))
             / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) > 0.05
         max: 0.05
-  shows:
-    - "comparison"
+  rules: [threshold-unreachable]
 alert-with-least-traffic:
   scenario: an alert that also asks for some traffic is empty while all is well, and refused with the cause
   source: https://oneuptime.com/blog/post/2026-01-25-promql-queries-alerting/view
@@ -22,7 +21,7 @@ alert-with-least-traffic:
           sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m])) > 0.05 and sum(rate(http_requests_total{pod=~"{{pods}}"}[5m])) > 1
         max: 0.05
     prometheus: '{{store}}'
-  shows: [comparison]
+  rules: [threshold-unreachable]
 alert-without-a-limit:
   scenario: the expression of an alert without a limit is told the one that stands in it
   source: rules for alerts that are called HighErrorRate
@@ -32,7 +31,8 @@ alert-without-a-limit:
         query: |
           (sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m]))) * 100 > 5
     prometheus: '{{store}}'
-  shows: ['max: 5']
+  rules: [invalid-metric]
+  shows: ["max: 5"]
 arguments-of-argo:
   scenario: an argument of Argo Rollouts' templates is refused with the placeholder that it is here
   source: https://github.com/argoproj/argo-rollouts/issues/1591
@@ -45,8 +45,8 @@ arguments-of-argo:
           sum(irate(http_requests_total{service=~"{{args.service}}", code!~"5.*"}[40s]))
             / sum(irate(http_requests_total{service=~"{{args.service}}"}[40s]))
         min: 0.9
-  shows:
-    - "did you mean `{{service}}`"
+  rules: [invalid-metric]
+  shows: ["`{{service}}`"]
 camel-limit:
   scenario: failureLimit and initialDelay are told the keys that they are here
   source: https://github.com/PacoZG/devops-with-kubernetes-2025
@@ -59,7 +59,8 @@ camel-limit:
         failureLimit: 3
         initialDelay: 4m
     prometheus: '{{store}}'
-  shows: ['`failure-limit`', ignore-first]
+  rules: [invalid-metric]
+  shows: ["`failure-limit`", ignore-first]
 code-compared-as-a-number:
   scenario: a code that is compared as a number is refused with the pattern for it
   source: https://github.com/prometheus-community/helm-charts/issues/4598
@@ -70,7 +71,8 @@ code-compared-as-a-number:
         query: |
           sum(rate(http_requests_total{pod=~"{{pods}}", code>="500"}[1m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
         max: 0.01
-  shows: ["code=~\"5..\""]
+  rules: [invalid-metric]
+  shows: ['code=~"5.."']
 comparison-before-a-remark:
   scenario: a query that ends in a comparison and a remark is told to leave the comparison out
   source: WHERE-ARE-YOU-GOING-DAENG-DAENG/WHERE_ARE_YOU_GOING_DAENG_DAENG_BE, k8s/analysis-template.yaml
@@ -84,7 +86,8 @@ comparison-before-a-remark:
           sum(rate(http_server_requests_seconds_count{pod=~"{{pods}}"}[1m]))
           > 0.01 # 1% 넘으면 실패 (결과 > 0.01)
         max: 0.01
-  shows: ['0.01', leave it out, 'metrics:7:3: the comparison']
+  rules: [threshold-unreachable]
+  shows: ["0.01", "metrics:7:3"]
 condition-of-kubevela:
   scenario: a limit that is written as the condition of KubeVela is told its key
   source: kubevela/workflow, pkg/providers/legacy/metrics/metrics.cue
@@ -97,7 +100,8 @@ condition-of-kubevela:
         condition: ">=0.95"
         duration: 5m
         failDuration: 2m
-  shows: ["condition", "min"]
+  rules: [invalid-metric]
+  shows: [condition, min]
 fields-of-a-go-template:
   scenario: the fields of a template of Go are refused with the placeholders that they are here
   source: https://github.com/nicholasjackson/consul-release-controller (plugins/prometheus/queries.go)
@@ -108,7 +112,8 @@ fields-of-a-go-template:
         query: |
           sum(rate(http_requests_total{namespace="{{ .Namespace }}", pod=~"{{ .Name }}-[0-9a-z]+-[0-9a-z]+", code!~"5.*"}[{{ .Interval }}]))
         min: 1
-  shows: ["did you mean `{{namespace}}`", "did you mean `{{window}}`", "{{pods}}"]
+  rules: [invalid-metric]
+  shows: ["`{{namespace}}`", "`{{window}}`", "{{pods}}"]
 filled-share-that-no-version-exceeds:
   scenario: a share that is filled in with a zero is never above 1 either
   source: https://github.com/juspay/hyperswitch-helm/pull/308
@@ -121,8 +126,8 @@ filled-share-that-no-version-exceeds:
           (sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) or vector(0))
             / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) or on() vector(0)
         max: 1
-  shows:
-    - "0.01"
+  rules: [threshold-unreachable]
+  shows: ["0.01"]
 filter-of-kayenta:
   scenario: a filter of another store within PromQL is refused before anything is written
   source: https://github.com/spinnaker/spinnaker/issues/5639
@@ -133,7 +138,8 @@ filter-of-kayenta:
         query: |
           sum(rate(http_requests_total{resource.label.pod_name = starts_with("{{deployment}}")}[1m]))
         max: 5
-  shows: ["metrics[0].query", "as the store has it"]
+  rules: [invalid-metric]
+  shows: ["metrics[0].query"]
 flagger-query:
   scenario: a query of Flagger says which placeholders it has here
   source: https://docs.flagger.app/usage/metrics
@@ -146,9 +152,8 @@ flagger-query:
           100 - sum(rate(http_requests_total{pod=~"{{ target }}-.*", code!~"5.."}[{{ interval }}]))
             / sum(rate(http_requests_total{pod=~"{{ target }}-.*"}[{{ interval }}])) * 100
         max: 1
-  shows:
-    - "did you mean `{{window}}`"
-    - "did you mean `{{deployment}}`"
+  rules: [invalid-metric]
+  shows: ["`{{window}}`", "`{{deployment}}`"]
 hash-of-argo:
   scenario: the hash by which Argo Rollouts tells its pods is told the placeholder for them
   source: AnalysisTemplates with the argument canary-hash
@@ -159,6 +164,7 @@ hash-of-argo:
           sum(rate(http_requests_total{code=~"5..",rollouts_pod_template_hash="{{args.canary-hash}}"}[1m]))
         max: 1
     prometheus: '{{store}}'
+  rules: [invalid-metric]
   shows: ['pod=~"{{pods}}"']
 interval-of-a-metric:
   scenario: the interval of a metric of Flagger is told the key that it is here
@@ -171,7 +177,8 @@ interval-of-a-metric:
           100 * sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
         max: 10
         interval: 1m
-  shows: ["every"]
+  rules: [invalid-metric]
+  shows: [every]
 metric-of-argo:
   scenario: the metric of an AnalysisTemplate is refused with this action's keys
   source: https://raw.githubusercontent.com/argoproj/argo-rollouts/v1.10.0/docs/analysis/prometheus.md
@@ -186,10 +193,8 @@ metric-of-argo:
         query: |
           sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.*"}[5m]))
             / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m]))
-  shows:
-    - "did you mean `every`"
-    - "`min`"
-    - "did you mean `failure-limit`"
+  rules: [invalid-metric]
+  shows: ["`every`", "`min`", "`failure-limit`"]
 metric-of-flagger:
   scenario: the metric of a Canary of Flagger is refused with this action's keys
   source: https://github.com/fluxcd/flagger/issues/839
@@ -204,9 +209,8 @@ metric-of-flagger:
         query: |
           sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.*"}[{{window}}]))
             / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) * 100
-  shows:
-    - "did you mean `every`"
-    - "`min`"
+  rules: [invalid-metric]
+  shows: ["`every`", "`min`"]
 offset-by-the-interval-of-a-panel:
   scenario: a query with the interval of a panel as its offset is told to leave the offset out
   source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/3045
@@ -218,7 +222,8 @@ offset-by-the-interval-of-a-panel:
         query: |
           sum(sum_over_time(http_requests_total{pod=~"{{pods}}", status=~"5.*"}[5m] offset -$__interval)) / (5*60)
         max: 0.05
-  shows: ["leave this `offset` out"]
+  rules: [invalid-metric]
+  shows: ["`offset`"]
   hides: ["{{window}}"]
 pause-without-data:
   scenario: a wish to pause without data is told the word that waits
@@ -231,7 +236,7 @@ pause-without-data:
           sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[1m]))
         max: 0.01
         on-no-data: pause
-  shows: ["wait"]
+  rules: [invalid-type]
 percentage-without-its-parentheses:
   scenario: one less a share, times a hundred without parentheses, is never above its limit and is refused
   source: https://github.com/xorbitsai/inference/pull/4873
@@ -243,6 +248,7 @@ percentage-without-its-parentheses:
         query: |
           1 - sum(rate(http_requests_total{pod=~"{{pods}}", code!~"5.."}[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])) * 100
         max: 1
+  rules: [threshold-unreachable]
   shows: ["100"]
 placeholder-escaped-for-helm:
   scenario: a placeholder that is escaped as in a chart is refused with the plain one
@@ -254,8 +260,9 @@ placeholder-escaped-for-helm:
         query: |
           sum(rate(http_requests_total{pod=~"{{`{{pods}}`}}", code=~"5.."}[1m])) / sum(rate(http_requests_total{pod=~"{{`{{pods}}`}}"}[1m]))
         max: 0.01
+  rules: [invalid-metric]
   shows: ["{{pods}}"]
-  hides: ["undefined"]
+  hides: [undefined]
 pods-of-a-dashboard:
   scenario: the variables of a Kubernetes dashboard are refused with the placeholders
   source: https://github.com/kubernetes/ingress-nginx/issues/8408
@@ -265,6 +272,7 @@ pods-of-a-dashboard:
       - name: errors
         query: sum(rate(http_requests_total{namespace="$namespace", pod=~"$pod", code=~"5.."}[$__rate_interval]))
         max: 1
+  rules: [query-unexpanded-variable]
   shows: ["{{pods}}", "{{namespace}}"]
 quantile-without-le:
   scenario: a percentile whose sum drops the buckets is refused with what is missing
@@ -276,8 +284,8 @@ quantile-without-le:
       - name: p95
         query: histogram_quantile(0.95, sum(rate(http_request_duration_seconds_bucket{pod=~"{{pods}}"}[{{window}}])))
         max: 0.5
-  shows:
-    - "by (le)"
+  rules: [quantile-without-le]
+  shows: ["by (le)"]
 query-in-double-quotes:
   scenario: a query within double quotes of YAML is told the form that keeps its own
   source: rules for alerts that are called HighErrorRate
@@ -287,7 +295,8 @@ query-in-double-quotes:
         query: "sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m]))"
         max: 1
     prometheus: '{{store}}'
-  shows: ['`|`']
+  rules: [invalid-yaml]
+  shows: ["`|`"]
 query-of-datadog:
   scenario: a query of Datadog is refused with the language that is asked for here
   source: https://github.com/fluxcd/flagger/issues/823
@@ -297,7 +306,8 @@ query-of-datadog:
       - name: requests
         query: sum:istio.mesh.request.count{destination_workload:web,!response_code:404}.as_count()
         min: 1
-  shows: ['PromQL']
+  rules: [invalid-metric]
+  shows: [PromQL]
 query-without-its-last-parenthesis:
   scenario: a query that was copied without its last parenthesis is refused for that
   source: https://prepops.dev/questions/devops-exercises-argo-explain-the-following-configuration-yaml-apiversion-argoproj-io-v1alpha1/
@@ -308,9 +318,8 @@ query-without-its-last-parenthesis:
         query: |
           sum(rate(http_requests_total{pod=~"{{pods}}", status=~"2.*"}[{{window}}]))/sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}])
         min: 0.9
-  shows:
-    - metrics:4
-    - ends too early
+  rules: [invalid-metric]
+  shows: ["metrics:4"]
 share-against-percent:
   scenario: a share is never 99, so no version could pass
   source: https://github.com/fluxcd/flagger/issues/752
@@ -324,8 +333,8 @@ share-against-percent:
           /
           sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))
         min: 99
-  shows:
-    - "0.99"
+  rules: [threshold-unreachable]
+  shows: ["0.99"]
 share-below-a-bound-over-all-buckets:
   scenario: "a share of one bucket over all buckets, grouped by the bound, is always 1: it is refused"
   source: https://github.com/iter8-tools/iter8/issues/127
@@ -337,8 +346,8 @@ share-below-a-bound-over-all-buckets:
           sum(increase(http_request_duration_seconds_bucket{le="0.5", pod=~"{{pods}}"}[1m])) by (namespace, le)
           / sum(increase(http_request_duration_seconds_bucket{pod=~"{{pods}}"}[1m])) by (namespace, le)
         min: 0.95
-  shows:
-    - _count
+  rules: [threshold-unreachable]
+  shows: [_count]
 share-of-itself:
   scenario: a success rate that divides all requests by all requests is always 1, and is refused
   source: an AnalysisTemplate called success-rate that sums by job, in a public repository
@@ -350,7 +359,8 @@ share-of-itself:
         query: |
           sum(irate(http_requests_total{pod=~"{{pods}}"}[1m])) by (job) / sum(irate(http_requests_total{pod=~"{{pods}}"}[1m])) by (job)
         min: 0.95
-  shows: ["always"]
+  rules: [threshold-unreachable]
+  shows: [always]
 share-that-no-version-exceeds:
   scenario: a share is never above 1, so a bad version would pass
   source: https://github.com/fluxcd/flagger/issues/1815
@@ -363,8 +373,8 @@ share-that-no-version-exceeds:
           sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}]))
             / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))
         max: 1.1
-  shows:
-    - "0.011"
+  rules: [threshold-unreachable]
+  shows: ["0.011"]
 space-lost-after-group-left:
   scenario: a query that lost the space after `group_left` is refused before the start
   source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1294
@@ -376,8 +386,8 @@ space-lost-after-group-left:
         query: |
           max(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}[1m]) / ignoring(code, status) group_leftsum without (code, status) (rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[1m])))
         max: 0.01
-  shows:
-  - without
+  rules: [invalid-metric]
+  shows: [without]
 template-of-the-adapter:
   scenario: the template of a rule of prometheus-adapter is refused with the placeholder for the pods
   source: https://github.com/kubernetes-sigs/prometheus-adapter/issues/300
@@ -388,6 +398,7 @@ template-of-the-adapter:
         query: |
           sum(rate(http_requests_total{<<.LabelMatchers>>}[2m]))
         min: 1
+  rules: [invalid-metric]
   shows: ["{{pods}}"]
 template-variable-left-in:
   scenario: a variable of a MetricTemplate that was left in the query is named
@@ -401,7 +412,8 @@ template-variable-left-in:
           sum(rate(response_total{namespace="{{ namespace }}", deployment=~"{{ deployment }}", direction="{{ variables.direction }}", classification!="failure"}[{{ window }}]))
           / sum(rate(response_total{namespace="{{ namespace }}", deployment=~"{{ deployment }}", direction="{{ variables.direction }}"}[{{ window }}])) * 100
         min: 99
-  shows: ["variables.direction"]
+  rules: [invalid-metric]
+  shows: [variables.direction]
 timeout-of-a-query:
   scenario: the timeout of a provider of Argo Rollouts is refused as no key of a metric
   source: https://github.com/argoproj/argo-rollouts/issues/2892
@@ -414,10 +426,9 @@ timeout-of-a-query:
         min: 0.95
         failure-limit: 3
         timeout: 40
-  shows:
-    - timeout
-  hides:
-    - "`within`"
+  rules: [invalid-metric]
+  shows: [timeout]
+  hides: ["`within`"]
 two-ampersands-in-a-query:
   scenario: a query that joins its parts as an expression of Grafana does is refused
   source: https://github.com/grafana/grafana/issues/40392
@@ -429,7 +440,8 @@ two-ampersands-in-a-query:
           sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[1m])) &&
           sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"4..|5..", code!="404"}[1m])) / sum(rate(http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}[1m])) * 100
         max: 1
-  shows: ["metrics:3:", "unexpected `&`"]
+  rules: [invalid-metric]
+  shows: ["metrics:3:", "`&`"]
 variables-of-a-dashboard:
   scenario: variables in quotes that nothing fills in are refused with the placeholders
   source: https://github.com/fluxcd/flagger/issues/752
@@ -443,9 +455,8 @@ variables-of-a-dashboard:
           /
           sum(rate(http_requests_total{kubernetes_namespace="$namespace", kubernetes_pod_name=~"$workload"}[1m]))
         min: 0.99
-  shows:
-    - "{{namespace}}"
-    - "$workload"
+  rules: [query-unexpanded-variable]
+  shows: ["{{namespace}}", "$workload"]
 variables-of-a-metric-template:
   scenario: a query with the variables of a template of Flagger is told to write their values
   source: https://github.com/fluxcd/flagger/issues/1351
@@ -458,5 +469,5 @@ variables-of-a-metric-template:
         variables:
           group: orders
         max: 100
-  shows:
-  - variables
+  rules: [invalid-metric]
+  shows: [variables]

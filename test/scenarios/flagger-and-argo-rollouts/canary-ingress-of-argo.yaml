@@ -3,7 +3,8 @@ source: https://github.com/argoproj/argo-rollouts/issues/4751
 base: [deployment, service, ingress]
 users: ingress/web
 ends: rejected route-unsupported
-shows: ['web-web-canary']
+rules: [nginx-canary-exists]
+shows: [web-web-canary]
 ---
 apiVersion: v1
 kind: Service

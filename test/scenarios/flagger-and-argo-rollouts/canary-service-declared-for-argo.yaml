@@ -2,7 +2,8 @@ scenario: an Ingress of nginx, and the canary Service that a chart still declare
 source: https://github.com/argoproj/argo-rollouts/issues/2524
 base: [deployment, service]
 ends: rejected object-exists
-shows: ['web-canary', 'kubectl']
+rules: [canary-name-taken]
+shows: [web-canary, kubectl]
 ---
 kind: Deployment
 spec:

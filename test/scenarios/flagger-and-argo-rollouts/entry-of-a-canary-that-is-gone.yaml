@@ -3,8 +3,9 @@ source: https://github.com/argoproj/argo-rollouts/issues/3088
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: rejected route-unsupported
-shows: ["Remove the entry of web-canary", "at weight 0", "it has no requests"]
-hides: ["already split"]
+rules: [route-canary-backend-exists]
+shows: [web-canary, weight 0]
+hides: [already split]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -5,7 +5,8 @@ with:
   deployment: podinfo
 users: httproute/podinfo
 ends: rejected stable-not-healthy
-shows: ['podinfo-primary']
+rules: [stable-zero-replicas]
+shows: [podinfo-primary]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -4,7 +4,8 @@ base: [deployment, service]
 with:
   route: httproute/web
 ends: rejected object-exists
-shows: ['web-canary', 'rules[1]']
+rules: [canary-name-taken, route-canary-backend-exists]
+shows: [web-canary, "rules[1]"]
 ---
 kind: Deployment
 spec:

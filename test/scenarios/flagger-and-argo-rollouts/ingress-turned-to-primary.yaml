@@ -5,7 +5,8 @@ with:
   deployment: myapp
   route: nginx/myapp
 ends: rejected route-not-found
-shows: ["myapp-primary"]
+rules: [route-no-stable-backend]
+shows: [myapp-primary]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -2,7 +2,7 @@ scenario: a Deployment that stays at zero after its Canary was deleted is told h
 source: https://github.com/fluxcd/flagger/issues/1448
 base: [deployment, service, httproute]
 ends: rejected stable-not-healthy
-shows: ['Scale it up']
+rules: [stable-zero-replicas]
 ---
 kind: Deployment
 spec:

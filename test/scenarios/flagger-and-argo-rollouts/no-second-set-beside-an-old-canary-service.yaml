@@ -9,7 +9,8 @@ with:
   weights: 25, 75
 users: ingress/site
 ends: rejected object-exists
-shows: ["delete service site-canary"]
+rules: [canary-name-taken]
+shows: [delete service site-canary]
 ---
 apiVersion: apps/v1
 kind: Deployment

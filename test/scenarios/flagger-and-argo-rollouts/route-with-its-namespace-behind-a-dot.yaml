@@ -4,8 +4,7 @@ base: [deployment-own-registry]
 with:
   route: virtualservice/rollout-vsvc.vsvc-ns
 ends: rejected route-not-found
-shows:
-- has to move to shop
+rules: [route-missing]
 ---
 apiVersion: v1
 kind: Service

@@ -7,7 +7,7 @@ with:
   interval: 20s
 users: httproute/web
 ends: promoted completed
-shows: ["web-canary-service"]
+shows: [web-canary-service]
 ---
 apiVersion: v1
 kind: Service

@@ -4,8 +4,9 @@ base: [deployment, service, httproute]
 with:
   engine: none
 ends: rejected stable-not-healthy
-shows: ['Rollout web']
-hides: ['nobody uses it now']
+rules: [service-shared, stable-zero-replicas]
+shows: [Rollout web]
+hides: [nobody uses it now]
 ---
 kind: Deployment
 spec:

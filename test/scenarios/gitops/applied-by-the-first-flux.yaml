@@ -7,9 +7,7 @@ with:
   route: nginx/stubapi
 users: ingress/stubapi
 ends: promoted completed
-shows:
-- Flux 1
-- 'until: promotion'
+shows: [Flux 1, "until: promotion"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,7 +6,7 @@ with:
   deployment: echo
 users: httproute/echo
 ends: promoted completed
-shows: ['ignoreDifferences']
+shows: [ignoreDifferences]
 ---
 apiVersion: apps/v1
 kind: Deployment

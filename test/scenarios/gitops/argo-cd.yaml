@@ -3,7 +3,8 @@ source: https://github.com/argoproj/argo-cd/issues/12967
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected owned-by-controller
-shows: ['until: promotion']
+rules: [gitops-owns-stable]
+shows: ["until: promotion"]
 ---
 kind: Deployment
 metadata: { annotations: { argocd.argoproj.io/tracking-id: "shop:apps/Deployment:shop/web" } }

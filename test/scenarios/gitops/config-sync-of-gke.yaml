@@ -3,7 +3,8 @@ source: https://cloud.google.com/kubernetes-engine/config-sync/docs/how-to/preve
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected owned-by-controller
-shows: ['Config Sync owns its image', 'until: promotion']
+rules: [gitops-owns-stable]
+shows: [Config Sync, "until: promotion"]
 ---
 kind: Deployment
 metadata: { labels: { app.kubernetes.io/managed-by: configmanagement.gke.io }, annotations: { configmanagement.gke.io/managed: enabled, configsync.gke.io/resource-id: apps_deployment_shop_web } }

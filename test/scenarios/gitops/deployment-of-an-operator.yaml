@@ -2,7 +2,8 @@ scenario: a Deployment that an operator makes of its own kind is refused with th
 source: https://github.com/stakater/Reloader/issues/555
 base: [deployment, service, httproute]
 ends: rejected owned-by-controller
-shows: ['WebApp', 'storefront']
+rules: [controller-owns-stable]
+shows: [WebApp, storefront]
 ---
 kind: Deployment
 metadata:

@@ -31,7 +31,8 @@ files:
               valueFrom:
                 secretKeyRef: {name: web, key: key}
 ends: rejected owned-by-controller
-shows: ['until: promotion', Argo CD]
+rules: [gitops-owns-stable]
+shows: ["until: promotion", Argo CD]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -5,7 +5,8 @@ with:
   deployment: podinfo-primary
 users: httproute/podinfo
 ends: rejected owned-by-controller
-shows: ['Canary podinfo']
+rules: [controller-owns-stable]
+shows: [Canary podinfo]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,7 +3,8 @@ source: docs/gitops.md
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected owned-by-controller
-shows: ['Flux', 'until: promotion']
+rules: [gitops-owns-stable]
+shows: [Flux, "until: promotion"]
 ---
 kind: Deployment
 metadata: { labels: { kustomize.toolkit.fluxcd.io/name: shop, kustomize.toolkit.fluxcd.io/namespace: flux-system } }

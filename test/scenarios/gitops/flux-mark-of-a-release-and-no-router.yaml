@@ -5,8 +5,7 @@ with:
   route: replicas
 users: service/web
 ends: promoted completed
-shows:
-  - Flux
+shows: [Flux]
 ---
 kind: Deployment
 metadata: { annotations: { flux.weave.works/antecedent: "shop:helmrelease/web" } }

@@ -5,7 +5,8 @@ with:
   deployment: web
 users: httproute/web
 ends: rejected owned-by-controller
-shows: ['web:latest', 'oc -n shop set triggers deployment/web --manual']
+rules: [openshift-image-trigger]
+shows: ["web:latest", oc -n shop set triggers deployment/web --manual]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,7 +5,8 @@ with:
   deployment: bert-predictor
 users: httproute/bert
 ends: rejected owned-by-controller
-shows: ['InferenceService bert']
+rules: [controller-owns-stable]
+shows: [InferenceService bert]
 ---
 apiVersion: apps/v1
 kind: Deployment

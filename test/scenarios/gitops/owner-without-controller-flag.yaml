@@ -2,7 +2,8 @@ scenario: a Deployment whose operator does not set the controller flag in its ow
 source: controllerutil.SetOwnerReference of controller-runtime
 base: [deployment, service, httproute]
 ends: rejected owned-by-controller
-shows: ['App benefits', 'until: promotion', 'allow: drift']
+rules: [owner-reference]
+shows: [App benefits, "until: promotion", "allow: drift"]
 ---
 kind: Deployment
 metadata:

@@ -7,7 +7,7 @@ with:
   route: nginx/web
 users: ingress/web
 ends: promoted completed
-hides: [wait=]
+hides: ["wait="]
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -5,8 +5,7 @@ with:
   image: europe-docker.pkg.dev/acme/apps/web/9fceb02d0ae598e95dc970b74767f19372d61af8
 users: httproute/web
 ends: promoted completed
-shows:
-  - a tag of its own
+rules: [image-mutable-tag]
 ---
 kind: Deployment
 spec:

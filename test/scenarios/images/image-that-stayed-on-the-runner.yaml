@@ -5,5 +5,4 @@ with:
   image: web:missing
 users: httproute/web
 ends: rolled-back canary-not-ready
-shows:
-  - push
+rules: [image-without-registry]

@@ -5,8 +5,5 @@ with:
   image: registry.example/web:2-missing
 users: httproute/web
 ends: rolled-back canary-not-ready
-shows:
-  - "the canary cannot start: container web: registry.example/web:2-missing does not exist: push it first"
-  - "**What to do next**"
-hides:
-  - "waited"
+only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+shows: ["container web: registry.example/web:2-missing", "**What to do next**"]

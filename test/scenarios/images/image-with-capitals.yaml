@@ -4,5 +4,5 @@ base: [deployment, service, httproute]
 with:
   image: ghcr.io/Acme/Web:2
 ends: promoted completed
-shows: ['ghcr.io/acme/web:2']
-hides: ['ghcr.io/Acme/Web:2']
+shows: ["ghcr.io/acme/web:2"]
+hides: ["ghcr.io/Acme/Web:2"]

@@ -5,7 +5,7 @@ with:
   deployment: app
 users: httproute/app
 ends: promoted completed
-shows: ['a tag that usually moves', 'Give each build a tag of its own']
+rules: [image-mutable-tag]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,4 +6,5 @@ with:
     ghcr.io/acme/web:2
     ghcr.io/acme/billing:2
 ends: rejected invalid-config
-shows: ["ghcr.io/acme/billing"]
+rules: [image-repository-unknown]
+shows: [ghcr.io/acme/billing]

@@ -8,7 +8,8 @@ with:
     web=acme.azurecr.io/web:0.1.0-preview.32
 users: httproute/web
 ends: rejected invalid-config
-shows: ["jobs", "api"]
+rules: [image-container-missing]
+shows: [jobs, api]
 ---
 kind: Deployment
 spec:

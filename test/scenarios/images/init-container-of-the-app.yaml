@@ -4,7 +4,8 @@ with:
   image: registry.example/app:2
   deployment: app
 ends: promoted completed
-shows: ['container "migrate" keeps registry.example/app:1', 'migrate=IMAGE']
+rules: [image-container-left-behind]
+shows: ['"migrate"', "registry.example/app:1", "migrate=IMAGE"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,9 +6,7 @@ with:
   deployment: web
 users: ingress/web
 ends: promoted completed
-shows:
-  - web-worker
-  - helm upgrade
+shows: [web-worker, helm upgrade]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

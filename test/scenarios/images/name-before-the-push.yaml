@@ -5,4 +5,5 @@ with:
   image: web:2
   command: plan
 ends: planned planned
-shows: ["ghcr.io/acme/web:2"]
+rules: [image-without-registry]
+shows: [ghcr.io/acme/web]

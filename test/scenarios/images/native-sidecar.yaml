@@ -5,7 +5,7 @@ with:
   deployment: app
 users: httproute/app
 ends: promoted completed
-hides: ['keeps alpine']
+only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -7,7 +7,7 @@ with:
     ghcr.io/acme/web:nightly-20260430
 users: httproute/web
 ends: promoted completed
-shows: ["nightly-20260430"]
+shows: [nightly-20260430]
 ---
 kind: Deployment
 spec:

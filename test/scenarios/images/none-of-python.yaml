@@ -5,4 +5,5 @@ with:
   command: plan
   image: "None:None"
 ends: planned planned
-shows: ["a missing value", "may be rolled back"]
+rules: [image-name-suspect]
+shows: [may be rolled back]

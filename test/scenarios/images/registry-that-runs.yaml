@@ -7,7 +7,7 @@ with:
     ghcr.io/acme/web:1.4.2
 users: httproute/web
 ends: promoted completed
-shows: [ghcr.io/acme/web:1.4.2]
+shows: ["ghcr.io/acme/web:1.4.2"]
 ---
 kind: Deployment
 spec:

@@ -5,4 +5,4 @@ with:
   image: acme/web:2
 users: httproute/web
 ends: promoted completed
-shows: ["ghcr.io/acme/web", "registry"]
+shows: [ghcr.io/acme/web, registry]

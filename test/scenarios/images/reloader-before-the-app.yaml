@@ -6,7 +6,7 @@ with:
   deployment: web
 users: ingress/web
 ends: promoted completed
-hides: ['reloader:2']
+hides: ["reloader:2"]
 ---
 apiVersion: v1
 kind: ServiceAccount

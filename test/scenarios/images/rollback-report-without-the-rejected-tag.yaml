@@ -5,8 +5,8 @@ with:
   image: ghcr.io/acme/web:2-crash
   ready-timeout: 20s
 ends: rolled-back canary-not-ready
-shows: ['helm upgrade', 'set image deployment/worker', 'migrate=IMAGE']
-hides: ['=2-crash', '=ghcr.io/acme/web:2-crash']
+shows: [helm upgrade, set image deployment/worker, "migrate=IMAGE"]
+hides: ["=2-crash", "=ghcr.io/acme/web:2-crash"]
 ---
 kind: Deployment
 metadata: { annotations: { meta.helm.sh/release-name: web } }

@@ -5,7 +5,7 @@ with:
   deployment: authentik-server
 users: ingress/authentik-server
 ends: promoted completed
-shows: ['authentik-worker']
+shows: [authentik-worker]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -9,7 +9,7 @@ with:
   until: 20
 users: service/rollouts-demo
 ends: paused paused
-shows: ["resume"]
+shows: [resume]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -9,6 +9,5 @@ with:
   deployment: deployment/web
 users: httproute/web
 ends: promoted completed
-shows:
-  - "has 3 tags of one image"
-  - "web:sha-860c190"
+rules: [image-several-tags]
+shows: [3 tags, "web:sha-860c190"]

@@ -4,7 +4,8 @@ base: [deployment, service, httproute]
 with:
   image: ghcr.io/acme/rails:2
 ends: rejected invalid-config
-shows: ['web=ghcr.io/acme/rails:2', 'sidekiq=ghcr.io/acme/rails:2']
+rules: [image-container-ambiguous]
+shows: ["web=ghcr.io/acme/rails:2", "sidekiq=ghcr.io/acme/rails:2"]
 ---
 kind: Deployment
 spec:

@@ -6,4 +6,5 @@ with:
   image: sha-860c190
 users: httproute/web
 ends: planned planned
-shows: ["write its repository before it", "may be rolled back"]
+rules: [image-name-suspect]
+shows: [may be rolled back]

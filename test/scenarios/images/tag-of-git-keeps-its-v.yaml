@@ -5,7 +5,7 @@ with:
   image: ghcr.io/acme/web:v2.6.0-missing
 users: httproute/web
 ends: rolled-back canary-not-ready
-shows: ["v2.6.0-missing", "pull"]
+shows: [v2.6.0-missing, ImagePullBackOff]
 ---
 kind: Deployment
 spec:

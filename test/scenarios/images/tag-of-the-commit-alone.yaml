@@ -5,4 +5,5 @@ with:
   command: plan
   image: sha-18c0499
 ends: planned planned
-shows: ["a tag alone", "may be rolled back"]
+rules: [image-name-suspect]
+shows: [may be rolled back]

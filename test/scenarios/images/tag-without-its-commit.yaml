@@ -5,4 +5,4 @@ with:
   image: ghcr.io/acme/web:sha-
 users: httproute/web
 ends: promoted completed
-shows: ["empty"]
+rules: [image-tag-truncated]

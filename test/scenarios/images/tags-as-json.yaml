@@ -9,4 +9,4 @@ with:
     ]
 users: httproute/web
 ends: promoted completed
-shows: ['sha-4b4f1f1']
+shows: [sha-4b4f1f1]

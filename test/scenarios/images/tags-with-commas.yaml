@@ -5,5 +5,4 @@ with:
   image: registry.example/web:main,registry.example/web:sha-860c190
 users: httproute/web
 ends: promoted completed
-shows:
-  - "web:sha-860c190"
+shows: ["web:sha-860c190"]

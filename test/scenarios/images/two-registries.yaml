@@ -7,5 +7,4 @@ with:
     ghcr.io/acme/web:1.4.2
 users: httproute/web
 ends: rejected invalid-config
-shows:
-  - "give the one that the cluster pulls"
+rules: [image-repository-unknown]

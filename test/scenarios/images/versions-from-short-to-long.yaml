@@ -9,7 +9,7 @@ with:
     acme/web:1.15.0
 users: httproute/web
 ends: promoted completed
-shows: ["1.15.0"]
+shows: [1.15.0]
 ---
 kind: Deployment
 spec:

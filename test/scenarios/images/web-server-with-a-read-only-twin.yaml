@@ -6,8 +6,7 @@ with:
   deployment: web
 users: ingress/web
 ends: promoted completed
-shows:
-  - daemon
+shows: [daemon]
 ---
 apiVersion: apps/v1
 kind: Deployment

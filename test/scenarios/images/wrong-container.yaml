@@ -5,6 +5,5 @@ with:
   image: wbe=registry.example/web:2
 users: httproute/web
 ends: rejected invalid-config
-shows:
-  - "nothing was touched: Deployment web has no container"
-  - "→ Did you mean \"web=registry.example/web:2\"?"
+rules: [image-container-missing]
+shows: ['"web=registry.example/web:2"']

@@ -28,6 +28,5 @@ with:
           - -i
           - shop
 ends: rejected cluster-unreachable
-shows:
-- aws-iam-authenticator
-- update-kubeconfig
+rules: [api-unreachable]
+shows: [aws-iam-authenticator, update-kubeconfig]

@@ -17,5 +17,6 @@ with:
     current-context: prod
 users: httproute/web
 ends: rejected cluster-unreachable
-shows: ["certificate-authority-data"]
-hides: ["address of the machine", "can this runner reach it"]
+rules: [api-unreachable]
+shows: [certificate-authority-data]
+hides: [address of the machine, can this runner reach it]

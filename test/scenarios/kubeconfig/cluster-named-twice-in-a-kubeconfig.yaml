@@ -13,6 +13,5 @@ with:
     current-context: prod
 users: httproute/web
 ends: rejected refused-by-cluster
-shows:
-  - No API server of Kubernetes is at
-  - has the cluster "prod" twice
+rules: [api-rejected, kubeconfig-duplicate-name]
+shows: ['"prod"']

@@ -23,8 +23,7 @@ with:
     current-context: prod
 users: ingress/web
 ends: rejected cluster-unreachable
-shows:
-- --raw
+shows: ["--raw"]
 ---
 kind: Deployment
 spec:

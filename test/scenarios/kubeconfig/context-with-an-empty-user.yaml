@@ -19,4 +19,5 @@ with:
     current-context: prod
 users: httproute/web
 ends: rejected forbidden
-shows: ["live", "no user"]
+rules: [kubeconfig-no-user, rbac-anonymous]
+shows: [live]

@@ -11,4 +11,4 @@ with:
     current-context: eks
     users: [{ name: eks, user: { token: "{{token}}" } }]
 ends: rejected deployment-not-found
-shows: ["where the kubeconfig names none"]
+rules: [deployment-missing]

@@ -10,4 +10,4 @@ with:
     kind: Config
     users: null
 ends: rejected cluster-unreachable
-shows: ['names no clusters']
+shows: [names no clusters]

@@ -129,6 +129,7 @@ files:
                 name: frontend
                 port: {number: 80}
 ends: rejected unsafe-strategy
+rules: [pvc-read-write-once]
 shows: [PersistentVolumeClaim/data]
 ---
 apiVersion: v1

@@ -19,4 +19,5 @@ files:
     current-context: prod
 users: httproute/web
 ends: rejected forbidden
-shows: ["token"]
+rules: [rbac-anonymous]
+shows: [token]

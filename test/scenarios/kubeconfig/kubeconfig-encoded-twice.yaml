@@ -6,4 +6,4 @@ with:
 users: httproute/web
 ends: rejected cluster-unreachable
 shows: ['context "prod" has no server']
-hides: ["t0ps3cret"]
+hides: [t0ps3cret]

@@ -10,4 +10,4 @@ files:
 users: httproute/web
 ends: rejected cluster-unreachable
 shows: ['context "prod" has no server']
-hides: ["YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCmNs"]
+hides: [YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCmNs]

@@ -22,4 +22,4 @@ with:
         client-certificate-data: 
         client-key-data: 
 ends: rejected cluster-unreachable
-shows: ["server", "secret"]
+shows: [server, secret]

@@ -21,5 +21,6 @@ with:
       user:
         token: not-a-real-token
 ends: rejected cluster-unreachable
-shows: ['127.0.0.1', 'address']
-hides: ['not-a-real-token']
+rules: [api-unreachable]
+shows: [127.0.0.1]
+hides: [not-a-real-token]

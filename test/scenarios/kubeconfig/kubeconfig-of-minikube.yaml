@@ -10,4 +10,5 @@ with:
     clusters: [{ name: minikube, cluster: { server: "https://127.0.0.1:9", certificate-authority: /Users/me/.minikube/ca.crt } }]
     users: [{ name: minikube, user: { client-certificate: /Users/me/.minikube/client.crt, client-key: /Users/me/.minikube/client.key } }]
 ends: rejected cluster-unreachable
-shows: ['--flatten']
+rules: [api-unreachable]
+shows: ["--flatten"]

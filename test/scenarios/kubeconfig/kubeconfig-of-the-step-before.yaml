@@ -14,4 +14,5 @@ files:
     current-context: stage-cluster
 env: { KUBECONFIG: "{{workspace}}/stage.kubeconfig" }
 ends: rejected deployment-not-found
-shows: ["stage-cluster"]
+rules: [namespace-missing]
+shows: [stage-cluster]

@@ -18,5 +18,6 @@ with:
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
 ends: rejected cluster-unreachable
-shows: ["password", "token"]
-hides: ["sandbox-reader-52be07a1"]
+rules: [api-unreachable]
+shows: [password, token]
+hides: [sandbox-reader-52be07a1]

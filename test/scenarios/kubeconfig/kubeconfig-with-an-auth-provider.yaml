@@ -15,4 +15,5 @@ with:
           name: gcp
           config: { cmd-args: config config-helper --format=json, cmd-path: /Users/me/google-cloud-sdk/bin/gcloud, expiry-key: "{.credential.token_expiry}", token-key: "{.credential.access_token}" }
 ends: rejected cluster-unreachable
-shows: ['gke-gcloud-auth-plugin']
+rules: [api-unreachable]
+shows: [gke-gcloud-auth-plugin]

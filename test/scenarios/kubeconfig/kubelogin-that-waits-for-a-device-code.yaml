@@ -34,5 +34,5 @@ with:
           env: null
           provideClusterInfo: false
 ends: rejected cluster-unreachable
-shows:
-- use-kubelogin
+rules: [api-unreachable]
+shows: [use-kubelogin]

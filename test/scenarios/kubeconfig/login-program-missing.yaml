@@ -10,5 +10,6 @@ with:
     clusters: [{ name: eks, cluster: { server: "https://127.0.0.1:9" } }]
     users: [{ name: eks, user: { exec: { apiVersion: client.authentication.k8s.io/v1alpha1, command: aws-iam-authenticator, args: [token, -i, shop] } } }]
 ends: rejected cluster-unreachable
-shows: ['aws-iam-authenticator']
+rules: [api-unreachable]
+shows: [aws-iam-authenticator]
 hides: [can this runner reach it, an address of the machine]

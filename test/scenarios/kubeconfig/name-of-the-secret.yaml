@@ -5,4 +5,4 @@ with:
   deployment: web
   kubeconfig: KUBECONFIG
 ends: rejected cluster-unreachable
-shows: ['${{ secrets.']
+shows: ["${{ secrets."]

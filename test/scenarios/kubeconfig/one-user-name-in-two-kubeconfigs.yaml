@@ -23,7 +23,6 @@ files:
 env:
   KUBECONFIG: "{{workspace}}/stage.yaml:{{workspace}}/prod.yaml"
 ends: rejected cluster-unreachable
-shows:
-  - has the user "admin" twice, and the first counts
-hides:
-  - token-of-stage
+rules: [api-unreachable, kubeconfig-duplicate-name]
+shows: ['"admin"']
+hides: [token-of-stage]

@@ -34,8 +34,8 @@ files:
   mock-login.sh: |
     echo "no profile $AWS_PROFILE is configured" >&2
     exit 255
-shows:
-- profile
+rules: [api-unreachable]
+shows: [profile]
 ---
 kind: Deployment
 spec:

@@ -9,5 +9,5 @@ with:
     metadata: { name: deployer, namespace: shop }
     data: { namespace: c2hvcA==, token: bm90LWEtcmVhbC10b2tlbg== }
 ends: rejected cluster-unreachable
-shows: ['Secret']
-hides: ['bm90LWEtcmVhbC10b2tlbg']
+shows: [Secret]
+hides: [bm90LWEtcmVhbC10b2tlbg]

@@ -16,5 +16,6 @@ files:
           - uses: acme/canary-rollout@v1
             with: { server: "{{server}}", token: sandbox-reader-52be07a1, ca: "LS0tLS1CRUdJTg==" }
 ends: rejected invalid-config
-shows: ["kubeconfig"]
-hides: ["known:", "sandbox-reader-52be07a1"]
+only-rules: [interval-short, unknown-input]
+shows: [kubeconfig]
+hides: [sandbox-reader-52be07a1]

@@ -5,5 +5,5 @@ with:
   kubeconfig: eyJhbGciOiJub25lIn0.eyJzdWIiOiJtYWRlLXVwIn0.bWFkZS11cA
 env: { API_SERVER: "{{server}}" }
 ends: rejected cluster-unreachable
-shows: ["a token alone"]
-hides: ["eyJzdWIiOiJtYWRlLXVwIn0"]
+shows: [a token alone]
+hides: [eyJzdWIiOiJtYWRlLXVwIn0]

@@ -11,5 +11,5 @@ with:
     current-context: prod
     users: [{ name: deploy, user: { token: ZXlKaGJHY2lPaUpTVXpJMU5pSXNJbXRwWkNJNkluZ2lmUS5leUp6ZFdJaU9pSnplWE4wWlcwNmMyVnlkbWxqWldGalkyOTFiblE2YzJodmNEcGtaWEJzYjNraWZRLmMybG5ibUYwZFhKbA== } }]
 ends: rejected cluster-unreachable
-shows: ['base64']
-hides: ['ZXlKaGJHY2lPaUpTVXpJMU5pSXNJbXRwWkNJNkluZ2lmUS5leUp6ZFdJaU9pSnplWE4wWlcwNmMyVnlkbWxqWldGalkyOTFiblE2YzJodmNEcGtaWEJzYjNraWZRLmMybG5ibUYwZFhKbA==']
+shows: [base64]
+hides: ["ZXlKaGJHY2lPaUpTVXpJMU5pSXNJbXRwWkNJNkluZ2lmUS5leUp6ZFdJaU9pSnplWE4wWlcwNmMyVnlkbWxqWldGalkyOTFiblE2YzJodmNEcGtaWEJzYjNraWZRLmMybG5ibUYwZFhKbA=="]

@@ -17,5 +17,5 @@ with:
     current-context: prod
 users: httproute/web
 ends: rejected cluster-unreachable
-shows: ["refuses the credentials", "still valid"]
-hides: ["made-up-token-9034"]
+rules: [api-unreachable]
+hides: [made-up-token-9034]

@@ -22,8 +22,5 @@ with:
       user:
         token: eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6c2hvcDpkZXBsb3llciIsImlhdCI6MTU1NDE2MzIwMCwiZXhwIjoxNTg1Njk5MjAwfQ.c2lnbmF0dXJl
 ends: rejected cluster-unreachable
-shows:
-- expired
-hides:
-- can this runner reach it
-- eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6c2hvcDpkZXBsb3llciIsImlhdCI6MTU1NDE2MzIwMCwiZXhwIjoxNTg1Njk5MjAwfQ.c2lnbmF0dXJl
+rules: [api-unreachable]
+hides: [can this runner reach it, eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJzeXN0ZW06c2VydmljZWFjY291bnQ6c2hvcDpkZXBsb3llciIsImlhdCI6MTU1NDE2MzIwMCwiZXhwIjoxNTg1Njk5MjAwfQ.c2lnbmF0dXJl]

@@ -5,4 +5,4 @@ with:
   kubeconfig: tst.yaml:acc.yaml
   context: prod
 ends: rejected cluster-unreachable
-shows: ['taken for 2 paths']
+shows: [taken for 2 paths]

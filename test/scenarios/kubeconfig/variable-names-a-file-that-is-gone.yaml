@@ -5,4 +5,4 @@ with:
   kubeconfig: ""
 env: { KUBECONFIG: "{{workspace}}/_temp/kubeconfig_1634810521" }
 ends: rejected cluster-unreachable
-shows: ["KUBECONFIG", "the step that logs in"]
+shows: [KUBECONFIG, the step that logs in]

@@ -14,4 +14,4 @@ env:
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
 ends: rejected cluster-unreachable
-shows: ['kubeconfig: ${{ env.KUBE_CONFIG }}']
+shows: ["kubeconfig: ${{ env.KUBE_CONFIG }}"]

@@ -3,7 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1237
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
-shows: ['copying for the canary: AuthorizationPolicy shop/web-canary']
+shows: [AuthorizationPolicy shop/web-canary]
 ---
 apiVersion: security.istio.io/v1
 kind: AuthorizationPolicy

@@ -3,7 +3,7 @@ source: https://github.com/giantswarm/kube-prometheus-stack-app/pull/214
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
-shows: ['copying for the canary: CiliumNetworkPolicy shop/web-canary']
+shows: [CiliumNetworkPolicy shop/web-canary]
 ---
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy

@@ -6,9 +6,8 @@ with:
   weights: ""
   interval: 3s
 ends: rejected route-not-found
-shows:
-  - "route: replicas"
-  - "one pod, write `weights: 50`"
+rules: [route-none-found]
+shows: ["route: replicas", "`weights: 50`"]
 ---
 apiVersion: apps/v1
 kind: Deployment

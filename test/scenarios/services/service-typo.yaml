@@ -5,7 +5,5 @@ with:
   service: wbe
 users: httproute/web
 ends: rejected service-not-found
-shows:
-  - "Service shop/wbe does not exist → Did you mean \"web\"?"
-hides:
-  - "no route leads"
+only-rules: [interval-short, metrics-not-configured, service-missing]
+shows: [Service shop/wbe, '"web"']

@@ -5,10 +5,8 @@ with:
   deployment: web
   service: web
 ends: promoted completed
-shows:
-- deployment/jobs
-hides:
-- Service stream selects
+only-rules: [helm-managed, image-worker-left-behind, interval-short, metrics-not-configured, readiness-probe-missing, router-end-of-life]
+shows: [deployment/jobs]
 ---
 apiVersion: apps/v1
 kind: Deployment

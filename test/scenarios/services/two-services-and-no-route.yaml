@@ -2,8 +2,8 @@ scenario: an app with two Services and no route is not taken for a queue worker
 source: GoogleCloudPlatform/microservices-demo, kustomize build
 base: [deployment-own-registry, service-unnamed-port]
 ends: rejected ambiguous-service
-shows: ['route: replicas']
-hides: [without a Service, queue workers]
+only-rules: [interval-short, metrics-not-configured, service-ambiguous]
+shows: ["route: replicas"]
 ---
 apiVersion: v1
 kind: Service

@@ -8,10 +8,8 @@ lacks:
 - VirtualService
 - DestinationRule
 ends: rejected route-not-found
-shows:
-- does not serve virtualservices
-- right cluster
-- 'route: replicas'
+rules: [route-kind-not-served]
+shows: [virtualservices, "route: replicas"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -4,7 +4,7 @@ with:
   image: ghcr.io/acme/app:2
   deployment: app-web
 ends: rejected ambiguous-service
-shows: ['only works in the background']
+rules: [service-shared]
 ---
 apiVersion: apps/v1
 kind: Deployment

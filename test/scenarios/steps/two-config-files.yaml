@@ -12,5 +12,5 @@ files:
   .github/canary.yaml: |
     deployment: old
 ends: promoted completed
-shows:
-  - "`.github/canary.yaml` is not read"
+rules: [config-file-shadowed]
+shows: ["`.github/canary.yaml`"]

@@ -58,7 +58,7 @@ files:
       restartPolicy: Never
 users: httproute/web
 ends: promoted completed
-shows: ['Job']
+shows: [Job]
 ---
 apiVersion: apps/v1
 kind: Deployment

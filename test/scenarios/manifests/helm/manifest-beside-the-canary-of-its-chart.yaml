@@ -22,7 +22,8 @@ files:
               image: registry.example/web:2
               ports: [{ name: http, containerPort: 8080 }]
 ends: rejected ambiguous-service
-shows: ['`image`']
+rules: [canary-name-taken, service-shared]
+shows: ["`image`"]
 ---
 kind: Deployment
 spec:

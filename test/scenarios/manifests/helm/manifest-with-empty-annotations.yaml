@@ -18,5 +18,5 @@ files:
         spec:
           containers:
             - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
-hides: [back to the version before]
 ends: promoted completed
+hides: [back to the version before]

@@ -60,8 +60,7 @@ files:
           containers: [{ name: migrate, image: ghcr.io/berriai/litellm-database:main-v1.75.0 }]
 users: ingress/litellm
 ends: promoted completed
-shows:
-  - Job
+shows: [Job]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -24,9 +24,8 @@ files:
           containers: [{ name: web-dev, image: ghcr.io/acme/web:1, ports: [{ name: http, containerPort: 8080 }] }]
 users: httproute/web
 ends: rejected invalid-config
-shows:
-  - web-tmp
-  - never be changed
+rules: [manifest-selector-changed, template-labels-changed]
+shows: [web-tmp]
 ---
 apiVersion: apps/v1
 kind: Deployment

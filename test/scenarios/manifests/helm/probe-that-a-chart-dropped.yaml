@@ -28,8 +28,7 @@ files:
                 - name: http
                   containerPort: 8080
 ends: promoted completed
-shows:
-  - readinessProbe
+shows: [readinessProbe]
 ---
 kind: Deployment
 spec:

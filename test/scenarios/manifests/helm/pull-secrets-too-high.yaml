@@ -49,8 +49,7 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: promoted completed
-shows:
-- imagePullSecrets
+shows: [imagePullSecrets]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -78,8 +78,7 @@ files:
                 - { name: HOME, value: /home/flows }
 users: ingress/web
 ends: promoted completed
-shows:
-  - background
+shows: [background]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -102,8 +102,7 @@ files:
                   number: 80
 users: ingress/shop-web
 ends: rolled-back metric-failed
-hides:
-- made-up-pass-7741
+hides: [made-up-pass-7741]
 ---
 apiVersion: v1
 kind: Secret

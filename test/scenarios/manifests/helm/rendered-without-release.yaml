@@ -47,8 +47,8 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: rejected invalid-config
-shows:
-- release-name-web
+rules: [helm-release-name]
+shows: [release-name-web]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -18,7 +18,7 @@ files:
           containers:
             - { name: web, image: "ghcr.io/acme/web:2", ports: [{ name: http, containerPort: 8080 }] }
 ends: rejected invalid-config
-shows: ['can never be changed']
+rules: [manifest-selector-changed, template-labels-changed]
 ---
 kind: Deployment
 spec:

@@ -24,4 +24,4 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
-shows: ["strategy"]
+shows: [strategy]

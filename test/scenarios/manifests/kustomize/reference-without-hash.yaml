@@ -54,8 +54,8 @@ files:
                 name: database
 users: httproute/shop-web
 ends: rejected invalid-config
-shows:
-- database-8g5tk2m7fc
+rules: [reference-missing]
+shows: [database-8g5tk2m7fc]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -24,7 +24,8 @@ files:
                   valueFrom: { configMapKeyRef: { name: texts, key: greeting } }
 users: httproute/web
 ends: rejected invalid-config
-shows: ["texts", "prod-texts"]
+rules: [reference-missing]
+shows: [texts, prod-texts]
 ---
 apiVersion: v1
 kind: ConfigMap

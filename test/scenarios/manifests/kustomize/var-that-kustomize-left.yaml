@@ -24,7 +24,7 @@ files:
                   value: https://$(SITE_HOST)/shop
 users: httproute/web
 ends: promoted completed
-shows: ["PUBLIC_URL"]
+shows: [PUBLIC_URL]
 ---
 kind: Deployment
 spec:

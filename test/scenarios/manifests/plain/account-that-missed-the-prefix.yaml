@@ -34,9 +34,8 @@ files:
                 - name: http
                   containerPort: 8080
 ends: rejected refused-by-cluster
-shows:
-  - runner
-  - not found
+rules: [api-rejected]
+shows: [runner, not found]
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -21,7 +21,7 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
-shows: ["serviceAccount"]
+shows: [serviceAccount]
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -76,8 +76,7 @@ files:
                 port: {number: 80}
 users: ingress/web
 ends: promoted completed
-hides:
-- nginx/docs
+hides: [nginx/docs]
 ---
 kind: Deployment
 spec:

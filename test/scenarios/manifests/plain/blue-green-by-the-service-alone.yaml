@@ -26,7 +26,8 @@ files:
               ports: [{ containerPort: 80 }]
 users: service/nginx-service
 ends: rejected route-not-found
-shows: ["blue-green"]
+rules: [route-none-found]
+shows: [blue-green]
 ---
 apiVersion: v1
 kind: Service

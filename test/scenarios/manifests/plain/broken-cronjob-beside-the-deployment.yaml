@@ -32,4 +32,4 @@ files:
               containers: [{ name: tidy-up }, { name: tidy, image: ghcr.io/acme/web }]
 users: httproute/web
 ends: promoted completed
-shows: ["CronJob"]
+shows: [CronJob]

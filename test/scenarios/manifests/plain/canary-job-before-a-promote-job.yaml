@@ -24,8 +24,7 @@ files:
           containers: [{ name: web, image: acme.azurecr.io/web, ports: [{ name: http, containerPort: 8080 }] }]
 users: service/web
 ends: paused paused
-shows:
-  - resume
+shows: [resume]
 ---
 kind: Deployment
 spec:

@@ -25,7 +25,8 @@ files:
               envFrom: [{ configMapRef: { name: web } }]
 users: httproute/web
 ends: promoted completed
-shows: [ConfigMap web, neither judged nor released, own name]
+rules: [manifest-stale-config]
+shows: [ConfigMap web]
 ---
 apiVersion: v1
 kind: ConfigMap

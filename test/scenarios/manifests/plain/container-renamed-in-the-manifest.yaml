@@ -28,8 +28,7 @@ files:
                 - name: http
                   containerPort: 8080
 ends: promoted completed
-shows:
-  - containers[front]
+shows: ["containers[front]"]
 ---
 kind: Deployment
 spec:

@@ -18,4 +18,5 @@ files:
           containers:
             - { name: web, image: "ghcr.io/acme/web:1", env: [{ name: DB_HOST, value: "${{ secrets.DB_HOST }}" }], ports: [{ name: http, containerPort: 8080 }] }
 ends: planned planned
-shows: [DB_HOST, fills in]
+rules: [manifest-env-placeholder]
+shows: [DB_HOST]

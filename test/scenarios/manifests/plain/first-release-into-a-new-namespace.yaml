@@ -20,4 +20,5 @@ files:
               image: "ghcr.io/acme/web:2"
               ports: [{ name: http, containerPort: 8080 }]
 ends: rejected deployment-not-found
-shows: ["create namespace review-17"]
+rules: [namespace-missing]
+shows: [create namespace review-17]

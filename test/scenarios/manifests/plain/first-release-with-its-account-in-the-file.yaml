@@ -23,5 +23,6 @@ files:
               image: registry.example/web:1
               ports: [{ name: http, containerPort: 8080 }]
 ends: rejected refused-by-cluster
-shows: [web.yaml has it on line 1]
-hides: [Change what the API server names, nothing but the canary]
+only-rules: [api-rejected, interval-short, manifest-unreleased-objects, metrics-not-configured]
+shows: [web.yaml, line 1]
+hides: [Change what the API server names]

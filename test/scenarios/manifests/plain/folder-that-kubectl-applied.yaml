@@ -58,6 +58,7 @@ files:
     kind: Namespace
     metadata: {name: shop}
 ends: rejected invalid-config
+rules: [invalid-manifest]
 shows: [k8s/deployment.yaml]
 ---
 apiVersion: apps/v1

@@ -41,8 +41,7 @@ files:
     kind: Service
     metadata: { name: web }
     spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
-shows:
-  - api
+shows: [api]
 ---
 apiVersion: apps/v1
 kind: Deployment

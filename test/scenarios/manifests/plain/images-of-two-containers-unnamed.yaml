@@ -9,9 +9,6 @@ with:
   manifest: k8s/app.yaml
 users: ingress/web
 ends: promoted completed
-shows:
-- web:2
-- web-assets:2
 files:
   k8s/app.yaml: |
     apiVersion: apps/v1
@@ -35,6 +32,7 @@ files:
             - containerPort: 8080
           - name: assets
             image: registry.example/web-assets
+shows: ["web:2", "web-assets:2"]
 ---
 kind: Deployment
 spec:

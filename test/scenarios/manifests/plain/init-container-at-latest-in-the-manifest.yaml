@@ -18,7 +18,8 @@ files:
           initContainers: [{ name: migrate, image: "ghcr.io/acme/web:latest" }]
           containers: [{ name: web, image: "ghcr.io/acme/web:latest", ports: [{ name: http, containerPort: 8080 }] }]
 ends: planned planned
-shows: ['init container "migrate" gets ghcr.io/acme/web:latest', 'migrate=IMAGE']
+rules: [image-container-left-behind]
+shows: ['"migrate"', "ghcr.io/acme/web:latest", "migrate=IMAGE"]
 ---
 kind: Deployment
 spec:

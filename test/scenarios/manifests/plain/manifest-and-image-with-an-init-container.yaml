@@ -22,7 +22,8 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
-shows: ['init container "prepare" keeps']
+rules: [image-container-left-behind]
+shows: ['"prepare"']
 ---
 kind: Deployment
 spec:

@@ -21,7 +21,7 @@ files:
               imagePullPolicy: Always
 users: ingress/my-app
 ends: unchanged already-running
-shows: ["digest"]
+shows: [digest]
 ---
 apiVersion: apps/v1
 kind: Deployment

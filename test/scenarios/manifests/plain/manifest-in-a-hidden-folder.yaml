@@ -22,8 +22,8 @@ files:
             ports:
             - {containerPort: 8080}
 ends: rejected route-not-found
-shows:
-- 'route: replicas'
+rules: [route-none-found]
+shows: ["route: replicas"]
 ---
 apiVersion: apps/v1
 kind: Deployment

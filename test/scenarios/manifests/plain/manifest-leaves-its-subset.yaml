@@ -23,9 +23,8 @@ files:
             image: registry.example/web:2
             ports:
             - {containerPort: 8080}
-shows:
-- DestinationRule
-- v1
+rules: [istio-subset-labels]
+shows: [DestinationRule, v1]
 ---
 kind: Deployment
 spec:

@@ -61,8 +61,7 @@ files:
             averageUtilization: 90
 users: httproute/web
 ends: promoted completed
-shows:
-- HorizontalPodAutoscaler
+shows: [HorizontalPodAutoscaler]
 ---
 kind: Deployment
 spec:

@@ -18,5 +18,4 @@ files:
         metadata: { labels: { app: web } }
         spec:
           containers: [ { name: web, image: ghcr.io/acme/web:1, ports: [ { name: http, containerPort: 8080 } ] } ]
-shows:
-  - replicas
+shows: [replicas]

@@ -22,7 +22,7 @@ files:
             - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
             - { name: exporter, image: "ghcr.io/acme/web-exporter:1" }
 ends: planned planned
-shows: [1 → 2 ·]
+shows: ["1 → 2 ·"]
 ---
 kind: Deployment
 spec:

@@ -49,7 +49,7 @@ files:
     ---
 users: ingress/web
 ends: promoted completed
-shows: ["Certificate"]
+shows: [Certificate]
 ---
 kind: Ingress
 spec:

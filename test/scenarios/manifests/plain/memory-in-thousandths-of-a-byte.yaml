@@ -33,7 +33,5 @@ files:
                   cpu: 500m
                   memory: 512m
 ends: planned planned
+shows: [would be rolled back, 512Mi]
 hides: [can be released]
-shows:
-  - would be rolled back
-  - 512Mi

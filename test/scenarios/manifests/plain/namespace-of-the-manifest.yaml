@@ -25,4 +25,5 @@ files:
           containers:
             - { name: web, image: "ghcr.io/acme/web:1", ports: [{ name: http, containerPort: 8080 }] }
 ends: rejected invalid-config
-shows: ['`namespace: shop`']
+rules: [manifest-namespace-mismatch]
+shows: ["`namespace: shop`"]

@@ -29,5 +29,4 @@ files:
       ports: [{ name: http, port: 80, targetPort: 8080 }]
       type: LoadBalancer
 ends: promoted completed
-shows:
-  - Service
+shows: [Service]

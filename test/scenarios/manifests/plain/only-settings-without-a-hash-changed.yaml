@@ -36,8 +36,7 @@ files:
     metadata: { name: web-settings }
     data: { THEME: dark }
 ends: unchanged already-running
-shows:
-  - web-settings
+shows: [web-settings]
 ---
 kind: Deployment
 spec:

@@ -26,9 +26,7 @@ files:
               envFrom: [{ configMapRef: { name: settings } }]
 users: httproute/web
 ends: unchanged already-running
-shows:
-  - ConfigMap
-  - settings
+shows: [ConfigMap, settings]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -34,8 +34,8 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: rejected unsafe-labels
-shows:
-- app.kubernetes.io/component
+rules: [template-labels-changed]
+shows: [app.kubernetes.io/component]
 ---
 apiVersion: apps/v1
 kind: Deployment

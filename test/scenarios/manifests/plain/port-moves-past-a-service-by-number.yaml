@@ -26,7 +26,7 @@ files:
     spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
 users: httproute/web
 ends: promoted completed
-shows: ["Service", "port 80"]
+shows: [Service, port 80]
 ---
 kind: Deployment
 spec:

@@ -47,9 +47,8 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: rejected invalid-config
-shows:
-- shop-web
-- http
+rules: [service-port-lost]
+shows: [shop-web, http]
 ---
 apiVersion: apps/v1
 kind: Deployment

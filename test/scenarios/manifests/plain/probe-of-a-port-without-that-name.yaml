@@ -32,10 +32,8 @@ files:
                   path: /
                   port: http
 ends: planned planned
+shows: [would be rolled back, "port `http`"]
 hides: [can be released]
-shows:
-  - would be rolled back
-  - port `http`
 ---
 kind: Deployment
 spec:

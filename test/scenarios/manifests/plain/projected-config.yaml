@@ -24,7 +24,8 @@ files:
               projected: { sources: [{ configMap: { name: web-config-h5d8t } }, { downwardAPI: { items: [{ path: labels, fieldRef: { fieldPath: metadata.labels } }] } }] }
 users: httproute/web
 ends: rejected invalid-config
-shows: ['web-config-h5d8t', 'web-config-7k2m9']
+rules: [reference-missing]
+shows: [web-config-h5d8t, web-config-7k2m9]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -8,8 +8,6 @@ with:
   manifest: k8s/app.yaml
 users: ingress/web
 ends: promoted completed
-shows:
-- imagePullSecrets
 files:
   k8s/app.yaml: |
     apiVersion: apps/v1
@@ -31,6 +29,7 @@ files:
             image: registry.example/web
             ports:
             - containerPort: 8080
+shows: [imagePullSecrets]
 ---
 apiVersion: v1
 kind: Secret

@@ -74,8 +74,7 @@ files:
           - name: config
             configMap: {name: trino-worker}
 ends: promoted completed
-shows:
-- trino-coordinator
+shows: [trino-coordinator]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -48,8 +48,7 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: promoted completed
-shows:
-- release-name-web
+shows: [release-name-web]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -39,7 +39,7 @@ files:
     spec: { restartPolicy: Never, containers: [{ name: test, image: "registry.example/tools:1" }] }
 users: httproute/web
 ends: promoted completed
-hides: [Pod web-test, 'metadata.labels[helm.sh/chart]']
+hides: [Pod web-test, "metadata.labels[helm.sh/chart]"]
 ---
 kind: Deployment
 metadata: { labels: { helm.sh/chart: web-1.0.0 } }

@@ -30,10 +30,8 @@ files:
                 - name: http
                   containerPort: 8080
 ends: promoted completed
-shows:
-  - acme.azurecr.io/shop/web/api:121
-hides:
-  - api:latest
+shows: ["acme.azurecr.io/shop/web/api:121"]
+hides: ["api:latest"]
 ---
 kind: Deployment
 spec:

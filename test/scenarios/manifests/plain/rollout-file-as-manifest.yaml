@@ -27,7 +27,8 @@ files:
       ports: [{ name: http, port: 80, targetPort: http }]
 users: ingress/web
 ends: rejected invalid-config
-shows: ["k8s/web.yaml", "Rollout"]
+rules: [manifest-deployment-not-found]
+shows: [k8s/web.yaml, Rollout]
 ---
 kind: Deployment
 spec:

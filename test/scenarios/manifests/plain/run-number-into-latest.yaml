@@ -18,5 +18,4 @@ files:
         spec:
           containers: [{ name: web, image: "registry.example/web:latest", ports: [{ name: http, containerPort: 8080 }] }]
 ends: promoted completed
-shows:
-  - "web:4961516330"
+shows: ["web:4961516330"]

@@ -7,8 +7,6 @@ with:
   manifest: k8s/app.yaml
 users: service/web
 ends: rejected invalid-config
-shows:
-- workflow/version
 files:
   k8s/app.yaml: |
     apiVersion: apps/v1
@@ -30,6 +28,8 @@ files:
             image: registry.example/web
             ports:
             - containerPort: 8080
+rules: [manifest-selector-changed, template-labels-changed]
+shows: [workflow/version]
 ---
 kind: Deployment
 spec:

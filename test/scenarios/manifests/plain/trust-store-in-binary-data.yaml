@@ -29,8 +29,7 @@ files:
               volumeMounts: [{ name: trust, mountPath: /trust }]
 users: httproute/web
 ends: promoted completed
-hides:
-  - differ
+only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 apiVersion: v1
 kind: ConfigMap

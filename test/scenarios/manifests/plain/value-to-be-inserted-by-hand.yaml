@@ -31,5 +31,4 @@ files:
                 - name: APP_ID
                   value: "<<your-app-id>>"
 ends: promoted completed
-shows:
-  - APP_ID
+shows: [APP_ID]

@@ -69,6 +69,7 @@ files:
           name: cpu
           target: {type: Utilization, averageUtilization: 75}
 ends: rejected invalid-config
+rules: [invalid-manifest]
 shows: [E-Store]
 ---
 apiVersion: apps/v1

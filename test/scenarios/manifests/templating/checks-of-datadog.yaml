@@ -25,4 +25,4 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
-hides: [placeholder]
+only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]

@@ -25,7 +25,8 @@ files:
                   exec serve --workers "${WORKERS:-2}" --host "${HOSTNAME}"
 users: httproute/web
 ends: promoted completed
-hides: ["WORKERS", "HOSTNAME", "placeholder"]
+only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+hides: [WORKERS, HOSTNAME]
 ---
 kind: Deployment
 spec:

@@ -23,7 +23,7 @@ files:
               args: ["--database=${DB_HOST}"]
 users: httproute/web
 ends: promoted completed
-shows: ["DB_HOST"]
+shows: [DB_HOST]
 ---
 kind: Deployment
 spec:

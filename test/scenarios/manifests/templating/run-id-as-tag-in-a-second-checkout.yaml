@@ -23,7 +23,7 @@ files:
             ports:
             - {name: http, containerPort: 8080}
 ends: promoted completed
-shows: ['acme/web:17420598114']
+shows: ["acme/web:17420598114"]
 ---
 kind: Deployment
 spec:

@@ -24,7 +24,7 @@ files:
                   value:
 users: httproute/web
 ends: promoted completed
-shows: ["PAYMENT_URL"]
+shows: [PAYMENT_URL]
 ---
 kind: Deployment
 spec:

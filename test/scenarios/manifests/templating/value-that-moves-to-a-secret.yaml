@@ -34,9 +34,8 @@ files:
                       name: web-keys
                       key: api
 ends: promoted completed
-hides:
-  - plain-key-4711
-  - leaves out
+only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+hides: [plain-key-4711]
 ---
 kind: Deployment
 spec:

@@ -24,4 +24,4 @@ files:
                 - { name: CACHE_HOST, value: cache }
 users: httproute/web
 ends: promoted completed
-shows: ["CACHE_URL", "CACHE_HOST"]
+shows: [CACHE_URL, CACHE_HOST]

@@ -31,8 +31,7 @@ files:
     kind: Service
     metadata: { name: web }
     spec: { selector: { app: web }, ports: [ { name: http, port: 80, targetPort: 8080 } ] }
-shows:
-  - web-vars
+shows: [web-vars]
 ---
 apiVersion: v1
 kind: ConfigMap

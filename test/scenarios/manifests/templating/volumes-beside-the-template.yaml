@@ -31,8 +31,5 @@ files:
         - name: uploads
           emptyDir: {}
 ends: promoted completed
-shows:
-  - spec.volumes
-  - Indent it
-hides:
-  - differ from the cluster
+only-rules: [interval-short, manifest-misplaced-field, preset-auto-selected, readiness-probe-missing]
+shows: [spec.volumes]

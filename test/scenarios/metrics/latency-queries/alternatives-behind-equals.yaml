@@ -12,4 +12,5 @@ relabel:
   - { target_label: operation, replacement: "putItem" }
 users: httproute/web
 ends: rejected metric-not-found
-shows: ['there operation is putItem', 'Write operation=~"putItem|putBatch"']
+rules: [query-no-data]
+shows: [putItem, 'operation=~"putItem|putBatch"']

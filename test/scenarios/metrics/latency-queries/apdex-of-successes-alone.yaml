@@ -13,4 +13,4 @@ with:
       min: 0.9
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["apdex"]
+shows: [apdex]

@@ -10,5 +10,5 @@ with:
       max: 0.5
 users: httproute/web
 ends: rejected metric-invalid
-shows:
-  - "sum("
+rules: [query-several-series]
+shows: ["sum("]

@@ -10,5 +10,5 @@ with:
       min: 0.95
 users: httproute/web
 ends: rejected metric-not-found
-shows:
-  - 'le="1"'
+rules: [query-no-data]
+shows: ['le="1"']

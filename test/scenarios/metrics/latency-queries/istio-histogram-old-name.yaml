@@ -15,7 +15,8 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: virtualservice/web
 ends: rejected metric-not-found
-shows: ["istio_request_duration_milliseconds"]
+rules: [query-no-data]
+shows: [istio_request_duration_milliseconds]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

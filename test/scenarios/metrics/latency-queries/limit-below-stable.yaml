@@ -9,4 +9,4 @@ with:
       unit: s
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["Stable itself is beyond the limit"]
+rules: [query-stable-beyond-threshold]

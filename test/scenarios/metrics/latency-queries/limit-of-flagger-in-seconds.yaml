@@ -11,4 +11,5 @@ with:
 rps: 10
 users: httproute/web
 ends: rejected metric-invalid
-shows: ['max: 0.5', 'can never be exceeded']
+rules: [histogram-max-unreachable]
+shows: ["max: 0.5"]

@@ -11,4 +11,4 @@ with:
       max: 300ms
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["mean"]
+shows: [mean]

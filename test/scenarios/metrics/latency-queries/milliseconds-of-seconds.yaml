@@ -10,5 +10,5 @@ with:
       unit: ms
 users: httproute/web
 ends: rejected invalid-config
-shows:
-  - "seconds"
+rules: [histogram-max-unreachable, query-unusual-gate]
+shows: [seconds]

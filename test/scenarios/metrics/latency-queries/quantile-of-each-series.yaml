@@ -9,5 +9,6 @@ with:
       max: 0.5
 users: httproute/web
 ends: rejected metric-invalid
-shows: [sum by (le)]
 rps: 10
+rules: [query-several-series]
+shows: ["sum by (le)"]

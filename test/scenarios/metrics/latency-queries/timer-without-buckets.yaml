@@ -15,4 +15,5 @@ relabel:
   - { source_labels: [__name__], regex: ".*_bucket", action: drop }
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["http_server_requests_seconds_bucket"]
+rules: [query-no-data]
+shows: [http_server_requests_seconds_bucket]

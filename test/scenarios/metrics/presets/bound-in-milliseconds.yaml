@@ -9,5 +9,5 @@ with:
       unit: ms
 users: httproute/web
 ends: rejected metric-invalid
-shows:
-  - "0.5"
+rules: [histogram-unknown-bound]
+shows: ["0.5"]

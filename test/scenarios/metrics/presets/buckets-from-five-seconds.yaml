@@ -12,4 +12,5 @@ relabel:
   - { source_labels: [le], regex: "0\\..*|1|2\\.5", action: drop }
 users: httproute/web
 ends: rejected metric-invalid
-shows: ["bound", "latency"]
+rules: [histogram-unknown-bound]
+shows: [bound, latency]

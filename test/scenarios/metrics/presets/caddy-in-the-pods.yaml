@@ -11,4 +11,5 @@ relabel:
   - { regex: "status", action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
-shows: ['requests: caddy_http_request_duration_seconds_count{']
+rules: [preset-ambiguous-counter]
+shows: ["requests: caddy_http_request_duration_seconds_count{"]

@@ -7,4 +7,5 @@ relabel:
   - { regex: 'status', action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
+rules: [preset-ambiguous-counter]
 shows: ["requests: web_http_api_calls_duration_count{"]

@@ -10,4 +10,4 @@ relabel:
   - { regex: "code", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["org_http4s_server_request_count_total"]
+shows: [org_http4s_server_request_count_total]

@@ -8,4 +8,5 @@ with:
       failures: http_requests_total{cluster="prod", pod=~"{{pods}}", code=~"5.."}
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["cluster"]
+rules: [query-no-data]
+shows: [cluster]

@@ -10,4 +10,4 @@ relabel:
   - { regex: "status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["server_requests_code_total"]
+shows: [server_requests_code_total]

@@ -8,5 +8,6 @@ relabel:
   - { regex: 'code', action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
+rules: [preset-ambiguous-counter]
 shows: ["requests: web_api_request_counter_total{"]
-hides: ["counter_created"]
+hides: [counter_created]

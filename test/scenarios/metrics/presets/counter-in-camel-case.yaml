@@ -10,4 +10,5 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["rk_prom_resCode", "failures:"]
+rules: [preset-ambiguous-counter]
+shows: [rk_prom_resCode, "failures:"]

@@ -9,4 +9,4 @@ relabel:
   - { regex: 'status', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["http_request_total"]
+shows: [http_request_total]

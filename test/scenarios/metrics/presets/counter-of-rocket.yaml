@@ -9,4 +9,5 @@ relabel:
   - { regex: "code", action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["rocket_http_requests_total", "requests:", "failures:"]
+rules: [preset-ambiguous-counter]
+shows: [rocket_http_requests_total, "requests:", "failures:"]

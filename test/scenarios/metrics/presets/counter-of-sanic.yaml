@@ -8,4 +8,5 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["sanic_request_count_total", "http_status=~"]
+rules: [preset-ambiguous-counter]
+shows: [sanic_request_count_total, "http_status=~"]

@@ -8,4 +8,5 @@ with:
       failures: http_requests_total{pod=~"{{pods}}"}
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["`requests`", "code"]
+rules: [query-no-data]
+shows: ["`requests`", code]

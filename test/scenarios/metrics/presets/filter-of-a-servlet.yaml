@@ -11,4 +11,4 @@ relabel:
   - { regex: 'code', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["http_request_status"]
+shows: [http_request_status]

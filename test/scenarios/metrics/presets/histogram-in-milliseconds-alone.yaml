@@ -20,4 +20,4 @@ relabel:
   - { regex: 'status', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["http_request_duration_milliseconds"]
+shows: [http_request_duration_milliseconds]

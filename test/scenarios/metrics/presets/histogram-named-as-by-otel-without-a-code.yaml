@@ -11,4 +11,4 @@ relabel:
   - { regex: 'status', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["http_server_requests_total"]
+shows: [http_server_requests_total]

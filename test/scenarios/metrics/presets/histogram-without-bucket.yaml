@@ -8,4 +8,5 @@ with:
       bound: 0.5
 users: httproute/web
 ends: rejected metric-not-found
-shows: ['http_request_duration_seconds_bucket']
+rules: [query-no-data]
+shows: [http_request_duration_seconds_bucket]

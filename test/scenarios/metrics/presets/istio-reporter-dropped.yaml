@@ -16,7 +16,8 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: virtualservice/web
 ends: rejected metric-not-found
-shows: ['requests: istio_requests_total{']
+rules: [preset-ambiguous-counter]
+shows: ["requests: istio_requests_total{"]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

@@ -12,9 +12,6 @@ with:
 users: httproute/web
 rps: 1
 ends: rolled-back metric-no-data
-shows:
-  - "| ⚪ | **50 %** |"
-  - "not judged: too little data"
-  - "With little traffic, use longer intervals"
-hides:
-  - "❌"
+result: { steps: [{ weight: 5 }, { weight: 50, metrics: [{ name: errors, verdict: pending }] }] }
+shows: ["| ⚪ | **50 %** |", "With little traffic, use longer intervals"]
+hides: ["❌"]

@@ -8,9 +8,8 @@ with:
     - preset: linkerd
 users: ingress/abc-app
 ends: rejected route-not-found
-shows:
-- 'route: replicas'
-- IngressRoute
+rules: [route-none-found]
+shows: ["route: replicas", IngressRoute]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -8,5 +8,5 @@ with:
       failures: http_request_total{pod=~"{{pods}}", code=~"5.."}
 users: httproute/web
 ends: rejected metric-not-found
-shows:
-  - "There is no metric \"http_request_total\" → Did you mean \"http_requests_total\"?"
+rules: [query-no-data]
+shows: ['"http_request_total"', '"http_requests_total"']

@@ -8,4 +8,5 @@ with:
       failures: https_requests_total{pod=~"{{pods}}", code=~"5.."}
 users: httproute/web
 ends: rejected metric-not-found
+rules: [query-no-data]
 shows: ['"http_requests_total"']

@@ -11,4 +11,4 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["requests_total"]
+shows: [requests_total]

@@ -9,7 +9,6 @@ with:
     - preset: nginx
 users: ingress/web
 ends: rejected invalid-config
-shows: ['lack the label `method`']
 relabel:
 - source_labels:
   - __name__
@@ -49,6 +48,8 @@ relabel:
   replacement: k8s.io/ingress-nginx
 - regex: code|app|version|pod_template_hash|kubernetes_.*
   action: labeldrop
+rules: [preset-cannot-separate]
+shows: ["`method`"]
 ---
 kind: Deployment
 spec:

@@ -12,4 +12,5 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
-shows: ['status']
+rules: [selector-unknown-label]
+shows: [status]

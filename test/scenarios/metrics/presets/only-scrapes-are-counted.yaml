@@ -10,4 +10,5 @@ relabel:
   - { regex: "status", action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
+rules: [preset-no-data]
 hides: ["requests: promhttp_metric_handler_requests_total"]

@@ -12,4 +12,5 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
-shows: ['status_code (200)']
+rules: [preset-no-status]
+shows: ["status_code (200)"]

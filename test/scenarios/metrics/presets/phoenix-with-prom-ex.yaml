@@ -18,4 +18,5 @@ relabel:
   - { regex: 'code', action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
+rules: [preset-ambiguous-counter]
 shows: ["requests: web_prom_ex_phoenix_http_requests_total{"]

@@ -21,8 +21,7 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: rolled-back metric-failed
-shows:
-  - cart_svc_http_request_count_total
+shows: [cart_svc_http_request_count_total]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -7,4 +7,5 @@ relabel:
 rps: 10
 users: httproute/web
 ends: rejected metric-not-found
-shows: ['failures: api_http_requests_total{']
+rules: [preset-ambiguous-counter]
+shows: ["failures: api_http_requests_total{"]

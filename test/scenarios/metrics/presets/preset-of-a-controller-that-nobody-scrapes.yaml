@@ -11,5 +11,5 @@ relabel:
   action: drop
 users: ingress/web
 ends: rejected metric-not-found
-shows:
-- nginx_ingress_controller_requests
+rules: [preset-no-data]
+shows: [nginx_ingress_controller_requests]

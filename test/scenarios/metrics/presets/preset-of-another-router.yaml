@@ -6,4 +6,5 @@ with:
     - preset: traefik
 users: httproute/web
 ends: rejected metric-not-found
-shows: ['traefik_service_requests_total', 'preset: auto']
+rules: [preset-no-data]
+shows: [traefik_service_requests_total, "preset: auto"]

@@ -10,4 +10,4 @@ relabel:
   - { regex: code, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ['ruby_http_requests_total']
+shows: [ruby_http_requests_total]

@@ -12,4 +12,5 @@ relabel:
   - { regex: "pod|namespace|kubernetes_.*|pod_template_hash|app|version", action: labeldrop }
 users: httproute/web
 ends: rejected metric-not-found
+rules: [query-no-data]
 shows: ["code:http_requests_total:rate:sum"]

@@ -13,6 +13,5 @@ relabel:
     action: labeldrop
 users: httproute/web
 ends: rejected metric-not-found
-shows:
-  - pod
-  - label
+rules: [preset-no-data]
+shows: [pod, label]

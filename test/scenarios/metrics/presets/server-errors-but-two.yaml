@@ -26,5 +26,4 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: rolled-back metric-failed
-hides:
-  - can match nothing
+only-rules: [interval-short, readiness-probe-missing]

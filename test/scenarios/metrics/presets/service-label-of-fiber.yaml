@@ -16,5 +16,4 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: promoted completed
-hides:
-  - ServiceMonitor
+hides: [ServiceMonitor]

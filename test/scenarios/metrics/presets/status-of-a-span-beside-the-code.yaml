@@ -12,4 +12,4 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
-shows: ["http_server_request_count_total"]
+shows: [http_server_request_count_total]

@@ -10,7 +10,7 @@ with:
       failures: http_requests_total{app="{{service}}", code=~"5.."}
 users: virtualservice/reviews
 ends: planned planned
-shows: ['Select metrics by']
+rules: [service-split-by-subset]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -9,4 +9,5 @@ with:
 users: httproute/web
 rps: 300
 ends: rejected metric-invalid
+rules: [counter-all-failures]
 shows: ["100 %"]

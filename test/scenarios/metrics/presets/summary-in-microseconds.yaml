@@ -6,4 +6,4 @@ relabel:
   - { source_labels: [__name__], regex: 'http_request_duration_seconds(.*)', target_label: __name__, replacement: 'http_request_duration_microseconds$1' }
 users: httproute/web
 ends: promoted completed
-shows: ["histogram"]
+shows: [histogram]

@@ -20,5 +20,4 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: rolled-back metric-failed
-hides:
-  - it has no histogram
+only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]

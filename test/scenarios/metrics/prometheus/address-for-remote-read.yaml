@@ -10,4 +10,4 @@ with:
 users: httproute/web
 login: Basic bWltaXI6dHIwdWI0ZG9yLWFuZC0z
 ends: promoted completed
-hides: ["tr0ub4dor-and-3"]
+hides: [tr0ub4dor-and-3]

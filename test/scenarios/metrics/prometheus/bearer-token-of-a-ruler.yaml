@@ -8,4 +8,4 @@ with:
 users: httproute/web
 ends: promoted completed
 login: "Bearer sandbox-reader-7c41d9e2"
-hides: ["sandbox-reader-7c41d9e2"]
+hides: [sandbox-reader-7c41d9e2]

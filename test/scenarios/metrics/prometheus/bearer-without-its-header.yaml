@@ -7,4 +7,4 @@ with:
 login: Bearer glsa_0123456789abcdef
 users: httproute/web
 ends: promoted completed
-hides: ["glsa_0123456789abcdef"]
+hides: [glsa_0123456789abcdef]

@@ -6,4 +6,4 @@ with:
 login: Bearer made-up-reader-key
 users: httproute/web
 ends: promoted completed
-hides: ["made-up-reader-key"]
+hides: [made-up-reader-key]

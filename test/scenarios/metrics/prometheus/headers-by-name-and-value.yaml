@@ -11,4 +11,4 @@ with:
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
 ends: promoted completed
-hides: ["sandbox-reader-52be07a1"]
+hides: [sandbox-reader-52be07a1]

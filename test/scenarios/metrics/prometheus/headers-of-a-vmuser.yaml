@@ -10,4 +10,4 @@ with:
 login: Bearer made-up-reader-5521
 users: httproute/web
 ends: promoted completed
-hides: ["made-up-reader-5521"]
+hides: [made-up-reader-5521]

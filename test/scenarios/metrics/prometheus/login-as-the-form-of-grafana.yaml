@@ -10,4 +10,4 @@ with:
 users: httproute/web
 login: "Basic cmVhZGVyOnNhbmRib3gtcmVhZGVyLTUyYmUwN2Ex"
 ends: promoted completed
-hides: ["sandbox-reader-52be07a1"]
+hides: [sandbox-reader-52be07a1]

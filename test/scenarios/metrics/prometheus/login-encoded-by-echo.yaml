@@ -8,5 +8,6 @@ with:
 users: httproute/web
 ends: rejected metrics-unreachable
 login: "Basic cmVsZWFzZS1yZWFkZXI6cGx1bS10cmVlLTQ0NzE="
-shows: ["prometheus-headers"]
-hides: ["cmVsZWFzZS1yZWFkZXI6cGx1bS10cmVlLTQ0NzEK", "plum-tree-4471"]
+rules: [metrics-provider-unreachable]
+shows: [prometheus-headers]
+hides: [cmVsZWFzZS1yZWFkZXI6cGx1bS10cmVlLTQ0NzEK, plum-tree-4471]

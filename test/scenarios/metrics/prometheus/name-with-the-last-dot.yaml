@@ -5,4 +5,5 @@ with:
   prometheus: http://prometheus.monitoring.svc.cluster.local.:9090
 users: httproute/web
 ends: rejected metrics-unreachable
+rules: [metrics-provider-unreachable]
 shows: ["service://monitoring/prometheus:9090"]

@@ -5,5 +5,5 @@ with:
   prometheus: "{{store}}/select/0/"
 users: httproute/web
 ends: rejected metrics-unreachable
-shows:
-  - /select/0/prometheus
+rules: [metrics-provider-unreachable]
+shows: [/select/0/prometheus]

@@ -5,5 +5,6 @@ with:
   prometheus: "{{store}}/prometheus"
 users: httproute/web
 ends: rejected metrics-unreachable
-shows: ["404", "path"]
+rules: [metrics-provider-unreachable]
+shows: ["404", path]
 hides: ["such as `/prometheus`"]

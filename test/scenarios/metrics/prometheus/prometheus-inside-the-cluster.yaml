@@ -5,4 +5,5 @@ with:
   prometheus: http://prometheus-operated.monitoring.svc.cluster.local:9090
 users: httproute/web
 ends: rejected metrics-unreachable
-shows: ['service://monitoring/prometheus-operated:9090']
+rules: [metrics-provider-unreachable]
+shows: ["service://monitoring/prometheus-operated:9090"]

@@ -7,8 +7,8 @@ with:
   metrics: |
     - preset: istio
 ends: rejected metrics-unreachable
-shows:
-- istio-system/prometheus
+rules: [metrics-provider-unreachable]
+shows: [istio-system/prometheus]
 ---
 kind: Deployment
 spec:

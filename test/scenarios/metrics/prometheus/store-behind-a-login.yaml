@@ -5,5 +5,6 @@ with:
   prometheus: "{{store}}"
 login: Bearer reader
 ends: rejected metrics-unreachable
+rules: [metrics-provider-unreachable]
 shows: ["(401)", prometheus-headers, prometheus-login]
 hides: [address of the metrics is right]

@@ -9,4 +9,4 @@ with:
 users: httproute/web
 ends: rolled-back metric-failed
 login: "Bearer sha256~sandbox-reader-7c41d9e2"
-hides: ["sandbox-reader-7c41d9e2"]
+hides: [sandbox-reader-7c41d9e2]

@@ -9,5 +9,6 @@ with:
 users: httproute/web
 login: Basic MTIzNDU2OmFiY2RlZjEyMzQ1
 ends: rejected metrics-unreachable
-shows: ["(401)", "Basic"]
-hides: ["abcdef12345"]
+rules: [metrics-provider-unreachable]
+shows: ["(401)", Basic]
+hides: [abcdef12345]

@@ -8,5 +8,6 @@ with:
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
 ends: rejected metrics-unreachable
+rules: [metrics-provider-unreachable]
 shows: ["Authorization: Bearer"]
-hides: ["sandbox-reader-52be07a1"]
+hides: [sandbox-reader-52be07a1]

@@ -8,5 +8,5 @@ with:
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
 ends: rejected metrics-unreachable
-shows: ["brackets"]
-hides: ["sandbox-reader-52be07a1"]
+rules: [headers-suspect, metrics-provider-unreachable]
+hides: [sandbox-reader-52be07a1]

@@ -7,4 +7,5 @@ with:
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
 ends: rejected metrics-unreachable
-shows: ['${{']
+rules: [metrics-provider-unreachable]
+shows: ["${{"]

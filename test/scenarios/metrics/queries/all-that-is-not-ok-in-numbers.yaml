@@ -9,4 +9,5 @@ with:
       max: 0.05
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["OK", "200"]
+rules: [selector-keeps-successes]
+shows: [OK, "200"]

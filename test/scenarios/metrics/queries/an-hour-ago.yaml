@@ -10,4 +10,5 @@ with:
       max: 1.2
 users: httproute/web
 ends: rejected metric-not-found
+rules: [query-no-data]
 shows: [offset, max-increase]

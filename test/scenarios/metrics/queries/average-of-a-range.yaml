@@ -15,5 +15,5 @@ relabel:
     target_label: __name__
     replacement: process_resident_memory_bytes
 ends: rejected metric-invalid
-shows:
-  - got range vector
+rules: [query-rejected]
+shows: [got range vector]

@@ -9,5 +9,5 @@ with:
       max: 0.5
 users: httproute/web
 ends: rejected metric-invalid
-shows:
-  - range
+rules: [query-rejected]
+shows: [range]

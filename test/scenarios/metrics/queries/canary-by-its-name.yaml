@@ -10,4 +10,5 @@ with:
       max: 0.05
 users: httproute/web
 ends: rejected metric-not-found
-shows: ['{{pods}}']
+rules: [query-no-data]
+shows: ["{{pods}}"]

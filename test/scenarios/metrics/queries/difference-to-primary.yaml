@@ -9,4 +9,5 @@ with:
       max: 2
 users: httproute/web
 ends: rejected invalid-config
-shows: ["max-increase"]
+rules: [query-no-data, selector-unknown-value]
+shows: [max-increase]

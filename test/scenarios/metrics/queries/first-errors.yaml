@@ -12,5 +12,5 @@ with:
       every: 1s
 users: httproute/web
 ends: rolled-back metric-failed
-shows:
-  - "is above the limit of 0.05"
+result: { steps: [{ metrics: [{ name: error rate, verdict: failed }] }] }
+shows: ["0.05"]

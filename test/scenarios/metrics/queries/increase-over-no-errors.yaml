@@ -10,4 +10,5 @@ with:
       max-increase: 20%
 users: httproute/web
 ends: promoted completed
-shows: ["Stable's value is 0", Add `max`]
+rules: [query-stable-zero]
+shows: ["`max`"]

@@ -24,7 +24,8 @@ relabel:
   target_label: service
   replacement: $1
 ends: rejected invalid-config
-shows: [job="web"]
+rules: [monitor-label-selects-stable]
+shows: ['job="web"']
 ---
 kind: Service
 metadata:

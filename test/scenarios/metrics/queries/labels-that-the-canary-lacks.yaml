@@ -12,6 +12,5 @@ with:
       every: 1s
 users: httproute/web
 ends: rejected invalid-config
-shows:
-  - "would never see the canary"
-  - "{{pods}}"
+rules: [query-selects-by-app-name, query-unusual-gate]
+shows: ["{{pods}}"]

@@ -11,5 +11,6 @@ relabel:
   - { source_labels: [__name__], regex: http_request_duration_seconds_sum, target_label: __name__, replacement: container_memory_working_set_bytes }
 users: httproute/web
 ends: rejected metric-invalid
-shows: [max(]
 rps: 10
+rules: [query-several-series]
+shows: ["max("]

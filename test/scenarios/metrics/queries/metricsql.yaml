@@ -8,5 +8,4 @@ with:
       max: 1
 users: httproute/web
 ends: rejected metric-invalid
-shows:
-  - "The query cannot be used"
+rules: [query-rejected]

@@ -13,4 +13,4 @@ with:
       failure-limit: 3
 users: httproute/web
 ends: planned planned
-shows: ['`failure-limit: 3`', '`failed-checks: 4`']
+shows: ["`failure-limit: 3`", "`failed-checks: 4`"]

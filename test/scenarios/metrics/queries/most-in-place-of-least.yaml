@@ -8,4 +8,5 @@ with:
       max: 0.99
 users: httproute/web
 ends: rejected invalid-config
+rules: [query-unusual-gate]
 shows: ["min: 0.99"]

@@ -11,5 +11,4 @@ with:
       every: 1s
 users: httproute/web
 ends: promoted completed
-shows:
-  - "that is counted as no failures"
+shows: [that is counted as no failures]

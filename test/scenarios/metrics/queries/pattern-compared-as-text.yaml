@@ -11,5 +11,5 @@ with:
       min: 0.95
 users: httproute/web
 ends: rejected metric-not-found
-shows:
-  - '!~'
+rules: [selector-keeps-failures]
+shows: ["!~"]

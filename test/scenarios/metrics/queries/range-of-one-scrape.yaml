@@ -10,5 +10,4 @@ with:
       min: 0.99
 users: httproute/web
 ends: rejected metric-not-found
-shows:
-  - "is too short"
+rules: [query-range-too-short]

@@ -10,4 +10,5 @@ with:
       min: 0.99
 users: httproute/web
 ends: rejected metric-invalid
-shows: ["pod", "sum("]
+rules: [query-several-series]
+shows: [pod, "sum("]

@@ -15,8 +15,8 @@ relabel:
   - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: rejected_requests }
 users: virtualservice/web
 ends: rejected invalid-config
-shows:
-  - "{{pods}}"
+rules: [query-unusual-gate]
+shows: ["{{pods}}"]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -15,5 +15,4 @@ relabel:
   - { target_label: ingress, replacement: web }
 users: ingress/web
 ends: promoted completed
-shows:
-  - reads the same for canary and stable
+rules: [query-same-for-both-versions]

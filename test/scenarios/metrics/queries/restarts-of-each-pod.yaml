@@ -16,4 +16,5 @@ relabel:
   replacement: kube_pod_container_status_restarts_total
 users: httproute/web
 ends: rejected metric-invalid
-shows: [sum(]
+rules: [query-several-series]
+shows: ["sum("]

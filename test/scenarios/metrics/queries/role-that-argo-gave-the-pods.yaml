@@ -12,4 +12,5 @@ with:
       failure-limit: 1
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["role", "{{pods}}"]
+rules: [selector-unknown-label]
+shows: [role, "{{pods}}"]

@@ -10,5 +10,5 @@ with:
       min: 0.99
 users: httproute/web
 ends: rejected metric-invalid
-shows:
-  - scalar(sum(
+rules: [query-several-series]
+shows: ["scalar(sum("]

@@ -13,4 +13,5 @@ relabel:
   - { source_labels: [code], regex: ".+", target_label: service, replacement: web }
 users: httproute/web
 ends: rejected invalid-config
-shows: ['{{pods}}']
+rules: [query-unusual-gate]
+shows: ["{{pods}}"]

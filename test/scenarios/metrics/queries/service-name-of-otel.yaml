@@ -13,4 +13,5 @@ relabel:
   - { target_label: service_name, replacement: web }
 users: httproute/web
 ends: rejected invalid-config
+rules: [query-unusual-gate]
 shows: ["{{pods}}"]

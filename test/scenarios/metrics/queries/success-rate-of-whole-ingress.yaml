@@ -22,7 +22,8 @@ relabel:
   - { target_label: service, replacement: web }
 users: ingress/web
 ends: rolled-back metric-failed
-shows: ['`success-rate` reads the same for canary and stable']
+rules: [query-same-for-both-versions]
+shows: ["`success-rate`"]
 ---
 kind: Ingress
 spec:

@@ -10,4 +10,4 @@ with:
       min: 99
 users: httproute/web
 ends: rejected metric-not-found
-shows: ["answered well"]
+rules: [metric-interval-too-long, query-empty-result]

@@ -10,5 +10,5 @@ with:
       max: 0.05
 users: httproute/web
 ends: rejected metric-not-found
-shows:
-  - "Write `code=~\"5..\"`"
+rules: [selector-unknown-value]
+shows: ['`code=~"5.."`']

@@ -7,8 +7,9 @@ with:
   route: nginx/web-public
 users: ingress/web-public
 ends: promoted completed
-shows: [Service shop/web-admin-canary, ServiceMonitor shop/web-web-admin-canary, Ingress web-admin leads]
-hides: [meet the canary too, through Service web-admin]
+only-rules: [bypass-ingress, bypass-service, helm-managed, interval-short, pdb-blocks-eviction, preset-auto-selected, readiness-probe-missing, router-end-of-life]
+shows: [Service shop/web-admin-canary, ServiceMonitor shop/web-web-admin-canary, Ingress web-admin]
+hides: [through Service web-admin]
 ---
 apiVersion: v1
 kind: ServiceAccount

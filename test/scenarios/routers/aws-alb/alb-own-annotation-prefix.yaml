@@ -4,8 +4,8 @@ base: [deployment, service]
 with:
   route: alb/web
 ends: rejected route-not-found
-shows: ['custom.alb.ingress.kubernetes.io/actions.web']
-hides: [names no backend]
+only-rules: [alb-annotation-prefix, interval-short, metrics-not-configured, readiness-probe-missing]
+shows: [custom.alb.ingress.kubernetes.io/actions.web]
 ---
 kind: Deployment
 spec:

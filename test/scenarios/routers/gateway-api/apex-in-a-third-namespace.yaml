@@ -6,8 +6,7 @@ with:
   deployment: app-1
   route: httproute/traffic-split
 ends: rejected route-not-found
-shows:
-- has to move to shop
+rules: [route-missing]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -4,7 +4,8 @@ with:
   image: ghcr.io/acme/web:2
   deployment: shop-web
 ends: rejected route-not-found
-shows: ['leads to Backend shop-web']
+rules: [route-none-found]
+shows: [Backend shop-web]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,7 +5,8 @@ with:
   deployment: productpage
   route: httproute/bookinfo
 ends: rejected route-not-accepted
-shows: ["has only the name of that Service", "`kind`"]
+rules: [route-no-stable-backend, route-not-accepted]
+shows: ["`kind`"]
 ---
 apiVersion: apps/v1
 kind: Deployment

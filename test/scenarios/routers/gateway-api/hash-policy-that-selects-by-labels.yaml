@@ -2,7 +2,8 @@ scenario: a policy of Envoy Gateway that hashes is found when it selects the rou
 source: envoyproxy/gateway, test/e2e/testdata/load_balancing_consistent_hash_cookie.yaml with the targeting of backend-traffic-policy-match-expression.yaml
 base: [deployment-own-registry, service-unnamed-port, httproute]
 ends: rejected policy-mismatch
-shows: [BackendTrafficPolicy shop/sessions has loadBalancer.type ConsistentHash]
+rules: [envoy-gateway-consistent-hash]
+shows: [BackendTrafficPolicy shop/sessions, ConsistentHash]
 ---
 kind: HTTPRoute
 metadata:

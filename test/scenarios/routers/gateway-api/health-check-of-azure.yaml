@@ -3,7 +3,7 @@ source: https://learn.microsoft.com/azure/application-gateway/for-containers/cus
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
-shows: ['copying for the canary: HealthCheckPolicy shop/web-canary']
+shows: [HealthCheckPolicy shop/web-canary]
 ---
 apiVersion: alb.networking.azure.io/v1
 kind: HealthCheckPolicy

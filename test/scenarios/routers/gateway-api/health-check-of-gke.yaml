@@ -3,7 +3,7 @@ source: https://github.com/artifact-keeper/artifact-keeper-iac/issues/125
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
-shows: ['copying for the canary: HealthCheckPolicy shop/web-canary']
+shows: [HealthCheckPolicy shop/web-canary]
 ---
 apiVersion: networking.gke.io/v1
 kind: HealthCheckPolicy

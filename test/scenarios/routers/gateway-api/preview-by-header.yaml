@@ -5,8 +5,7 @@ with:
   preview: header x-canary=always
 users: httproute/web
 ends: promoted completed
-shows:
-  - "opening the new version to requests with the header x-canary: always"
+shows: ["x-canary: always"]
 ---
 kind: HTTPRoute
 spec:

@@ -5,8 +5,8 @@ with:
   route: httproute/shop
 users: httproute/web
 ends: rejected route-not-found
-shows:
-  - "HTTPRoute shop/shop has no rule that leads to Service web: it leads to shop → If it is the right route, name Service web in the `backendRefs` of a rule. Else leave `route` out"
+rules: [route-no-stable-backend]
+shows: [HTTPRoute shop/shop, "`backendRefs`", "`route`"]
 ---
 apiVersion: v1
 kind: Service

@@ -5,5 +5,5 @@ with:
   route: httproute/wbe
 users: httproute/web
 ends: rejected route-not-found
-shows:
-  - "HTTPRoute shop/wbe does not exist → Did you mean \"web\"?"
+rules: [route-missing]
+shows: [HTTPRoute shop/wbe, '"web"']

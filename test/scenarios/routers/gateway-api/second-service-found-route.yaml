@@ -5,7 +5,8 @@ with:
   deployment: api
 users: httproute/api
 ends: promoted completed
-shows: ['Service api-metrics selects']
+rules: [bypass-service]
+shows: [Service api-metrics]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -2,10 +2,9 @@ scenario: a Service that only a SecurityPolicy calls is refused with the split b
 source: https://github.com/envoyproxy/gateway/issues/7449
 base: [deployment, service]
 ends: rejected route-not-found
-shows:
-  - "route: replicas"
-hides:
-  - HTTPRoute cart names it
+rules: [route-none-found]
+shows: ["route: replicas"]
+hides: [HTTPRoute cart names it]
 ---
 apiVersion: apps/v1
 kind: Deployment

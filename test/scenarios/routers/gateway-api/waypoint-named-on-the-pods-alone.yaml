@@ -4,8 +4,7 @@ with:
   image: registry.example/web:2
   deployment: web
 ends: promoted completed
-shows:
-- only callers in the mesh
+rules: [route-partial-split]
 ---
 apiVersion: v1
 kind: Namespace

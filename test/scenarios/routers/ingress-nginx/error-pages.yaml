@@ -3,7 +3,8 @@ source: https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuratio
 base: [deployment, service-unnamed-port]
 users: ingress/web
 ends: promoted completed
-shows: ['error pages come from the annotation default-backend', 'Remove the annotation default-backend']
+rules: [nginx-error-pages]
+shows: [default-backend]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

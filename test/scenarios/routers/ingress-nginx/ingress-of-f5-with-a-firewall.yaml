@@ -2,8 +2,8 @@ scenario: an Ingress with the annotations of F5's firewall alone is not taken fo
 source: nginx/kubernetes-ingress, examples/ingress-resources/app-protect-waf/cafe-ingress.yaml
 base: [deployment-own-registry, service-unnamed-port, ingress]
 ends: rejected route-not-found
-shows: ["annotations of F5's controller"]
-hides: [ingress-nginx is retired]
+only-rules: [interval-short, metrics-not-configured, route-none-found]
+shows: [F5]
 ---
 kind: Ingress
 metadata:

@@ -4,7 +4,8 @@ base: [deployment, service-unnamed-port]
 with:
   route: nginx/web
 ends: rejected route-unsupported
-shows: ['Ingress web-before is older and leads shop.example.com/ to Service before']
+rules: [nginx-path-conflict]
+shows: [Ingress web-before, shop.example.com/, Service before]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -5,11 +5,8 @@ with:
   service: web
 users: ingress/web
 ends: promoted completed
-shows:
-- web-twin
-- requests/s reached stable past the route
-hides:
-- 90 requests/s
+shows: [web-twin, requests/s reached stable past the route]
+hides: [90 requests/s]
 ---
 apiVersion: v1
 kind: Service

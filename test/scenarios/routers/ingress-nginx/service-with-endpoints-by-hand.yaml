@@ -2,7 +2,8 @@ scenario: a Service without a selector, whose endpoints somebody writes, is refu
 source: https://github.com/kubernetes/ingress-nginx/issues/2476
 base: [deployment]
 ends: rejected service-not-found
-shows: ['no selector', 'app']
+rules: [route-without-service, service-none-found]
+shows: [app]
 ---
 kind: Deployment
 spec:

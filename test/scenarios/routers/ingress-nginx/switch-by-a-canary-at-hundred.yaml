@@ -6,11 +6,9 @@ with:
   deployment: web
 users: ingress/main
 ends: rejected route-not-found
-shows:
-- Ingress switch
-- nginx.ingress.kubernetes.io/canary
-hides:
-- does not tell its controller
+rules: [route-none-found]
+shows: [Ingress switch, nginx.ingress.kubernetes.io/canary]
+hides: [does not tell its controller]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -4,7 +4,7 @@ base: [deployment-own-registry]
 with:
   route: virtualservice/web
 ends: promoted completed
-hides: ['Select metrics by']
+hides: [Select metrics by]
 ---
 kind: Deployment
 spec:

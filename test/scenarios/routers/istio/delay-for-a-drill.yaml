@@ -3,7 +3,8 @@ source: https://github.com/fluxcd/flagger/issues/703
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
-shows: ["spec.http[0] injects faults"]
+rules: [istio-fault-injection]
+shows: ["spec.http[0]"]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -6,7 +6,8 @@ with:
   copy: DestinationRule
 users: virtualservice/svc
 ends: promoted completed
-shows: ['only what is sent to the subset v1 is split']
+rules: [service-split-by-subset]
+shows: [subset v1]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,7 +3,7 @@ source: https://github.com/envoyproxy/envoy/issues/30746
 base: [deployment, service]
 users: virtualservice/web
 ends: promoted completed
-shows: ['copying for the canary: EnvoyFilter shop/web-canary']
+shows: [EnvoyFilter shop/web-canary]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -5,8 +5,8 @@ with:
   preview: header x-canary=yes
 users: virtualservice/web
 ends: rejected route-unsupported
-shows:
-- ask for the header x-canary already
+rules: [preview-route-unsupported]
+shows: [x-canary]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

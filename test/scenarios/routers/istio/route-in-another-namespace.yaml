@@ -5,7 +5,7 @@ with:
   deployment: api
   route: virtualservice/api.monitoring
 ends: rejected route-not-found
-shows: ['have to be in the namespace of the Deployment']
+rules: [route-missing]
 ---
 apiVersion: apps/v1
 kind: Deployment

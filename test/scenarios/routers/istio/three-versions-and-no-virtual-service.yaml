@@ -4,8 +4,9 @@ with:
   image: ghcr.io/acme/reviews-v2:2
   deployment: reviews-v2
 ends: rejected ambiguous-service
-shows: ["VirtualService", "subset: v2"]
-hides: ["scale it to 0"]
+rules: [route-none-found, service-shared]
+shows: [VirtualService, "subset: v2"]
+hides: [scale it to 0]
 ---
 apiVersion: apps/v1
 kind: Deployment

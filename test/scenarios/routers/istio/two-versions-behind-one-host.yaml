@@ -5,6 +5,7 @@ with:
   deployment: web-v1
 users: virtualservice/web
 ends: rejected ambiguous-service
+rules: [service-shared]
 shows: [subset]
 hides: [only works in the background]
 ---

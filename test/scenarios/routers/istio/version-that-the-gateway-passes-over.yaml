@@ -6,11 +6,8 @@ with:
   route: virtualservice/hello
 users: virtualservice/hello
 ends: rejected route-not-found
-shows:
-  - lead only to v2
-  - "`subset: v1`"
-hides:
-  - no rule that leads to Service
+only-rules: [interval-short, istio-subset-unrouted, metrics-not-configured, readiness-probe-missing, service-split-by-subset]
+shows: [v2, "`subset: v1`"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,7 +5,7 @@ with:
   route: virtualservice/web
 users: service/web
 ends: rejected route-not-found
-shows: ['has to move to shop']
+rules: [route-missing]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -4,8 +4,8 @@ base: [deployment, service-numeric-target]
 with:
   route: virtualservice/web
 ends: promoted completed
-shows:
-  - is for calls to front
+rules: [istio-host-of-caller]
+shows: [front]
 ---
 apiVersion: apps/v1
 kind: Deployment

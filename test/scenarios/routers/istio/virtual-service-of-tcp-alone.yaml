@@ -2,8 +2,7 @@ scenario: an old server with a protocol of its own is split by connections
 source: https://github.com/fluxcd/flagger/issues/1021
 base: [deployment-own-registry, service]
 ends: promoted completed
-shows:
-- connections
+rules: [route-splits-connections]
 ---
 kind: Deployment
 spec:

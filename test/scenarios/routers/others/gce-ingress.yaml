@@ -2,8 +2,9 @@ scenario: an Ingress of class gce, as GKE has it
 source: cloud.google.com, kubectl apply of the first Ingress
 base: [deployment, service]
 ends: rejected route-not-found
-shows: ['is of class gce', 'name an HTTPRoute']
-hides: ['name it with']
+rules: [route-none-found]
+shows: [gce, HTTPRoute]
+hides: [name it with]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

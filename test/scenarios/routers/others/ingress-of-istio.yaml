@@ -3,7 +3,8 @@ source: istio.io, Kubernetes Ingress
 base: [deployment, service]
 users: service/web
 ends: rejected route-not-found
-shows: ['is of class istio', 'HTTPRoute']
+rules: [route-none-found]
+shows: [istio, HTTPRoute]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -4,9 +4,8 @@ base: [deployment]
 with:
   command: plan
 ends: planned planned
-shows:
-  - httpproxy/web
-  - connections
+rules: [route-splits-connections]
+shows: [httpproxy/web]
 ---
 apiVersion: v1
 kind: Service

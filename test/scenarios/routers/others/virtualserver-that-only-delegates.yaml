@@ -4,8 +4,8 @@ base: [deployment-own-registry, service-unnamed-port]
 with:
   route: virtualserver/web
 ends: rejected route-not-found
+only-rules: [interval-short, metrics-not-configured, readiness-probe-missing, route-delegates]
 shows: [virtualserverroute/web-paths]
-hides: [it names no backend]
 ---
 apiVersion: k8s.nginx.org/v1
 kind: VirtualServer

@@ -7,7 +7,8 @@ with:
   weights: '25'
 users: service/web
 ends: rejected invalid-config
-shows: ['"web" too; or remove that Deployment']
+rules: [pair-container-missing]
+shows: ['"web"']
 ---
 kind: Deployment
 spec:

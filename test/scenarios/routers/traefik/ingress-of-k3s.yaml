@@ -3,8 +3,9 @@ source: k3s, which comes with Traefik
 base: [deployment, service]
 users: service/web
 ends: rejected route-not-found
-shows: ['served by Traefik', 'IngressRoute', 'route: replicas']
-hides: ['`nginx/web`']
+rules: [route-none-found]
+shows: [Traefik, IngressRoute, "route: replicas"]
+hides: ["`nginx/web`"]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -3,7 +3,8 @@ source: Traefik with its Gateway API provider, and an IngressRoute for the offic
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
-shows: ["IngressRoute office leads to stable's pods too"]
+rules: [bypass-route]
+shows: [IngressRoute office]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute

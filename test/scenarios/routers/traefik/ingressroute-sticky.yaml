@@ -4,7 +4,8 @@ base: [deployment, service]
 with:
   route: ingressroute/web
 ends: rejected route-unsupported
-shows: ['holds each user on one pod by sticky.cookie', 'weighted.sticky.cookie', 'allow: IngressRoute/web']
+rules: [traefik-pod-affinity]
+shows: [sticky.cookie, weighted.sticky.cookie, "allow: IngressRoute/web"]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute

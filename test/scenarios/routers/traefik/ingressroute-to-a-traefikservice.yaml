@@ -2,7 +2,8 @@ scenario: a TraefikService is found behind the IngressRoute that leads to it, an
 source: a workflow without `route`, written when IngressRoutes were not split
 base: [deployment, service]
 ends: promoted completed
-shows: ['traefikservice/web', "IngressRoute office leads to stable's pods too"]
+rules: [bypass-route]
+shows: [traefikservice/web, IngressRoute office]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: TraefikService

@@ -2,7 +2,8 @@ scenario: node ports of an IngressRouteTCP are told of, as those of an IngressRo
 source: traefik/traefik, pkg/provider/kubernetes/crd/fixtures/tcp/with_node_port_service_lb.yml
 base: [deployment-own-registry]
 ends: rejected route-unsupported
-shows: [has nodePortLB]
+rules: [traefik-node-port]
+shows: [nodePortLB]
 ---
 apiVersion: v1
 kind: Service

@@ -4,7 +4,8 @@ with:
   image: registry.example/blog:2
   deployment: blog
 ends: rejected route-not-found
-shows: ['Ingress blog is of class traefik', 'write an IngressRoute in its place', 'route: replicas']
+rules: [route-none-found]
+shows: [Ingress blog, traefik, IngressRoute, "route: replicas"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -2,7 +2,8 @@ scenario: a TraefikService that mirrors is told as such at once, when no route i
 source: traefik/traefik, pkg/provider/kubernetes/crd/fixtures/with_mirroring.yml
 base: [deployment-own-registry, service-unnamed-port]
 ends: rejected route-not-found
-shows: [spec.mirroring copies requests and splits none]
+rules: [route-none-found]
+shows: [spec.mirroring]
 hides: [does not show that it is]
 ---
 apiVersion: traefik.io/v1alpha1

@@ -3,7 +3,7 @@ source: prometheus-adapter, an autoscaler by requests a second
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
-hides: ['as many pods as stable']
+only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

@@ -7,7 +7,7 @@ with:
   weights: 25, 50
 users: service/peer
 ends: promoted completed
-shows: ['does not scale until the end']
+rules: [autoscaler-frozen]
 ---
 apiVersion: apps/v1
 kind: Deployment

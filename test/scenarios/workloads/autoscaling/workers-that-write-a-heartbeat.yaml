@@ -5,7 +5,7 @@ with:
   deployment: worker
   route: replicas
 ends: promoted completed
-shows: ['does not scale']
+rules: [autoscaler-frozen]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,8 +6,6 @@ with:
   interval: 10s
 users: httproute/web
 ends: rolled-back metric-failed
-shows:
-  - "too many failed requests (`http: failures`)"
-  - "**What to do next**: Find the cause"
-hides:
-  - "mermaid"
+result: { steps: [{ metrics: [{ name: "http: failures", verdict: failed }, { name: "http: latency", verdict: pass }] }] }
+shows: ["`http: failures`", "**What to do next**: Find the cause"]
+hides: [mermaid]

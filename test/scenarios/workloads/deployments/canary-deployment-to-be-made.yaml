@@ -5,4 +5,5 @@ with:
   canary-deployment: web-canary
 users: httproute/web
 ends: rejected deployment-not-found
-shows: ['canary-deployment', 'created']
+rules: [pair-missing]
+shows: [canary-deployment]

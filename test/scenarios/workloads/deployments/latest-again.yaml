@@ -4,7 +4,7 @@ with:
   image: registry.example/app:latest
   deployment: app
 ends: unchanged already-running
-shows: ['was NOT released', 'such as the commit']
+shows: [was NOT released, such as the commit]
 ---
 apiVersion: apps/v1
 kind: Deployment

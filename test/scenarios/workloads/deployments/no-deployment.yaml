@@ -4,7 +4,6 @@ with:
   image: registry.example/web:2
   deployment: web
 ends: rejected deployment-not-found
-shows:
-  - "Deployment shop/web does not exist → The namespace shop has no Deployment"
-hides:
-  - undefined
+rules: [deployment-missing]
+shows: [Deployment shop/web]
+hides: [undefined]

@@ -6,10 +6,5 @@ with:
   interval: 10s
 users: httproute/web
 ends: rolled-back metric-failed
-shows:
-  - "too many slow requests (`http: latency`)"
-  - "`http: latency` too slow"
-  - "**0 user requests failed**"
-hides:
-  - "latency` failed"
-  - "latency failed"
+result: { steps: [{ metrics: [{ name: "http: failures", verdict: pass }, { name: "http: latency", verdict: failed }] }], harm: { canaryFailures: 0 } }
+shows: ["`http: latency`"]

@@ -3,7 +3,7 @@ source: bjw-s-labs/helm-charts (app-template), default values
 base: [deployment-own-registry, service-unnamed-port, httproute]
 users: httproute/web
 ends: rejected unsafe-strategy
-shows: [in the chart]
+rules: [strategy-recreate]
 ---
 kind: Deployment
 metadata:

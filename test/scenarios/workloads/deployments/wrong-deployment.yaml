@@ -4,9 +4,8 @@ base: [deployment-own-registry]
 with:
   deployment: wbe
 ends: rejected deployment-not-found
-shows:
-  - "nothing was touched: Deployment shop/wbe does not exist"
-  - 'Deployment shop/wbe does not exist → Did you mean "web"?'
+rules: [deployment-missing]
+shows: [Deployment shop/wbe, '"web"']
 ---
 kind: Deployment
 spec:

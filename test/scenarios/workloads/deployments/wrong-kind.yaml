@@ -4,9 +4,8 @@ with:
   image: registry.example/web:2
   deployment: web
 ends: rejected deployment-not-found
-shows:
-  - "web is a StatefulSet; only Deployments can be rolled out"
-  - "→ Name a Deployment, or release it by its own means"
+rules: [workload-kind-unsupported]
+shows: [StatefulSet]
 ---
 apiVersion: apps/v1
 kind: StatefulSet

@@ -5,10 +5,6 @@ with:
   deployment: web
   namespace: shpo
 ends: rejected deployment-not-found
-shows:
-  - "nothing was touched: the namespace shpo does not exist"
-  - 'the namespace shpo does not exist → Did you mean "shop"?'
-hides:
-  - "kind: Role"
-  - undefined
-  - may not
+only-rules: [interval-short, metrics-not-configured, namespace-missing]
+shows: [shpo, '"shop"']
+hides: ["kind: Role", undefined]

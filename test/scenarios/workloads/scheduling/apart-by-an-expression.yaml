@@ -4,7 +4,8 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: promoted completed
-shows: ['podAntiAffinity', 'needs 5 nodes']
+rules: [pod-anti-affinity]
+shows: [podAntiAffinity, 5 nodes]
 ---
 apiVersion: apps/v1
 kind: Deployment
