@@ -59,6 +59,7 @@ describe.concurrent('a rule id', () => {
       expectRejected(shop, release, 'route-not-found');
       const message = release.result.reason;
       expect(findingsOf(release)).toEqual([
+        expect.objectContaining({ rule: 'interval-short', severity: 'warning' }),
         { rule: 'route-missing', severity: 'error', where: 'HTTPRoute shop/chekout', message },
       ]);
       const line = `${message} [route-missing]`;
