@@ -58,14 +58,16 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   yaml: ['config', 'migrate', 'kube/kubeconfig'],
   zod: ['rollout/model', 'rollout/state', 'config', 'report', 'providers', 'external'],
   '@prometheus-io/lezer-promql': ['promql'],
-  '@lezer/common': ['promql'],
   'fastest-levenshtein': ['util', 'providers', 'preflight'],
   re2js: ['promql'],
   'markdown-table': ['migrate', 'report'],
 };
 
 // With `import type` only, so that nothing of them is loaded.
-const TYPE_LIBRARIES: Readonly<Record<string, readonly string[]>> = { '@kubernetes/client-node': ['kube/objects'] };
+const TYPE_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
+  '@kubernetes/client-node': ['kube/objects'],
+  '@lezer/common': ['promql', 'config'],
+};
 
 const PURE = [
   ...['util', ...MODEL, 'analysis', 'rollout/machine', 'workloads', 'routers', 'rollout/watchdog', 'report'],
