@@ -1,3 +1,4 @@
+import type { Evidence } from '../rollout/model/evidence.ts';
 import type { Backtest, Remedy } from '../rollout/model/forecast.ts';
 import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/rollout.ts';
@@ -13,7 +14,7 @@ import {
   trialsOf,
   windowCells,
 } from './backtest-grid.ts';
-import { addTallies, addTick, type Evidence, NO_EVIDENCE } from './evidence.ts';
+import { addTallies, addTick, NO_EVIDENCE, NONE } from './evidence.ts';
 import { type Bench, type Case, judge, ODDS, settingsOf } from './verdict.ts';
 
 /** The guarantee of the balanced odds: more is a sign that failures do not split between pods as they should. */
@@ -66,7 +67,6 @@ interface Running {
   readonly reference: Tally | null;
 }
 
-const NONE: Tally = { requests: 0, failures: 0 };
 const BEGIN: Running = { evidence: NO_EVIDENCE, subject: null, reference: null };
 
 const replay = (grid: Grid, past: readonly PastMetric[], course: Course, { pod, from, to }: Trial): Verdict => {

@@ -1,6 +1,7 @@
 import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatCount, formatRatio } from '../util/format.ts';
+import { failureRatio } from './evidence.ts';
 
 /**
  * Requests are looked at in blocks of so many, so that a failure in the last minute of an hour is not thinned out by the rest.
@@ -8,13 +9,11 @@ import { formatCount, formatRatio } from '../util/format.ts';
  */
 const BLOCK = 50;
 
-const ratioOf = ({ requests, failures }: Tally): number => (requests === 0 ? 0 : Math.min(1, failures / requests));
-
 const isTotalFailure = (cohort: Tally, others: Tally): boolean =>
-  cohort.failures >= BLOCK / 2 && ratioOf(cohort) >= 0.5 && ratioOf(others) < ratioOf(cohort) / 2;
+  cohort.failures >= BLOCK / 2 && failureRatio(cohort) >= 0.5 && failureRatio(others) < failureRatio(cohort) / 2;
 
 const tallyText = (tally: Tally): string =>
-  `${formatCount(tally.failures)} of ${formatCount(tally.requests)} requests (${formatRatio(ratioOf(tally))})`;
+  `${formatCount(tally.failures)} of ${formatCount(tally.requests)} requests (${formatRatio(failureRatio(tally))})`;
 
 const SHOWN: MetricVerdict = {
   kind: 'ignored',

@@ -1,32 +1,5 @@
+import type { Evidence, Start } from '../rollout/model/evidence.ts';
 import type { Tally } from '../rollout/model/tally.ts';
-
-/**
- * Evidence that one arm, the subject, fails more than the other, the reference, allows: a mixture of likelihood ratios on
- * how failures split between the arms, given the requests that each had. Valid at every look, under any weights and
- * whatever shared trouble comes and goes. Method and numbers: docs/judgement.md.
- */
-export interface Evidence {
-  readonly starts: readonly Start[];
-  /** The same against "the failure ratio is at most the ceiling", of each arm, start after start; [] without a ceiling. */
-  readonly ceiling: { readonly subject: readonly number[]; readonly reference: readonly number[] };
-  /** Against "the failure ratio is at most the floor", start after start; [] without a floor. */
-  readonly floor: readonly number[];
-  /** Logarithms of evidence against "the subject is at least so many times worse", one for each of MULTIPLES. */
-  readonly safe: readonly number[];
-  /** Everything that went into it. */
-  readonly subject: Tally;
-  readonly reference: Tally;
-}
-
-/** Evidence that is counted from a step on. */
-export interface Start {
-  readonly step: number;
-  /** Logarithms of likelihood ratios, one for each of RATIOS. */
-  readonly logs: readonly number[];
-  /** Everything that went into it since that step began. */
-  readonly subject: Tally;
-  readonly reference: Tally;
-}
 
 /** What one look brought: increments of both arms over the same time. */
 export interface Tick {
@@ -61,7 +34,7 @@ const SURE_ODDS = 20;
 /** What JSON and readers can hold. */
 const MOST_ODDS = 1e12;
 
-const NONE: Tally = { requests: 0, failures: 0 };
+export const NONE: Tally = { requests: 0, failures: 0 };
 const zeros = (of: readonly unknown[]): readonly number[] => of.map(() => 0);
 
 export const NO_EVIDENCE: Evidence = {
@@ -77,6 +50,9 @@ export const addTallies = (a: Tally, b: Tally): Tally => ({
   requests: a.requests + b.requests,
   failures: a.failures + b.failures,
 });
+
+export const failureRatio = ({ requests, failures }: Tally): number =>
+  requests > 0 ? Math.min(1, failures / requests) : 0;
 
 /** What no counter can mean says nothing, and failures beyond the requests say no more than all of them. */
 const sound = ({ requests, failures }: Tally): Tally => {

@@ -1,6 +1,6 @@
+import type { Evidence } from '../rollout/model/evidence.ts';
 import type { Stream } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
-import type { Evidence } from './evidence.ts';
 import { LARGEST_GUESS, phiOf } from './overdispersion.ts';
 
 /** With the phi that the stream's evidence is divided by. */

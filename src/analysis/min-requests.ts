@@ -1,10 +1,12 @@
 // Whether a step has had enough requests to pass.
+
+import type { Evidence } from '../rollout/model/evidence.ts';
 import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { MetricState, MetricVerdict } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatCount, formatDuration } from '../util/format.ts';
 import type { Arm } from '../util/units.ts';
-import type { Evidence } from './evidence.ts';
+import { called } from './verdict-text.ts';
 
 interface Counted {
   readonly spec: Pick<MetricSpec, 'kind'>;
@@ -20,7 +22,6 @@ interface Step {
   readonly isLast: boolean;
 }
 
-const called = (arm: Arm): string => (arm === 'canary' ? 'the canary' : 'stable');
 const pending = (explanation: string): MetricVerdict => ({ kind: 'pending', odds: null, explanation });
 
 /** A step needs requests of both arms that were compared. */

@@ -1,3 +1,4 @@
+import type { Split } from '../rollout/model/evidence.ts';
 import type { Tally } from '../rollout/model/tally.ts';
 import type { Ms } from '../util/units.ts';
 import type { PodTick } from './history.ts';
@@ -119,14 +120,6 @@ const clearest = (candidates: readonly (readonly Group[])[]): number =>
  * Mean and variance are those of a multinomial split.
  */
 const dispersion = (groups: readonly Group[]): Estimate => estimateOf(groups.reduce(withGroup, NO_SPLIT));
-
-/** The sums that an estimate is made of. */
-export interface Split {
-  readonly failures: number;
-  readonly deviation: number;
-  readonly expected: number;
-  readonly variance: number;
-}
 
 export const NO_SPLIT: Split = { failures: 0, deviation: 0, expected: 0, variance: 0 };
 

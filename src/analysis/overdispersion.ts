@@ -1,32 +1,14 @@
+import type { Overdispersion, Split, View } from '../rollout/model/evidence.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/tally.ts';
 import type { Ms } from '../util/units.ts';
 import { addTallies } from './evidence.ts';
-import { estimateOf, NO_SPLIT, type Split, withGroup } from './overdispersion-estimate.ts';
+import { estimateOf, NO_SPLIT, withGroup } from './overdispersion-estimate.ts';
 
 /** What one pod counted between two of its readings, the second of them `at`. */
 export interface Counts extends Tally {
   readonly pod: string;
   readonly at: Ms;
-}
-
-/** How failures come, learnt while the steps run where stable's past did not tell. Method and numbers: bench/judgement.md. */
-export interface Overdispersion {
-  /** What the evidence is divided by now. */
-  readonly phi: number;
-  /** Of the reference, one for each of VIEWS. */
-  readonly views: readonly View[];
-  /** Of the subject: its failures, and in how many readings of a pod they came. */
-  readonly failures: number;
-  readonly bursts: number;
-}
-
-interface View {
-  /** Of the blocks of time that are over. */
-  readonly split: Split;
-  /** The block that is not, and its cells. */
-  readonly block: number;
-  readonly open: readonly (readonly [key: string, tally: Tally])[];
 }
 
 /** Pods beside each other in short and in long blocks; and, for one pod alone, short blocks beside each other. */

@@ -1,11 +1,12 @@
 // A version that overloads something which both versions share makes both worse alike, and no comparison shows that. Both are
 // therefore also held against stable before the rollout. An outside incident looks the same, but passes.
+
 import { countsCohort } from '../rollout/model/cohort.ts';
 import type { MetricState, Rollout, Tally } from '../rollout/model/rollout.ts';
 import { isOn } from '../rollout/model/signals.ts';
 import type { Arm, Ms } from '../util/units.ts';
 import { tallyOf } from './counting.ts';
-import { addTallies, divergence } from './evidence.ts';
+import { addTallies, divergence, failureRatio } from './evidence.ts';
 import { msPerUnit } from './slowdown.ts';
 import { calibrationOf, type EvidenceSpec } from './verdict.ts';
 
@@ -31,8 +32,6 @@ const thresholdOf = (spec: EvidenceSpec, bound: number | null, baseline: number)
   return matters ? Math.max(DEGRADED.times * baseline, baseline + DEGRADED.slow) : null;
 };
 
-const ratioOf = ({ requests, failures }: Tally): number => (requests > 0 ? Math.min(1, failures / requests) : 0);
-
 /** Notes since when both arms of a preset's metric are degraded. */
 export const withDegraded = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { recent, degraded } = metric;
@@ -53,12 +52,14 @@ export const withDegraded = (rollout: Rollout, spec: EvidenceSpec, metric: Metri
       );
     const [canary, stable] = [lately('canary'), lately('stable')];
     const both = addTallies(canary, stable);
-    const ratio = ratioOf(both);
+    const ratio = failureRatio(both);
     if (ratio <= threshold) return [];
     // One arm alone is the comparison's matter: a canary that fixes a failing stable must not wait.
-    const areBoth = [canary, stable].every((arm) => ratioOf(arm) >= Math.max((baseline + threshold) / 2, ratio / 4));
+    const areBoth = [canary, stable].every(
+      (arm) => failureRatio(arm) >= Math.max((baseline + threshold) / 2, ratio / 4),
+    );
     const isCertain = both.failures >= FEWEST && (both.requests * divergence(ratio, threshold)) / phi >= CERTAIN;
-    const lasts = degraded?.index === index && (ratioOf(canary) > baseline || canary.requests < 1 / ratio);
+    const lasts = degraded?.index === index && (failureRatio(canary) > baseline || canary.requests < 1 / ratio);
     return lasts || (areBoth && isCertain) ? [{ index, ratio }] : [];
   });
   const worst = found.find(({ index }) => index === degraded?.index) ?? found[0];

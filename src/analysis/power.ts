@@ -1,8 +1,8 @@
+import type { Evidence } from '../rollout/model/evidence.ts';
 import type { Cost, Sight, Worse } from '../rollout/model/forecast.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { Tally } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
-import { addTick, type Evidence, frozenLimit, NO_EVIDENCE } from './evidence.ts';
+import { addTick, frozenLimit, NO_EVIDENCE, NONE } from './evidence.ts';
 import { type EvidenceSpec, judge, settingsOf } from './verdict.ts';
 
 /** A metric and what stable's traffic is like. */
@@ -120,7 +120,6 @@ const isRolledBack = (outlook: Outlook, scene: Scene, fault: Fault, ms: Ms): boo
   return verdict?.kind === 'failed';
 };
 
-const NONE: Tally = { requests: 0, failures: 0 };
 const BOTH = { stable: NONE, canary: NONE };
 
 /** Evidence of the expected counts after `until`. One tick a step is enough: within a step nothing changes. */

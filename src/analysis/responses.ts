@@ -1,10 +1,12 @@
 // Both arms' responses by route and status, step by step, and evidence about any part of them.
+
+import type { Evidence } from '../rollout/model/evidence.ts';
 import type { StepResponses } from '../rollout/model/metric.ts';
 import { addCounts, type Counts } from '../rollout/model/readings.ts';
 import type { Rollout, Tally } from '../rollout/model/rollout.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import type { Pair } from './alignment.ts';
-import { addTick, type Evidence, type EvidenceSettings, NO_EVIDENCE, oddsOf } from './evidence.ts';
+import { addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from './evidence.ts';
 
 /** The state must fit into a ConfigMap, whatever the number of steps. */
 const MOST_STEPS = 10;

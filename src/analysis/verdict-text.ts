@@ -1,17 +1,10 @@
+import type { Evidence, Start } from '../rollout/model/evidence.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
 import type { CountedSpec, LatencySpec } from '../rollout/model/spec.ts';
 import { formatCount, formatNumber, formatRatio } from '../util/format.ts';
 import type { Arm } from '../util/units.ts';
-import {
-  type Evidence,
-  type EvidenceSettings,
-  failuresBelow,
-  loudestStart,
-  oddsOf,
-  type Start,
-  upperBound,
-} from './evidence.ts';
+import { type EvidenceSettings, failuresBelow, loudestStart, oddsOf, upperBound } from './evidence.ts';
 import { inForce } from './learning.ts';
 import { lackOfRequests } from './min-requests.ts';
 import { shownBy } from './overdispersion.ts';
@@ -65,7 +58,7 @@ export interface Weighed extends Case {
 // --- words ------------------------------------------------------------------------
 
 const other = (arm: Arm): Arm => (arm === 'stable' ? 'canary' : 'stable');
-const called = (arm: Arm): string => (arm === 'canary' ? 'the canary' : 'stable');
+export const called = (arm: Arm): string => (arm === 'canary' ? 'the canary' : 'stable');
 
 /** `5.5`, `31`, `1 200`, `over a million` */
 export const formatOdds = (odds: number): string => {

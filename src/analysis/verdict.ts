@@ -1,6 +1,7 @@
+import type { Evidence } from '../rollout/model/evidence.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
-import { ceilingOdds, type Evidence, type EvidenceSettings, loudestStart, NO_EVIDENCE, oddsOf } from './evidence.ts';
+import type { MetricVerdict, Stream } from '../rollout/model/rollout.ts';
+import { ceilingOdds, type EvidenceSettings, loudestStart, NO_EVIDENCE, NONE, oddsOf } from './evidence.ts';
 import { unexcused } from './learning.ts';
 import { type SlowdownState, slowdownOf } from './slowdown.ts';
 import {
@@ -162,7 +163,6 @@ const isNoCure = ({ bound, evidence: { subject } }: Stream, bench: Bench): boole
   bound === null &&
   subject.failures >= FAILS_ALL * subject.requests;
 
-const NONE: Tally = { requests: 0, failures: 0 };
 const EMPTY: Stream = {
   bound: null,
   pending: { stable: null, canary: null },

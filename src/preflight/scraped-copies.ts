@@ -1,5 +1,6 @@
 import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
+import { asKind } from '../kube/objects/built-in.ts';
 import { COPIED, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import {
@@ -17,7 +18,6 @@ import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { CopiedResource, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { fieldsOf } from '../util/shape.ts';
 import { DRY_TOKEN } from './dry-run.ts';
 
 interface Asking {
@@ -39,10 +39,11 @@ const withSurroundings = async (
 };
 
 const roomIn = (quota: KubeObject, existing: number): number => {
-  const { hard, used } = fieldsOf(quota['status']);
-  const limits = fieldsOf(hard ?? fieldsOf(quota['spec'])['hard']);
+  const { spec, status } = asKind('ResourceQuota', quota);
+  const limits = status?.hard ?? spec?.hard;
   const left = (name: string): number =>
-    (quantityOf(limits[name]) ?? Number.POSITIVE_INFINITY) - Math.max(quantityOf(fieldsOf(used)[name]) ?? 0, existing);
+    (quantityOf(limits?.[name]) ?? Number.POSITIVE_INFINITY) -
+    Math.max(quantityOf(status?.used?.[name]) ?? 0, existing);
   return Math.min(left('services'), left('count/services'));
 };
 

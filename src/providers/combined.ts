@@ -2,6 +2,7 @@ import { type Finding, finding } from '../findings/finding.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MetricsProvider, SourceCheck } from '../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
+import { whereOf } from '../rules/metrics/shown.ts';
 import type { Ms } from '../util/units.ts';
 import type { Surveyed } from './scrape/check.ts';
 import { isOfCounters, needsPrometheus, type PodSource } from './scrape/pod-source.ts';
@@ -170,12 +171,12 @@ const surveyAll = async (
 
 const isWrong = ({ findings }: SourceCheck, metric: string): boolean =>
   findings.some(
-    ({ severity, where }) => severity === 'error' && (where === `metric "${metric}"` || where === 'prometheus'),
+    ({ severity, where }) => severity === 'error' && (where === whereOf({ metric }) || where === 'prometheus'),
   );
 
 const slower = ({ metric }: BoundQuery): Finding =>
   finding(
     'scrape-fallback',
-    `metric "${metric}"`,
+    whereOf({ metric }),
     'The pods that are read themselves do not have it: Prometheus answers it, and sees new pods later.',
   );

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import {
   addTick,
   ceilingOdds,
-  type Evidence,
   type EvidenceSettings,
   MULTIPLES,
   NO_EVIDENCE,
@@ -10,6 +9,7 @@ import {
   type Tick,
   upperBound,
 } from '../../src/analysis/evidence.ts';
+import type { Evidence } from '../../src/rollout/model/evidence.ts';
 
 /**
  * What a good release can do, weighed one by one with its chance: nothing is drawn, so the guarantee is checked exactly.

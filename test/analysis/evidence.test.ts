@@ -4,7 +4,6 @@ import {
   addTick,
   ceilingOdds,
   divergence,
-  type Evidence,
   type EvidenceSettings,
   failuresBelow,
   frozenLimit,
@@ -14,6 +13,7 @@ import {
   type Tick,
   upperBound,
 } from '../../src/analysis/evidence.ts';
+import type { Evidence } from '../../src/rollout/model/evidence.ts';
 import type { Tally } from '../../src/rollout/model/rollout.ts';
 import { cases } from '../many.ts';
 import { exactOdds, referenceOdds, referenceSafe } from '../rollout/evidence-reference.ts';

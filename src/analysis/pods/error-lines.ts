@@ -1,11 +1,4 @@
-/** Error lines that differ only in numbers, ids and quoted values. Hostile text. */
-export interface ErrorKind {
-  /** The first of them, as it was logged. */
-  readonly line: string;
-  readonly count: number;
-  /** Stable logged none of this kind; null: its log could not be read. */
-  readonly isNew: boolean | null;
-}
+import type { ErrorKind } from '../../rollout/model/pod-diagnostics.ts';
 
 const LONGEST_LINE = 2_000;
 const MOST_KINDS = 10;
@@ -56,3 +49,5 @@ export const errorKinds = (canary: readonly string[], stable: readonly string[])
     .sort((a, b) => Number(b.isNew) - Number(a.isNew))
     .slice(0, MOST_KINDS);
 };
+
+export type { ErrorKind };

@@ -1,6 +1,7 @@
 import { rangeOf, type SelectorText, selectorsIn } from '../../promql/selectors.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
+import { noData } from '../samples.ts';
 import type { Ask } from './response.ts';
 import { firstSeries } from './scrape-targets.ts';
 import { toSeries } from './series.ts';
@@ -22,8 +23,7 @@ export const sampleArrivals = async (
   const range = `${Math.max(1_000, Math.round(to - from))}ms`;
   const answers = await Promise.all(counters.map(({ text }) => ask(rangeOf(text, range), to, signal)));
   // What is not told may be where the requests are.
-  if (answers.length === 0 || answers.some((answer) => !answer.ok))
-    return { metric, arm, kind: 'no-data', why: 'empty' };
+  if (answers.length === 0 || answers.some((answer) => !answer.ok)) return noData({ metric, arm }, 'empty');
   const requests = answers.flatMap((answer) => (answer.ok ? toSeries(answer.value.series, replicaLabels) : []));
   // A query for errors has no series of a version that never failed.
   const others = requests.length > 0 ? [] : targets.filter((target) => selectorsIn(target).some(isWanted));

@@ -1,27 +1,23 @@
 const LONGEST = 200;
 const CONTROL = /[\s\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
 
+export const oneLine = (text: string): string => text.replace(CONTROL, ' ').trim();
+export const cut = (text: string): string => (text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text);
+
 /**
  * What a store says beside a refusal, on one line and cut: others wrote it. Prometheus and its kin say it in `error`, the
  * gateways before them in `message`, or in plain words. null: nothing, or a whole page.
  */
 export const wordsOf = (body: string): string | null => {
-  const told = fromJson(body) ?? /<title>([^<]*)/i.exec(body)?.[1] ?? (/^\s*[<{[]/.test(body) ? '' : body);
-  const text = told
-    .slice(0, 4 * LONGEST)
-    .replace(CONTROL, ' ')
-    .trim()
-    .replace(/\.$/, '');
-  if (text === '') return null;
-  return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text;
+  const told = textIn(parseJson(body), 0) ?? /<title>([^<]*)/i.exec(body)?.[1] ?? (/^\s*[<{[]/.test(body) ? '' : body);
+  return cut(oneLine(told.slice(0, 4 * LONGEST)).replace(/\.$/, '')) || null;
 };
 
-const fromJson = (body: string): string | null => {
+export const parseJson = (text: string): unknown => {
   try {
-    const content: unknown = JSON.parse(body);
-    return textIn(content, 0);
+    return JSON.parse(text);
   } catch {
-    return null;
+    return undefined;
   }
 };
 

@@ -1,15 +1,13 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { LabelledSeries, SelectorText } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { whereOf } from '../../rules/metrics/shown.ts';
+import { labelsText, MOST_EXAMPLES, whereOf } from '../../rules/metrics/shown.ts';
 import { wrongMatcher } from '../../rules/metrics/wrong-matcher.ts';
 import { nearest } from '../../util/nearest.ts';
 import type { Ask, QueryProblem } from './response.ts';
 
 /** Long enough for a few scrapes at the usual intervals. */
 export const RAW_RANGE = '5m';
-const MOST_EXAMPLES = 3;
-const LONGEST_EXAMPLE = 200;
 
 export interface Checked {
   readonly findings: readonly Finding[];
@@ -88,7 +86,7 @@ export const explain = async (
     };
   const without = unknown.length === 0 ? '' : ` Labels it does not have: ${unknown.join(', ')}.`;
   return {
-    text: `${text} matches nothing, but the metric exists.${without} It has, for example: ${examples.map(labelText).join('; ')}.`,
+    text: `${text} matches nothing, but the metric exists.${without} It has, for example: ${examples.map((one) => labelsText(Object.entries(one).filter(([label]) => label !== '__name__'))).join('; ')}.`,
     advice: unknown.length > 0 ? 'Use the labels that the metric has.' : adviceOnValues(query, text),
     isLasting: unknown.length > 0,
   };
@@ -150,10 +148,4 @@ const adviceOnValues = (query: BoundQuery, selector: string): string => {
   return query.kind === 'measured'
     ? 'See that the values are right. A series that only appears with the first error can be filled in: `… or vector(0)`.'
     : 'See that the values are right and that stable gets traffic.';
-};
-
-const labelText = (labels: Readonly<Record<string, string>>): string => {
-  const pairs = Object.entries(labels).filter(([name]) => name !== '__name__');
-  const text = `{${pairs.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(', ')}}`;
-  return text.length <= LONGEST_EXAMPLE ? text : `${text.slice(0, LONGEST_EXAMPLE - 1)}…`;
 };

@@ -1,5 +1,6 @@
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import { type BoundQuery, labelsOf, type Sample, type Series } from '../../rollout/model/sample.ts';
+import { invalidSample } from '../samples.ts';
 import { createSelectors, type Selectors } from '../scrape/counters.ts';
 
 type Counted = BoundQuery & { readonly kind: 'counted' };
@@ -19,7 +20,11 @@ export const checkingLabels = (source: MetricsProvider): MetricsProvider => {
         const stable = samples.find(({ metric, arm }) => metric === sample.metric && arm === 'stable');
         if (query?.kind !== 'counted' || sample.arm !== 'canary') return sample;
         const lost = lostLabel(selectors, query, sample, stable);
-        return lost === null ? sample : unseen(sample, lost);
+        if (lost === null) return sample;
+        return invalidSample(
+          sample,
+          `the canary's series have no label \`${lost}\`, by which \`failures\` are counted`,
+        );
       });
     },
   };
@@ -47,12 +52,3 @@ const lostLabel = (
   );
   return lost?.label ?? null;
 };
-
-const unseen = ({ metric, arm }: Sample, label: string): Sample => ({
-  metric,
-  arm,
-  kind: 'error',
-  code: 'metric-invalid',
-  message: `the canary's series have no label \`${label}\`, by which \`failures\` are counted`,
-  retryAfterMs: null,
-});

@@ -9,7 +9,7 @@ import {
 import { selectsServerErrors } from '../../promql/statuses.ts';
 import { mayBeEmpty, withoutFailures } from '../../promql/zero-fill.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { emptyFailures, isError, joined, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
+import { emptyFailures, isError, joined, NOTHING, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
 import { codeOf, whereOf } from '../../rules/metrics/shown.ts';
 import { catalogueOf } from './catalogue.ts';
 import type { Ask } from './response.ts';
@@ -18,8 +18,6 @@ const read = (text: string): Selector | null => {
   const selector = readSelector(text);
   return selector.ok ? selector.value : null;
 };
-
-const NOTHING: Unseen = { findings: [], notices: [] };
 
 /** Why stable has no series of `failures` while it has some of `requests`, if that is more than that nothing failed. */
 export const unseenFailures = async (

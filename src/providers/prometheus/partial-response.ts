@@ -1,3 +1,6 @@
+import { listOf, textOf } from '../../util/shape.ts';
+import { cut, oneLine } from './error-text.ts';
+
 /**
  * A store may answer 200 and leave out what it could not reach. Taken as complete, that would be pods without failures.
  *
@@ -11,19 +14,10 @@
  * - VictoriaMetrics' cluster (docs/victoriametrics/Cluster-VictoriaMetrics.md, v1.154.1): `isPartial` is true.
  */
 export const missingIn = (answer: Readonly<Record<string, unknown>>): string | null => {
-  const warnings = Array.isArray(answer['warnings']) ? answer['warnings'] : [];
-  const told = warnings.map(textOf).find(tellsOfMissing);
+  const warnings = listOf(answer['warnings']);
+  const told = warnings.map((one) => cut(oneLine(textOf(one) ?? 'without saying why'))).find(tellsOfMissing);
   if (told !== undefined) return told;
   return answer['isPartial'] === true ? 'not all of its storage nodes answered' : null;
-};
-
-const LONGEST = 200;
-const CONTROL = /[\s\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
-
-/** On one line and cut: others wrote it. */
-const textOf = (warning: unknown): string => {
-  const text = (typeof warning === 'string' ? warning : 'without saying why').replace(CONTROL, ' ').trim();
-  return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text;
 };
 
 /** What Thanos puts before a remark that a remote engine made (pkg/query/remote_engine.go). */

@@ -1,7 +1,8 @@
 import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { ReasonCode } from '../../rollout/model/reason.ts';
+import { isFields } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { wordsOf } from './error-text.ts';
+import { parseJson, wordsOf } from './error-text.ts';
 import { missingIn } from './partial-response.ts';
 
 export interface QueryProblem {
@@ -63,19 +64,6 @@ const wayOut = (body: string): string =>
   body.includes('HTTP request to an HTTPS server')
     ? '; write `https://…`, or `service://NAMESPACE/https:NAME:PORT`'
     : '';
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-};
 
 const errorIn = (body: string): string | null => {
   const content = parseJson(body);

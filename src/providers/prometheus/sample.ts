@@ -3,8 +3,9 @@ import { FIXED } from '../../promql/statuses.ts';
 import { withoutFailures } from '../../promql/zero-fill.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
+import { errorSample, invalidSample, noData } from '../samples.ts';
 import { sampleArrivals } from './arrivals.ts';
-import { type Ask, type QueryAnswer, type QueryProblem, RANGE_MESSAGE } from './response.ts';
+import { type Ask, type QueryAnswer, RANGE_MESSAGE } from './response.ts';
 import { isUnscraped } from './scrape-targets.ts';
 import { boundOf, toBuckets, toSeries, withoutReplicas } from './series.ts';
 
@@ -50,7 +51,7 @@ const withSums = async (
   const selector = sumOfHistogram(query.histogram);
   const [sample, sums] = await Promise.all([buckets, selector === null ? null : raw(selector)]);
   if (sample.kind !== 'buckets' || sums === null) return sample;
-  if (!sums.ok) return errorOf(query, sums.problem);
+  if (!sums.ok) return errorSample(query, sums.problem);
   return sums.value.series.length === 0
     ? sample
     : { ...sample, sums: toSeries(sums.value.series, query.replicaLabels) };
@@ -93,24 +94,12 @@ const askBackwards = async (
 const sampleCounters = (query: Counters, raw: Raw, oldest: Ms): Promise<Sample> =>
   query.kind === 'counted' ? sampleCounted(query, raw, oldest) : sampleLatency(query, raw, oldest);
 
-const errorOf = ({ metric, arm }: BoundQuery, { code, message, retryAfterMs }: QueryProblem): Sample => ({
-  metric,
-  arm,
-  kind: 'error',
-  code,
-  message,
-  retryAfterMs,
-});
-
-const invalid = (query: BoundQuery, message: string): Sample =>
-  errorOf(query, { code: 'metric-invalid', message, retryAfterMs: null });
-
 /** Raw points of both selectors. A selector of failures that matches nothing means that there were none. */
 const sampleCounted = async (query: Counters & { readonly kind: 'counted' }, raw: Raw, oldest: Ms): Promise<Sample> => {
   const { metric, arm, replicaLabels } = query;
   const [requests, failures] = await Promise.all([raw(query.requests), raw(query.failures)]);
-  if (!requests.ok) return errorOf(query, requests.problem);
-  if (!failures.ok) return errorOf(query, failures.problem);
+  if (!requests.ok) return errorSample(query, requests.problem);
+  if (!failures.ok) return errorSample(query, failures.problem);
   const counted = toSeries(requests.value.series, replicaLabels, query.named);
   return (
     missing(query, counted, oldest) ?? {
@@ -129,10 +118,10 @@ export const NO_BOUNDS_MESSAGE =
 const sampleLatency = async (query: Counters & { readonly kind: 'latency' }, raw: Raw, oldest: Ms): Promise<Sample> => {
   const { metric, arm, histogram, replicaLabels } = query;
   const answer = await raw(histogram);
-  if (!answer.ok) return errorOf(query, answer.problem);
+  if (!answer.ok) return errorSample(query, answer.problem);
   const { series } = answer.value;
   if (series.length > 0 && series.every(({ labels }) => boundOf(labels) === null)) {
-    return invalid(query, NO_BOUNDS_MESSAGE);
+    return invalidSample(query, NO_BOUNDS_MESSAGE);
   }
   const buckets = toBuckets(series, replicaLabels);
   return missing(query, buckets, oldest) ?? { metric, arm, kind: 'buckets', buckets };
@@ -140,25 +129,25 @@ const sampleLatency = async (query: Counters & { readonly kind: 'latency' }, raw
 
 /** Why there is nothing to count: no series, or none with a point since `oldest`. */
 const missing = (
-  { metric, arm }: BoundQuery,
+  query: BoundQuery,
   series: readonly { readonly points: LabelledSeries['points'] }[],
   oldest: Ms,
 ): Sample | null => {
-  if (series.length === 0) return { metric, arm, kind: 'no-data', why: 'empty' };
+  if (series.length === 0) return noData(query, 'empty');
   const isFresh = series.some(({ points }) => (points.at(-1)?.[0] ?? 0) >= oldest);
-  return isFresh ? null : { metric, arm, kind: 'no-data', why: 'stale' };
+  return isFresh ? null : noData(query, 'stale');
 };
 
 /** Only where the store has something to leave out: a shorter range also changes a rate, which is taken over all of it. */
 const sampleWithCut = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
   const { cut } = query;
   if (query.needsTarget === true && (await isUnscraped(ask, query.targets ?? [], to, signal)))
-    return { metric: query.metric, arm: query.arm, kind: 'no-data', why: 'empty' };
+    return noData(query, 'empty');
   const sample = await sampleMeasured(ask, query, to, signal);
   if (cut === undefined || sample.kind !== 'value') return sample;
   const counts = cut.earlier.map((range) => `count(count_over_time(${range}))`);
   const earlier = await ask(counts.join(' or '), cut.at, signal);
-  if (!earlier.ok) return { ...sample, cut: errorOf(query, earlier.problem) };
+  if (!earlier.ok) return { ...sample, cut: errorSample(query, earlier.problem) };
   if (earlier.value.series.length === 0) return sample;
   return { ...sample, cut: await sampleMeasured(ask, { ...query, query: cut.query }, to, signal) };
 };
@@ -223,14 +212,12 @@ export const withoutSuccesses = async (
 const measuredOnce = async (ask: Ask, query: Measured, to: Ms | null, signal: AbortSignal): Promise<Sample> => {
   const { metric, arm } = query;
   const answer = await ask(query.query, to, signal);
-  if (!answer.ok) return errorOf(query, answer.problem);
-  if (answer.value.type === 'matrix') return invalid(query, RANGE_MESSAGE);
+  if (!answer.ok) return errorSample(query, answer.problem);
+  if (answer.value.type === 'matrix') return invalidSample(query, RANGE_MESSAGE);
   const [only, ...others] = withoutReplicas(answer.value.series, query.replicaLabels);
-  if (others.length > 0) return { metric, arm, kind: 'no-data', why: 'several' };
+  if (others.length > 0) return noData(query, 'several');
   const point = only?.points[0];
-  if (point === undefined) return { metric, arm, kind: 'no-data', why: 'empty' };
+  if (point === undefined) return noData(query, 'empty');
   const [at, value] = point;
-  return Number.isFinite(value)
-    ? { metric, arm, kind: 'value', value, at }
-    : { metric, arm, kind: 'no-data', why: 'nan' };
+  return Number.isFinite(value) ? { metric, arm, kind: 'value', value, at } : noData(query, 'nan');
 };

@@ -5,6 +5,7 @@ import { shortestRange } from '../../promql/ranges.ts';
 import { type LabelledSeries, rangeOf, scalarsIn, selectorsIn } from '../../promql/selectors.ts';
 import { withoutFailures } from '../../promql/zero-fill.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
+import { NOTHING } from '../../rules/metrics/empty-selector.ts';
 import { recordedRatesIn } from '../../rules/metrics/gauges.ts';
 import { nothingLeftOut, successesLeftIn } from '../../rules/metrics/ineffective-matcher.ts';
 import { beyondLastBucket } from '../../rules/metrics/last-bucket.ts';
@@ -13,11 +14,13 @@ import { whereOf } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
 import { type Checked, errorOf, explain, failed, notFound, RAW_RANGE } from './findings.ts';
 import { onlyFailures, unseenFailures, unseenInside } from './missing-failures.ts';
-import { type Ask, RANGE_MESSAGE } from './response.ts';
+import { type Ask, type QueryAnswer, RANGE_MESSAGE } from './response.ts';
 import { withoutSuccesses } from './sample.ts';
 import { firstSeries } from './scrape-targets.ts';
 import { withoutReplicas } from './series.ts';
 import { checkLatency } from './validate-latency.ts';
+
+type Measured = BoundQuery & { readonly kind: 'measured' };
 
 /** Raw points are read whole each time: more often than this they would weigh more on the store than they tell. */
 const PACE_MS = 5_000;
@@ -41,8 +44,6 @@ export const checkQueries = async (
     paceMs: PACE_MS,
   };
 };
-
-const NO_FINDINGS = { findings: [], notices: [] } as const;
 
 const checkQuery = async (ask: Ask, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
   const checked = await checkKind(ask, query, signal);
@@ -87,18 +88,14 @@ const checkCounted = async (
   const problems = [requests, failures].flatMap((answer) => (answer.ok ? [] : [errorOf(query, answer.problem)]));
   if (!requests.ok || problems.length > 0) return { findings: problems, raw: [] };
   const raw = requests.value.series;
-  if (raw.length > 0) return { ...(isEmpty(failures) ? await unseenFailures(ask, query, signal) : NO_FINDINGS), raw };
+  if (raw.length > 0) return { ...(isEmpty(failures) ? await unseenFailures(ask, query, signal) : NOTHING), raw };
   const missing = await Promise.all(
     selectorsIn(query.requests).map((selector) => explain(ask, query, selector, signal)),
   );
   return { findings: [notFound(query, '`requests` has no data for stable.', missing)], raw: [] };
 };
 
-const checkMeasured = async (
-  ask: Ask,
-  query: BoundQuery & { readonly kind: 'measured' },
-  signal: AbortSignal,
-): Promise<Checked> => {
+const checkMeasured = async (ask: Ask, query: Measured, signal: AbortSignal): Promise<Checked> => {
   const selectors = selectorsIn(query.query);
   const [answer, ...raw] = await Promise.all([
     askMeasured(ask, query.query, signal),
@@ -113,7 +110,7 @@ const checkMeasured = async (
   const value = series[0]?.points[0]?.[1];
   const without = selectors.filter((_, index) => isEmpty(raw[index]));
   if (value !== undefined) {
-    const hidden = without.length === 0 ? NO_FINDINGS : await unseenInside(ask, query, without, signal);
+    const hidden = without.length === 0 ? NOTHING : await unseenInside(ask, query, without, signal);
     const read = raw.map((one) => (one.ok ? one.value.series : []));
     const failures = onlyFailures(
       query,
@@ -138,12 +135,7 @@ const checkMeasured = async (
 };
 
 /** A stable without any success looks like a code that is mistyped. Either way no canary passes without successes. */
-const orFailing = async (
-  ask: Ask,
-  query: BoundQuery & { readonly kind: 'measured' },
-  found: Finding,
-  signal: AbortSignal,
-): Promise<Finding> => {
+const orFailing = async (ask: Ask, query: Measured, found: Finding, signal: AbortSignal): Promise<Finding> => {
   if ((query.limits?.min ?? 0) <= 0) return found;
   if ((await withoutSuccesses(ask, { ...query, failsAtZero: true }, null, signal)) === null) return found;
   return {
@@ -155,11 +147,7 @@ const orFailing = async (
 };
 
 /** Without failures there may be no value, and yet requests: as it is sampled later. */
-const askMeasured: (...of: [ask: Ask, query: string, signal: AbortSignal]) => ReturnType<Ask> = async (
-  ask,
-  query,
-  signal,
-) => {
+const askMeasured = async (ask: Ask, query: string, signal: AbortSignal): Promise<QueryAnswer> => {
   const answer = await ask(query, null, signal);
   const filled = isEmpty(answer) ? withoutFailures(query) : null;
   if (filled === null) return answer;
@@ -167,10 +155,9 @@ const askMeasured: (...of: [ask: Ask, query: string, signal: AbortSignal]) => Re
   return again.ok ? again : answer;
 };
 
-const isEmpty = (answer: Awaited<ReturnType<Ask>> | undefined): boolean =>
-  answer?.ok === true && answer.value.series.length === 0;
+const isEmpty = (answer: QueryAnswer | undefined): boolean => answer?.ok === true && answer.value.series.length === 0;
 
-const several = (query: BoundQuery & { readonly kind: 'measured' }, series: readonly LabelledSeries[]): Finding =>
+const several = (query: Measured, series: readonly LabelledSeries[]): Finding =>
   finding(
     'query-several-series',
     whereOf(query),
@@ -185,7 +172,7 @@ const differingLabels = (series: readonly LabelledSeries[]): readonly string[] =
 };
 
 /** No reason to refuse: the new version may be the cure. */
-const beyondLimits = (query: BoundQuery & { readonly kind: 'measured' }, value: number): readonly Finding[] => {
+const beyondLimits = (query: Measured, value: number): readonly Finding[] => {
   const { min = null, max = null } = query.limits ?? {};
   const limit = max !== null && value > max ? `above \`max: ${max}\`` : null;
   const beyond = min !== null && value < min ? `below \`min: ${min}\`` : limit;
@@ -201,7 +188,7 @@ const beyondLimits = (query: BoundQuery & { readonly kind: 'measured' }, value: 
 };
 
 /** A version that fails would keep its users meanwhile. */
-const nothingToIncrease = (query: BoundQuery & { readonly kind: 'measured' }, value: number): readonly Finding[] => {
+const nothingToIncrease = (query: Measured, value: number): readonly Finding[] => {
   const { max = null, maxIncrease = null } = query.limits ?? {};
   if (value !== 0 || max !== null || maxIncrease === null) return [];
   return [
@@ -215,11 +202,7 @@ const nothingToIncrease = (query: BoundQuery & { readonly kind: 'measured' }, va
 };
 
 /** It is NaN whatever the traffic: https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar */
-const scalarOfSeveral = async (
-  ask: Ask,
-  query: BoundQuery & { readonly kind: 'measured' },
-  signal: AbortSignal,
-): Promise<Finding | null> => {
+const scalarOfSeveral = async (ask: Ask, query: Measured, signal: AbortSignal): Promise<Finding | null> => {
   const answers = await Promise.all(scalarsIn(query.query).map((inner) => ask(inner, null, signal)));
   const most = Math.max(...answers.map((answer) => (answer.ok ? answer.value.series.length : 0)));
   if (most < 2) return null;
@@ -250,10 +233,7 @@ const tooNew = (query: BoundQuery, message: string): Finding =>
   );
 
 /** Two samples make a rate: a range that begins after the last but one gives nothing, now and later. */
-const shortRange = (
-  query: BoundQuery & { readonly kind: 'measured' },
-  raw: readonly LabelledSeries[],
-): Finding | null => {
+const shortRange = (query: Measured, raw: readonly LabelledSeries[]): Finding | null => {
   const interval = scrapeInterval(raw);
   const range = shortestRange(query.query);
   if (interval === null || range === null || range.ms >= 2 * interval) return null;

@@ -3,12 +3,11 @@ import { type Finding, finding } from '../../findings/finding.ts';
 import type { Selector } from '../../promql/selectors.ts';
 import { emptyFailures, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
 import { gaugesIn } from '../../rules/metrics/gauges.ts';
+import { LONGEST_EXAMPLE, labelsText, MOST_EXAMPLES, whereOf } from '../../rules/metrics/shown.ts';
 import { catalogueOf } from './catalogue.ts';
-import { type CounterQuery, type Found, matchesIn, type Selectors } from './counters.ts';
+import { type CounterQuery, matchesIn, type Selectors } from './counters.ts';
 import type { Reading, Round } from './rounds.ts';
 
-const MOST_EXAMPLES = 3;
-const LONGEST_EXAMPLE = 200;
 const MOST_NAMES = 2_000;
 
 /** What Prometheus adds to the series of every target, and a pod itself does not have. */
@@ -63,19 +62,14 @@ const unseenFailures = async (
   return unseen(catalogueOf(readings), emptyFailures(query.metric, failures.value, requests));
 };
 
-const invalid = ({ metric }: CounterQuery, why: string): Finding =>
-  finding('query-rejected', `metric "${metric}"`, `The query cannot be used: ${why}.`);
+const invalid = (query: CounterQuery, why: string): Finding =>
+  finding('query-rejected', whereOf(query), `The query cannot be used: ${why}.`);
 
 /** Why a selector has no series on the pods that answered: no such metric, one without such a label, or other values of it. */
 const notFound = (query: CounterQuery, selector: Selector, readings: readonly Reading[]): Finding => {
   const { key, text } = neededBy(query);
   const missing = explain(text, selector, readings);
-  return finding(
-    'query-no-data',
-    `metric "${query.metric}"`,
-    `\`${key}\` has no data for stable. ${missing.text}`,
-    missing.advice,
-  );
+  return finding('query-no-data', whereOf(query), `\`${key}\` has no data for stable. ${missing.text}`, missing.advice);
 };
 
 const explain = (text: string, selector: Selector, readings: readonly Reading[]) => {
@@ -93,7 +87,10 @@ const explain = (text: string, selector: Selector, readings: readonly Reading[])
   const unknown = selector.labels.filter((label) => found.every(({ labels }) => !labels.has(label)));
   const without = unknown.length === 0 ? '' : ` Labels it does not have: ${unknown.join(', ')}.`;
   return {
-    text: `${text} matches nothing.${without} There is: ${found.slice(0, MOST_EXAMPLES).map(exampleText).join(', ')}.`,
+    text: `${text} matches nothing.${without} There is: ${found
+      .slice(0, MOST_EXAMPLES)
+      .map(({ labels }) => labelsText([...labels]))
+      .join(', ')}.`,
     advice: unknown.some((label) => OF_PROMETHEUS.includes(label))
       ? `${OF_PROMETHEUS.join(' and ')} are labels that Prometheus adds; a pod's own series have namespace, pod and container.`
       : 'See that the values are right and that stable gets traffic.',
@@ -104,9 +101,4 @@ const explain = (text: string, selector: Selector, readings: readonly Reading[])
 const nearest = (metric: string, readings: readonly Reading[]): string | null => {
   const names = [...new Set(readings.flatMap(({ series }) => series.map(({ name }) => name)))];
   return names.length === 0 ? null : closest(metric, names.slice(0, MOST_NAMES)).slice(0, LONGEST_EXAMPLE);
-};
-
-const exampleText = ({ labels }: Found): string => {
-  const text = `{${[...labels].map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(', ')}}`;
-  return text.length <= LONGEST_EXAMPLE ? text : `${text.slice(0, LONGEST_EXAMPLE - 1)}…`;
 };

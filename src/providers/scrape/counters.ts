@@ -2,6 +2,7 @@ import { readSelector, type Selector, sumOfHistogram } from '../../promql/select
 import type { BoundQuery, BucketSeries, Sample, Series } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { Exposed } from '../exposition.ts';
+import { invalidSample, noData } from '../samples.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { Reading } from './rounds.ts';
 
@@ -57,33 +58,22 @@ export const createCounters = (selectors: Selectors): Counters => {
       const key = (name: string): string => JSON.stringify([metric, arm, name]);
       if (query.kind === 'latency') {
         const buckets = seriesOf({ key: key('histogram'), toSeries: toBucket }, query.histogram, readings);
-        if (!buckets.ok) return invalid(query, buckets.problem);
+        if (!buckets.ok) return invalidSample(query, buckets.problem);
         const sum = sumOfHistogram(query.histogram);
         const sums = sum === null ? null : seriesOf({ key: key('sum'), toSeries: toCounter }, sum, readings);
-        if (buckets.value.length === 0) return noData(query);
+        if (buckets.value.length === 0) return noData(query, 'empty');
         const found = sums?.ok === true && sums.value.length > 0 ? { sums: sums.value } : {};
         return { metric, arm, kind: 'buckets', buckets: buckets.value, ...found };
       }
       const requests = seriesOf({ key: key('requests'), toSeries: toCounter }, query.requests, readings);
-      if (!requests.ok) return invalid(query, requests.problem);
+      if (!requests.ok) return invalidSample(query, requests.problem);
       const failures = seriesOf({ key: key('failures'), toSeries: toCounter }, query.failures, readings);
-      if (!failures.ok) return invalid(query, failures.problem);
-      if (requests.value.length === 0) return noData(query);
+      if (!failures.ok) return invalidSample(query, failures.problem);
+      if (requests.value.length === 0) return noData(query, 'empty');
       return { metric, arm, kind: 'counters', requests: requests.value, failures: failures.value };
     },
   };
 };
-
-const invalid = ({ metric, arm }: BoundQuery, message: string): Sample => ({
-  metric,
-  arm,
-  kind: 'error',
-  code: 'metric-invalid',
-  message,
-  retryAfterMs: null,
-});
-
-export const noData = ({ metric, arm }: BoundQuery): Sample => ({ metric, arm, kind: 'no-data', why: 'empty' });
 
 /** What a selector matches in a reading, each series once. */
 export const matchesIn = (

@@ -1,9 +1,9 @@
 import { BlockList, isIP } from 'node:net';
+import { asKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { type PodPort, podPorts } from '../../kube/objects/pod-ports.ts';
 import type { ScrapeSpec } from '../../rollout/model/providers-spec.ts';
 import { isPodPath } from '../../util/pod-path.ts';
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
 /** Where a pod shows its metrics. */
@@ -27,7 +27,7 @@ export type Where = ScrapeSpec & { readonly scheme?: string };
 
 /** Its processes have ended: nobody answers any more. */
 export const hasEnded = (pod: KubeObject): boolean =>
-  ['Succeeded', 'Failed'].includes(textOf(fieldsOf(pod['status'])['phase']) ?? '');
+  ['Succeeded', 'Failed'].includes(asKind('Pod', pod).status?.phase ?? '');
 
 /** Where to read a pod, by its own annotations or by a port that the user named. The problem is a sentence that names the pod. */
 export const endpointOf = (pod: KubeObject, spec: Where): Result<Endpoint, string> => {
@@ -72,8 +72,7 @@ const portText = (ports: readonly PodPort[]): string => {
   return names.length === 0 ? '; its containers declare no ports' : `; its ports are ${names.join(', ')}`;
 };
 
-const firstContainer = (pod: KubeObject): string =>
-  textOf(fieldsOf(listOf(fieldsOf(pod['spec'])['containers'])[0])['name']) ?? '';
+const firstContainer = (pod: KubeObject): string => asKind('Pod', pod).spec?.containers[0]?.name ?? '';
 
 /** What no pod has, and what must not be asked; link-local and metadata addresses are refused where requests are made. */
 const unusual = (): BlockList => {
@@ -95,7 +94,7 @@ const unusual = (): BlockList => {
 const UNUSUAL = unusual();
 
 const addressOf = (pod: KubeObject): string | null => {
-  const ip = textOf(fieldsOf(pod['status'])['podIP']) ?? '';
+  const ip = asKind('Pod', pod).status?.podIP ?? '';
   const family = isIP(ip);
   return family === 0 || UNUSUAL.check(ip, family === 4 ? 'ipv4' : 'ipv6') ? null : ip;
 };

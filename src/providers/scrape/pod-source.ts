@@ -5,10 +5,12 @@ import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
 import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import { whereOf } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
+import { errorSample, invalidSample, noData } from '../samples.ts';
 import { createBudget } from './budget.ts';
 import { type Surveyed, surveyOne } from './check.ts';
-import { type CounterQuery, type Counters, createCounters, createSelectors, noData } from './counters.ts';
+import { type CounterQuery, type Counters, createCounters, createSelectors } from './counters.ts';
 import type { Where } from './endpoint.ts';
 import { findingsOf, intervalOf, ROUND_EVERY_MS, silenceText } from './pods-check.ts';
 import { createPodReader } from './read-pod.ts';
@@ -92,47 +94,35 @@ export const createPodSource = (options: PodSourceOptions): PodSource => {
     sample: (queries, _from, _to, signal) =>
       Promise.all(
         queries.map(async (query) =>
-          isOfCounters(query) ? sampleOne(counters, query, await roundOf(query, signal)) : needsPrometheusSample(query),
+          isOfCounters(query)
+            ? sampleOne(counters, query, await roundOf(query, signal))
+            : invalidSample(query, `the ${NEEDS_PROMETHEUS}`),
         ),
       ),
-    history: async (queries) => queries.filter(isOfCounters).map(noData),
+    history: async (queries) => queries.filter(isOfCounters).map((query) => noData(query, 'empty')),
   };
 };
 
 export const isOfCounters = (query: BoundQuery): query is CounterQuery => query.kind !== 'measured';
 
 const sampleOne = (counters: Counters, query: CounterQuery, round: Round): Sample => {
-  const { metric, arm } = query;
-  const error = (message: string, retryAfterMs: Ms | null = null): Sample => ({
-    metric,
-    arm,
-    kind: 'error',
-    code: 'metrics-unreachable',
-    message,
-    retryAfterMs,
-  });
+  const error = (message: string, retryAfterMs: Ms | null = null): Sample =>
+    errorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
   if (round.kind === 'unlisted') return error(`the pods could not be listed: ${round.problem.message}`);
   if (round.readings.length > 0) return counters.sample(query, round.readings);
   const { silent, unknown, postponed } = round;
   const waits = silent.flatMap(({ problem }) => problem.retryAfterMs ?? []);
   if (silent.length > 0) return error(silenceText(silent), waits.length === 0 ? null : Math.max(...waits));
-  if (postponed > 0) return { metric, arm, kind: 'no-data', why: 'stale' };
-  return unknown[0] === undefined ? noData(query) : error(unknown[0]);
+  if (postponed > 0) return noData(query, 'stale');
+  return unknown[0] === undefined ? noData(query, 'empty') : error(unknown[0]);
 };
 
-const needsPrometheusSample = ({ metric, arm }: BoundQuery): Sample => ({
-  metric,
-  arm,
-  kind: 'error',
-  code: 'metric-invalid',
-  message: 'the query is an expression, which needs `prometheus`: pods are asked for counters only',
-  retryAfterMs: null,
-});
+const NEEDS_PROMETHEUS = 'query is an expression, which needs `prometheus`: pods are asked for counters only';
 
 export const needsPrometheus = ({ metric }: BoundQuery): Finding =>
   finding(
     'query-needs-prometheus',
-    `metric "${metric}"`,
-    'The query is an expression, which needs `prometheus`: pods are asked for counters only.',
+    whereOf({ metric }),
+    `The ${NEEDS_PROMETHEUS}.`,
     'Add `prometheus`, or use `requests` and `failures`.',
   );

@@ -3,8 +3,9 @@ import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.
 import { trustedUntil } from '../../rollout/model/buckets.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
+import { noData } from '../samples.ts';
 import { look, type Polled } from './poll.ts';
-import { emptyOf, errorOf, type Told, toldBy } from './samples.ts';
+import { errorOf, type Told, toldBy } from './samples.ts';
 import type { ProviderProblem, SendOptions } from './send.ts';
 import { NO_TOTALS } from './totals.ts';
 import { findingsOf } from './validate.ts';
@@ -23,7 +24,7 @@ export const createVendorProvider = (options: StoreOptions): MetricsProvider => 
     const { spec } = options;
     const span = { from: trustedUntil(spec, from), to: trustedUntil(spec, to) };
     const counted = queries.filter(({ kind }) => kind === 'counted');
-    if (span.from >= span.to) return counted.map(emptyOf);
+    if (span.from >= span.to) return counted.map((query) => noData(query, 'empty'));
     return (await look(options, counted, span, signal)).map((one) => toldBy(one, NO_TOTALS, spec.bucketMs).sample);
   },
 });
@@ -73,6 +74,8 @@ const sampler = (options: StoreOptions): MetricsProvider['sample'] => {
       if (!one.answer.ok && one.answer.problem.retryAfterMs !== null)
         peace = { ...one.answer.problem, until: now + one.answer.problem.retryAfterMs };
     }
-    return queries.map((query) => (isRaw(query) ? undefined : known.get(keyOf(query))?.sample) ?? emptyOf(query));
+    return queries.map(
+      (query) => (isRaw(query) ? undefined : known.get(keyOf(query))?.sample) ?? noData(query, 'empty'),
+    );
   };
 };

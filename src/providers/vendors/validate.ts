@@ -1,5 +1,6 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, finding } from '../../findings/finding.ts';
+import { whereOf } from '../../rules/metrics/shown.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Polled, Sides, Span } from './poll.ts';
@@ -17,7 +18,7 @@ const BUSY = 20;
 /** What stable's last minutes say about one query. */
 export const findingsOf = ({ vendor, spec }: SendOptions, looked: Polled, span: Span): readonly Finding[] => {
   const { query, answer } = looked;
-  const where = `metric "${query.metric}"`;
+  const where = whereOf(query);
   if (!answer.ok) {
     const { code, message } = answer.problem;
     const [rule, advice] = problemRule(code, vendor.title);

@@ -1,6 +1,7 @@
 import { finding } from '../../findings/finding.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import { whereOf } from '../../rules/metrics/shown.ts';
 import { errorOf } from './samples.ts';
 
 /** For a job that goes on with a rollout, and was given less than its release. */
@@ -11,7 +12,7 @@ const absent = (inputs: string): MetricsProvider => {
   return {
     check: async (queries) => ({
       findings: queries.map(({ metric }) =>
-        finding('metrics-provider-missing', `metric "${metric}"`, lack.message, null, { code: lack.code }),
+        finding('metrics-provider-missing', whereOf({ metric }), lack.message, null, { code: lack.code }),
       ),
       scrapeIntervalMs: null,
       paceMs: 5_000,

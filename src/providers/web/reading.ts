@@ -4,11 +4,12 @@ import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import { whereOf } from '../../rules/metrics/shown.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { QueryProblem } from '../prometheus/response.ts';
-
-type Why = Extract<Sample, { kind: 'no-data' }>['why'];
+import { errorSample, type NoDataReason, noData } from '../samples.ts';
 
 /** Why there is no number: `message` is a clause, and `advice` for who reads it before the start. */
-export type Lack = (QueryProblem | { readonly why: Why; readonly message: string }) & { readonly advice?: string };
+export type Lack = (QueryProblem | { readonly why: NoDataReason; readonly message: string }) & {
+  readonly advice?: string;
+};
 
 export type Reading = Result<Sample, Lack>;
 
@@ -29,12 +30,9 @@ export const onlyNumber = (numbers: readonly number[], what: string, advice: str
   return Number.isFinite(only) ? ok(only) : problem({ why: 'nan', message: `${what} is no number`, advice });
 };
 
-export const sampleOf = ({ metric, arm }: BoundQuery, reading: Reading): Sample => {
+export const sampleOf = (query: BoundQuery, reading: Reading): Sample => {
   if (reading.ok) return reading.value;
-  const lack = reading.problem;
-  return 'why' in lack
-    ? { metric, arm, kind: 'no-data', why: lack.why }
-    : { metric, arm, kind: 'error', code: lack.code, message: lack.message, retryAfterMs: lack.retryAfterMs };
+  return 'why' in reading.problem ? noData(query, reading.problem.why) : errorSample(query, reading.problem);
 };
 
 const ruleOf = (lack: Lack): RuleId => {

@@ -1,9 +1,10 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
-import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { whereOf } from '../../rules/metrics/shown.ts';
 import { type Ms, problem } from '../../util/units.ts';
+import { noData } from '../samples.ts';
 import { type ExternalOptions, readExternal } from './external.ts';
 import { type Page, type PageOptions, readPage } from './page.ts';
 import { findingOf, type Reading, sampleOf } from './reading.ts';
@@ -96,8 +97,6 @@ export const createEndpoints = (options: EndpointOptions): MetricsProvider => {
       return (await look(queries, to, kept, signal)).map((one) => sampleOf(...one));
     },
     history: async (queries) =>
-      queries
-        .filter(({ kind }) => kind !== 'measured')
-        .map(({ metric, arm }): Sample => ({ metric, arm, kind: 'no-data', why: 'empty' })),
+      queries.filter(({ kind }) => kind !== 'measured').map((query) => noData(query, 'empty')),
   };
 };

@@ -3,7 +3,7 @@ import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { Matcher } from '../../promql/matcher.ts';
 import type { Selector } from '../../promql/selectors.ts';
 import { comesWithFailure, isStatus, prospectOf } from '../../promql/statuses.ts';
-import { codeOf, listed, MOST_SHOWN, shown } from './shown.ts';
+import { codeOf, listed, MOST_SHOWN, shown, whereOf } from './shown.ts';
 
 export type ObjectCache = 'now' | 'past' | 'never' | 'unknown';
 export type Asked = Pick<Matcher, 'text' | 'label' | 'matches'>;
@@ -46,7 +46,7 @@ export interface Unseen {
   readonly notices: readonly Finding[];
 }
 
-const NOTHING: Unseen = { findings: [], notices: [] };
+export const NOTHING: Unseen = { findings: [], notices: [] };
 
 /**
  * Whether what a selector asks for can come at all. A series that is not there counts as nothing, which is right before
@@ -168,7 +168,7 @@ const selectorFinding = (
   message: string,
   advice: string | null,
 ): Finding =>
-  finding(`selector-unknown-${unknown}`, `metric "${metric}"`, `${what} ${message}`, advice, {
+  finding(`selector-unknown-${unknown}`, whereOf({ metric }), `${what} ${message}`, advice, {
     severity,
     ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
   });

@@ -2,6 +2,7 @@ import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { selectorsIn } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
+import { whereOf } from './shown.ts';
 
 /** As in `rate5m`, `sum_irate` and `ratio_rate1h`. */
 const OPERATION = /(?:^|_)(?:i?rate|increase|i?delta|deriv|ratio|mean|avg)(?:(?:\d+[smhdwy])+)?(?:_|$)/;
@@ -42,7 +43,7 @@ export const recordedRatesIn = (query: Counters): readonly Finding[] =>
 const gauge = ({ metric }: Counters, key: string, what: string): Finding =>
   finding(
     'counter-is-gauge',
-    `metric "${metric}"`,
+    whereOf({ metric }),
     `\`${key}\` needs counters, whose increase is taken here, and ${what}.`,
     'Select the counters that it was made from, or judge the number by `query`',
     { allow: METRIC_ALLOWANCES.gauge },

@@ -1,8 +1,11 @@
 // Metric names, labels and values in messages: shortened, and safe inside Markdown.
 export const MOST_SHOWN = 8;
 const LONGEST_SHOWN = 60;
+export const MOST_EXAMPLES = 3;
+export const LONGEST_EXAMPLE = 200;
 
-const cut = (text: string): string => (text.length <= LONGEST_SHOWN ? text : `${text.slice(0, LONGEST_SHOWN - 1)}…`);
+const cut = (text: string, most = LONGEST_SHOWN): string =>
+  text.length <= most ? text : `${text.slice(0, most - 1)}…`;
 
 /** A name or a value, which comes from whoever writes metrics. */
 export const shown = (text: string): string =>
@@ -18,3 +21,7 @@ export const listed = (values: readonly string[]): string => {
 
 /** The `where` of a finding about a metric. */
 export const whereOf = ({ metric }: { readonly metric: string }): string => `metric "${metric}"`;
+
+/** An example series: `{code="200", pod="a"}`. */
+export const labelsText = (labels: readonly (readonly [name: string, value: string])[]): string =>
+  cut(`{${labels.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(', ')}}`, LONGEST_EXAMPLE);

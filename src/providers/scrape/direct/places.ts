@@ -1,9 +1,10 @@
+import { asKind } from '../../../kube/objects/built-in.ts';
 import { COPIED } from '../../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listRef, type ResourceKind, SERVICE } from '../../../kube/objects/objects.ts';
 import { podPorts } from '../../../kube/objects/pod-ports.ts';
 import { matches, selectorOf, selects } from '../../../kube/objects/selecting.ts';
 import type { Cluster } from '../../../ports/cluster.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
+import { fieldsOf, listOf, textOf } from '../../../util/shape.ts';
 import { type Endpoint, endpointOf, type Where } from '../endpoint.ts';
 
 /** Where pods may have their metrics, and who says so. */
@@ -54,9 +55,6 @@ const byName = (pod: KubeObject): readonly Said[] =>
     .filter(({ name }) => PORT_NAME.test(name))
     .map(({ name }) => ({ where: { kind: 'port', port: name, path: '/metrics' }, by: 'the name of the port' }));
 
-const itemsOf = (object: KubeObject, key: string): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])[key]).map(fieldsOf);
-
 /**
  * `port` is a name, of the pod's port or of the Service's, and outranks `targetPort` (prometheus-operator@0664831,
  * pkg/apis/monitoring/v1/podmonitor_types.go).
@@ -68,18 +66,20 @@ const byMonitor = (
   portOf: (name: string) => unknown,
 ): readonly Said[] => {
   if (!matches(selectorOf(fieldsOf(monitor['spec'])['selector']), selected.metadata.labels ?? {})) return [];
-  return itemsOf(monitor, key).flatMap((one): readonly Said[] => {
-    const name = textOf(one['port']);
-    const port = name ? portOf(name) : (one['portNumber'] ?? one['targetPort']);
-    if (typeof port !== 'string' && typeof port !== 'number') return [];
-    const [path, scheme] = [textOf(one['path']) || '/metrics', textOf(one['scheme'])?.toLowerCase() || 'http'];
-    return [
-      { where: { kind: 'port', port: String(port), path, scheme }, by: `${monitor.kind} ${monitor.metadata.name}` },
-    ];
-  });
+  return listOf(fieldsOf(monitor['spec'])[key])
+    .map(fieldsOf)
+    .flatMap((one): readonly Said[] => {
+      const name = textOf(one['port']);
+      const port = name ? portOf(name) : (one['portNumber'] ?? one['targetPort']);
+      if (typeof port !== 'string' && typeof port !== 'number') return [];
+      const [path, scheme] = [textOf(one['path']) || '/metrics', textOf(one['scheme'])?.toLowerCase() || 'http'];
+      return [
+        { where: { kind: 'port', port: String(port), path, scheme }, by: `${monitor.kind} ${monitor.metadata.name}` },
+      ];
+    });
 };
 
 const targetOf = (service: KubeObject, name: string): unknown => {
-  const port = itemsOf(service, 'ports').find((one) => one['name'] === name);
-  return port?.['targetPort'] ?? port?.['port'];
+  const port = asKind('Service', service).spec?.ports?.find((one) => one.name === name);
+  return port?.targetPort ?? port?.port;
 };
