@@ -1,3 +1,4 @@
+import { asKind } from '../../kube/objects/built-in.ts';
 import { type FencingToken, type Guard, markField, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
 import {
@@ -9,7 +10,7 @@ import {
   type Request,
   SERVICE,
 } from '../../kube/objects/objects.ts';
-import { canonical, isFields } from '../../util/shape.ts';
+import { canonical } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 
@@ -82,11 +83,8 @@ export const lastResortRequest = (seen: ObjectCache, target: Target, guard: Guar
   ]);
 };
 
-const selectorOf = (service: KubeObject | null): Readonly<Record<string, Json>> | null => {
-  const spec = service?.['spec'];
-  const selector = isFields(spec) ? spec['selector'] : null;
-  return isFields(selector) ? (selector as Record<string, Json>) : null;
-};
+const selectorOf = (service: KubeObject | null): Readonly<Record<string, Json>> | null =>
+  (service && asKind('Service', service).spec?.selector) ?? null;
 
 /** For dry runs before the marks exist: the same request without the tests of marks. */
 export const withoutMarkTests = (request: Request, { guard }: { readonly guard: Guard }): Request => {

@@ -1,9 +1,10 @@
+import { asKind } from '../../kube/objects/built-in.ts';
 import { checkJobCreation, checkJobRef, checkJobRemoval, podsOfJob } from '../../kube/objects/check-job.ts';
 import { jobOutcome } from '../../kube/objects/job-outcome.ts';
 import { CONFIG_MAP, type KubeObject, objectRef } from '../../kube/objects/objects.ts';
 import { stateName } from '../../kube/objects/state-name.ts';
-import type { CallProblem, Cluster } from '../../ports/cluster.ts';
-import { fieldsOf } from '../../util/shape.ts';
+import type { CallProblem } from '../../ports/cluster.ts';
+import { failedWorkflow } from '../machine/phases/workflows.ts';
 import {
   type AskedWorkflow,
   isJob,
@@ -93,16 +94,14 @@ export const lacksJobs = ({ jobs = [] }: Pick<Context, 'jobs'>, rollout: Rollout
 
 /** A pod of the Job that a rollout goes back for, if it does. */
 export const failedJobPods = async (
-  cluster: Cluster,
-  { plan, reason, workflows = [] }: Rollout,
+  { cluster, clock }: ReconcileContext,
+  rollout: Rollout,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> => {
-  const failed = workflows.findLast(
-    (one) => isJob(one) && reason?.code === 'check-failed' && reason.text.includes(` ${one.file}`),
-  );
-  if (failed === undefined) return [];
-  const pods = await cluster.list(podsOfJob(checkJobRef(plan.target, failed.file, failed.step)), signal);
+  const failed = rollout.reason?.code === 'check-failed' ? failedWorkflow(rollout, clock.now()) : null;
+  if (failed === null || !isJob(failed)) return [];
+  const pods = await cluster.list(podsOfJob(checkJobRef(rollout.plan.target, failed.file, failed.step)), signal);
   return pods.kind === 'ok'
-    ? pods.value.filter(({ status }) => fieldsOf(status)['phase'] !== 'Succeeded').slice(0, 1)
+    ? pods.value.filter((pod) => asKind('Pod', pod).status?.phase !== 'Succeeded').slice(0, 1)
     : [];
 };

@@ -26,7 +26,7 @@ export const notePods = async (context: ReconcileContext, rollout: Rollout): Pro
   try {
     const [read, ofJob] = await Promise.all([
       readAll(cluster, workload.reads(target, true), signal),
-      failedJobPods(cluster, rollout, signal),
+      failedJobPods(context, rollout, signal),
     ]);
     if (read.kind === 'failed') return { pods: [] };
     const failed = [...ofJob, ...worstFirst(workload.pods(read.seen, target, 'canary'))];

@@ -1,7 +1,7 @@
+import { asKind } from '../../kube/objects/built-in.ts';
 import { type KubeObject, objectRef, POD } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { PodNote } from '../../ports/reporter.ts';
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 
 const MOST_PODS = 3;
 const MOST_LINES = 20;
@@ -47,18 +47,14 @@ const notePod = async (cluster: Cluster, pod: KubeObject, signal: AbortSignal): 
 };
 
 export const statesOf = (pod: KubeObject): readonly ContainerState[] =>
-  listOf(fieldsOf(pod['status'])['containerStatuses']).map((entry) => {
-    const status = fieldsOf(entry);
-    const waiting = fieldsOf(fieldsOf(status['state'])['waiting']);
-    const last = fieldsOf(fieldsOf(status['lastState'])['terminated']);
-    const text = status['ready'] === true ? 'ready' : (textOf(waiting['reason']) ?? 'not ready');
-    const exit =
-      typeof last['exitCode'] === 'number'
-        ? ` (last exit ${last['exitCode']}${textOf(last['reason']) === null ? '' : `, ${textOf(last['reason'])}`})`
-        : '';
-    return {
-      name: textOf(status['name']) ?? '',
-      restarts: typeof status['restartCount'] === 'number' ? status['restartCount'] : 0,
-      text: `${text}${exit}`,
-    };
-  });
+  (asKind('Pod', pod).status?.containerStatuses ?? []).map(
+    ({ name = '', ready, restartCount = 0, state, lastState }) => {
+      const { exitCode, reason } = lastState?.terminated ?? {};
+      const exit = exitCode === undefined ? '' : ` (last exit ${exitCode}${reason === undefined ? '' : `, ${reason}`})`;
+      return {
+        name,
+        restarts: restartCount,
+        text: `${ready ? 'ready' : (state?.waiting?.reason ?? 'not ready')}${exit}`,
+      };
+    },
+  );

@@ -202,6 +202,15 @@ export const badWorkflow = (rollout: Rollout, now: Ms): Reason | null => {
   return null;
 };
 
+/** The check that `badWorkflow` reports; also once the rollback has begun, when none is wanted any more. */
+export const failedWorkflow = (rollout: Rollout, now: Ms): AskedWorkflow | null => {
+  for (const one of rollout.plan.workflows ?? []) {
+    const asked = askedFor(rollout, one);
+    if (asked !== null && failureOf(one, asked, now) !== null) return asked;
+  }
+  return null;
+};
+
 /** Taken up after `gone`, in which nobody could hear of an end: that time does not count. */
 export const takenUp = ({ workflows: all }: Rollout, gone: Ms, now: Ms): Pick<Rollout, 'workflows'> =>
   all === undefined
