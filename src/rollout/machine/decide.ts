@@ -1,4 +1,6 @@
+import { refText } from '../../kube/objects/objects.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
+import type { Target } from '../model/plan.ts';
 import type { Event, Rollout, StageName } from '../model/rollout.ts';
 import { allTrafficOf, outsideText } from './bypass-traffic.ts';
 import { askApproval, leavesAfterStep, obey, skipRest } from './commands.ts';
@@ -12,7 +14,6 @@ import { isKeeping, isReturning, silentMetric } from './phases/promoting.ts';
 import { freshObservation, splitsRequests } from './phases/rule.ts';
 import { isReadingStable, readStable } from './read-stable.ts';
 import { record } from './record.ts';
-import { heldText, pairText } from './restore-hints.ts';
 import { enterNamed, enterPhase, enterStage, isTerminal, nextRule, ruleOf } from './stage.ts';
 import { bakeWaits, clockStands, isSuspected, isUnmet, polledSince, suspicions } from './step-gate.ts';
 import { refreshRecord } from './steps.ts';
@@ -255,4 +256,25 @@ const stepOver = (rollout: Rollout, now: Ms): Rollout => {
   return passed.step + 1 < passed.plan.steps.length
     ? enterPhase({ ...passed, step: passed.step + 1 }, 'progressing', now)
     : enterPhase(passed, 'promoting', now);
+};
+
+// --- restore hints ------------------------------------------------------------
+
+const nameOf = (path: string): string => (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
+
+/** What a person has to put back when the rollout could not, in words; '' without an autoscaler. */
+const heldText = ({ autoscaler }: Target): string => {
+  if (autoscaler === null) return '';
+  const values = autoscaler.fields.map(({ path, was, held }) => {
+    const before = was === null ? 'absent' : JSON.stringify(was);
+    return `${nameOf(path)} at ${JSON.stringify(held)}: it was ${before} before the rollout`;
+  });
+  return `${refText(autoscaler.ref)} may still have ${values.join(', and ')}`;
+};
+
+/** What the user's own canary Deployment had before, in words; '' for a canary that was made. */
+const pairText = ({ pair, namespace, canaryDeployment }: Target): string => {
+  if (pair === null) return '';
+  const images = pair.images.map(({ container, image }) => `${container}=${image}`).join(', ');
+  return `before the rollout Deployment ${namespace}/${canaryDeployment} had ${pair.replicas} replicas and ${images}`;
 };

@@ -79,6 +79,7 @@ const previewPod = z.object({
 });
 export type PreviewPod = Infer<typeof previewPod>;
 
+/** The new version for those who ask for it, in addition to the users that the weight sends. */
 const preview = z.object({
   cohort: cohortSchema,
   /** They are chosen users, who have the canary for one step. Absent: testers, from the start to the end. */
@@ -88,8 +89,6 @@ const preview = z.object({
   /** Where users reach the route, `shop.example/pay`, for a line to try; absent: it does not say. */
   address: z.string().regex(PLAIN_ADDRESS).exactOptional(),
 });
-/** The new version for those who ask for it, in addition to the users that the weight sends. */
-export type PreviewTarget = Infer<typeof preview>;
 
 const pair = z.object({
   replicas: count,

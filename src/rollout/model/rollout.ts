@@ -151,7 +151,6 @@ const trafficState = z.object({
   wayBackDoneAt: instant.nullable(),
   wayBackRefusals: count,
 });
-export type TrafficState = Infer<typeof trafficState>;
 
 const asked = widened<Asked>(
   z.object({
@@ -245,8 +244,6 @@ export interface Rollout extends Infer<typeof rolloutSchema> {
   readonly followed?: Followed;
 }
 
-export type Pause = NonNullable<Rollout['paused']>;
-export type Approval = NonNullable<Rollout['approval']>;
 export type Unwatched = Rollout['unwatched'][number];
 
 // --- events and effects -----------------------------------------------------

@@ -130,7 +130,6 @@ const approval = z.object({
   selfApproval: z.boolean(),
   timeoutMs: duration,
 });
-export type ApprovalSpec = Infer<typeof approval>;
 
 export const policySchema = z.object({
   /** Where the job ends on purpose, as `paused`; null: it goes through. */

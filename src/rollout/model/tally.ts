@@ -5,6 +5,5 @@ export const tally = z.object({ requests: count, failures: count });
 /** What was counted of one arm. Not whole numbers where a counter has parts. */
 export type Tally = Infer<typeof tally>;
 
-export const outsideTally = z.object({ requests: z.number().min(0), ms: elapsed });
 /** Requests that stable answered although the route led none of them to it, and in what time. */
-export type OutsideTally = Infer<typeof outsideTally>;
+export const outsideTally = z.object({ requests: z.number().min(0), ms: elapsed });

@@ -22,26 +22,15 @@ export interface Routing {
   readonly refused: readonly RefusedRoute[];
 }
 
-/** Everything the loop reaches the world through. */
-export interface ReconcileContext {
-  readonly cluster: Cluster;
+/** Everything the reconcile loop of one rollout reaches the world through. */
+export interface ReconcileContext
+  extends Pick<
+    Dependencies,
+    'cluster' | 'workload' | 'watchdog' | 'source' | 'workflows' | 'jobs' | 'clock' | 'readsLogs' | 'log' | 'cancelled'
+  > {
   readonly store: StateStore;
   readonly router: TrafficRouter;
-  readonly workload: Workload;
-  /** null: no adapter; the plan says whether one is asked for. */
-  readonly watchdog: Watchdog | null;
-  /** null when the plan has no metrics. */
-  readonly source: MetricsProvider | null;
-  /** Absent: there is no token to start any with. */
-  readonly workflows?: Workflows;
-  /** Those in this job's own `checks`. */
-  readonly jobs?: readonly JobCheck[];
-  readonly clock: Clock;
   readonly guard: Guard;
-  readonly readsLogs?: boolean;
-  readonly log: (entry: Entry) => void;
-  /** Fires when a person or the runner cancels: the way back is sent at once. */
-  readonly cancelled: AbortSignal;
 }
 
 /** What a job has to work with, whichever rollout it drives. It knows neither GitHub nor a client library. */
@@ -55,6 +44,7 @@ export interface Dependencies extends Routing {
   readonly checks: readonly ClusterRule[];
   /** The dead man's switch; null: there is none to be had. */
   readonly watchdog: Watchdog | null;
+  /** null: there are no metrics. */
   readonly source: MetricsProvider | null;
   /** false: `pod-logs: off`. */
   readonly readsLogs?: boolean;
@@ -64,6 +54,7 @@ export interface Dependencies extends Routing {
   /** Those in this job's own `checks`. */
   readonly jobs?: readonly JobCheck[];
   readonly clock: Clock;
+  /** Fires when a person or the runner cancels: the rollback is sent at once. */
   readonly cancelled: AbortSignal;
   readonly log: (entry: Entry) => void;
   /** Called when the lock is taken: from here on a post step has something to do. */
