@@ -34,7 +34,7 @@ export const arrivalsDue = (rollout: Rollout): Ms =>
 export const arrivalsFrom = (rollout: Rollout): Ms => leftAt(rollout) - (BUSY_SCRAPES + 1) * scrapeMs(rollout);
 
 /** Each pod is read in a moment of its own, so that a seldom scrape is not waited for in whole ones. */
-const askedAgainAfter = (rollout: Rollout): Ms => Math.min(scrapeMs(rollout) / 2, 2_000);
+const queryAgainAfter = (rollout: Rollout): Ms => Math.min(scrapeMs(rollout) / 2, 2_000);
 
 export const foldArrivals = (
   rollout: Rollout,
@@ -48,7 +48,7 @@ export const foldArrivals = (
     const sample = samples.find((one) => one.metric === metric.name && one.arm === 'canary');
     const needed = emptyScrapes(scrapeMs(rollout));
     const isEmpty = sample?.kind === 'counters' && isQuiet(sample.requests, leftAt(rollout), needed);
-    return { ...metric, nextAt: now + askedAgainAfter(rollout), quietScrapes: isEmpty ? needed : 0 };
+    return { ...metric, nextAt: now + queryAgainAfter(rollout), quietScrapes: isEmpty ? needed : 0 };
   }),
 });
 
@@ -75,8 +75,8 @@ const restOf = (points: Points, since: Ms): Points => {
  * known to be empty.
  */
 const isQuiet = (series: readonly Series[], since: Ms, needed: number): boolean => {
-  const told = series.map(({ points }) => ({ pace: paceOf(points, since), points, rest: restOf(points, since) }));
-  const relevant = told.filter(({ pace, points }) => pace > 0 || (points.at(-1)?.[0] ?? 0) >= since);
+  const reported = series.map(({ points }) => ({ pace: paceOf(points, since), points, rest: restOf(points, since) }));
+  const relevant = reported.filter(({ pace, points }) => pace > 0 || (points.at(-1)?.[0] ?? 0) >= since);
   const quietMs = Math.min(...relevant.map(({ rest }) => (rest.at(-1)?.[0] ?? 0) - (rest[0]?.[0] ?? 0)));
   const isRested = relevant.length > 0 && relevant.every(({ rest }) => rest.length > needed);
   return isRested && Math.max(...relevant.map(({ pace }) => pace)) * quietMs >= ENOUGH_REQUESTS;

@@ -137,7 +137,7 @@ const abort = (rollout: Rollout, by: string, now: Ms): Rollout => {
 };
 
 /** Where a step that must be approved begins to wait for it. */
-export const askApproval = (rollout: Rollout, now: Ms): Rollout =>
+export const requestApproval = (rollout: Rollout, now: Ms): Rollout =>
   rollout.approval?.step === rollout.step
     ? rollout
     : { ...rollout, approval: { step: rollout.step, since: now, by: null }, revision: rollout.revision + 1 };

@@ -1,9 +1,10 @@
+// The state machine: `transition` records an event, decides what follows, and opens the effects for it.
 import { refText } from '../../kube/objects/objects.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { Event, Rollout, StageName } from '../model/rollout.ts';
 import { allTrafficOf, outsideText } from './bypass-traffic.ts';
-import { askApproval, leavesAfterStep, obey, skipRest } from './commands.ts';
+import { leavesAfterStep, obey, requestApproval, skipRest } from './commands.ts';
 import { withEffects } from './effects.ts';
 import { failureOf } from './failure.ts';
 import { withUnseenCohort } from './phases/cohort.ts';
@@ -236,8 +237,8 @@ const withDoubts = (rollout: Rollout): Rollout => {
   if (outside !== null && !rollout.warnings.includes(outside))
     return { ...rollout, warnings: [...rollout.warnings, outside] };
   // Without a router no traffic returns, and no number is waited for.
-  const isJudged = isReturning(rollout.stage.name) && !rollout.undoes && rollout.plan.abilities.allTraffic;
-  const silent = isJudged ? silentMetric(rollout) : null;
+  const isAnalysed = isReturning(rollout.stage.name) && !rollout.undoes && rollout.plan.abilities.allTraffic;
+  const silent = isAnalysed ? silentMetric(rollout) : null;
   if (silent === null) return rollout;
   return {
     ...rollout,
@@ -249,7 +250,7 @@ const stepOver = (rollout: Rollout, now: Ms): Rollout => {
   // Nobody is spared the judgement, and before the first weight there was none.
   if (rollout.skipsSteps && !isUnmet(rollout)) return skipRest(rollout, now);
   const isApproved = rollout.approval?.step === rollout.step && rollout.approval.by !== null;
-  if (currentStep(rollout).approval && !isApproved && !rollout.skipsSteps) return askApproval(rollout, now);
+  if (currentStep(rollout).approval && !isApproved && !rollout.skipsSteps) return requestApproval(rollout, now);
   const until = leavesAfterStep(rollout);
   if (until !== null) return leaveUntil(rollout, until, now);
   const passed = refreshRecord(rollout, now, 'passed');

@@ -57,13 +57,13 @@ const workflowsOf = (before: Rollout, after: Rollout, say: Say): readonly Entry[
   before.workflows === after.workflows
     ? []
     : (after.workflows ?? []).flatMap((one, index) => {
-        const told = sentence(before.workflows?.[index], one);
-        return told === null ? [] : [say(after, `the ${testKind(one)} ${one.file} ${told.text}`, told.level)];
+        const news = sentence(before.workflows?.[index], one);
+        return news === null ? [] : [say(after, `the ${testKind(one)} ${one.file} ${news.text}`, news.level)];
       });
 
-type Told = Pick<Entry, 'text'> & Partial<Pick<Entry, 'level'>>;
+type Sentence = Pick<Entry, 'text'> & Partial<Pick<Entry, 'level'>>;
 
-const sentence = (old: AskedWorkflow | undefined, one: AskedWorkflow): Told | null => {
+const sentence = (old: AskedWorkflow | undefined, one: AskedWorkflow): Sentence | null => {
   if (old === undefined) return { text: 'is being started' };
   if (one.endedAt !== null && old.endedAt === null) return ending(one);
   if (one.endedAt !== null) return null;
@@ -83,7 +83,7 @@ const sentence = (old: AskedWorkflow | undefined, one: AskedWorkflow): Told | nu
     : { text: `is under way: ${why}` };
 };
 
-const ending = ({ state, why, askedAt, endedAt }: AskedWorkflow): Told | null => {
+const ending = ({ state, why, askedAt, endedAt }: AskedWorkflow): Sentence | null => {
   if (state === 'passed') return { text: `passed after ${formatDuration((endedAt ?? askedAt) - askedAt)}` };
   if (state !== 'dropped') return null;
   return why === null

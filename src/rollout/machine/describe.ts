@@ -18,7 +18,7 @@ export const describe = (before: Rollout, event: Event, after: Rollout): readonl
   ...samplesOf(before, event, event.kind === 'sampled' ? record(before, event) : after),
   ...troubleOf(before, event, after),
   ...commandEntries(before, event, after, (rollout, text, level) => entry(rollout, event.now, text, level)),
-  ...turnOf(before, event, after),
+  ...transitionOf(before, event, after),
   ...stageEntered(before, event, after),
   ...ended(before, event, after),
 ];
@@ -146,7 +146,7 @@ const podsAhead = ({ stage, open }: Rollout, id: number): number | null => {
 
 // --- turns --------------------------------------------------------------------
 
-const turnOf = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const transitionOf = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
   const isSameStage = before.stage.name === after.stage.name && before.phase === after.phase;
   if (
     event.kind === 'observed' &&

@@ -1,3 +1,4 @@
+// Which effects a rollout needs now: writes, polls, queries, saves and timers.
 import { heldAtLeast, shortestWindow } from '../../analysis/query-windows.ts';
 import type { Ms } from '../../util/units.ts';
 import { hasUsers } from '../model/cohort.ts';
@@ -8,7 +9,7 @@ import { outsideDue, outsideFrom, outsideMetrics } from './bypass-traffic.ts';
 import { drainedAt } from './drain.ts';
 import { currentStep } from './phases/progressing.ts';
 import { answered } from './phases/smoke.ts';
-import { askings, withAsked, workflowInstants } from './phases/workflows.ts';
+import { withRequested, workflowInstants, workflowRequests } from './phases/workflows.ts';
 import { depthOf, needsPoll, pollDue } from './polling.ts';
 import { SAVE_RETRY_MS } from './record.ts';
 import { isAlone, pointsDue, pointsFrom, valueDue } from './scrapes.ts';
@@ -120,8 +121,8 @@ const openSmoke = (rollout: Rollout, now: Ms): Rollout =>
     : openNew(rollout, { kind: 'smoke' }, now);
 
 const openWorkflows = (rollout: Rollout, now: Ms): Rollout => {
-  const asked = withAsked(rollout, now);
-  return askings(asked, now).reduce((current, asking) => openNew(current, asking, now), asked);
+  const asked = withRequested(rollout, now);
+  return workflowRequests(asked, now).reduce((current, asking) => openNew(current, asking, now), asked);
 };
 
 // --- queries ----------------------------------------------------------------

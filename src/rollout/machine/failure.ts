@@ -1,3 +1,4 @@
+// The reasons for which a rollout is rolled back or halted.
 import { canaryText, stableText } from '../../kube/objects/deployed.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { formatDuration } from '../../util/format.ts';
@@ -58,28 +59,28 @@ export const routeChanged = (by: string | null, problem: string | null): string 
 
 /** Changes by others that the rollout must not work against. */
 const worldChanged = (rollout: Rollout): Reason | null => {
-  const look = rollout.observation;
-  if (look === null) return null;
+  const observed = rollout.observation;
+  if (observed === null) return null;
   const { target } = rollout.plan;
-  if (look.stable === null) return reason('stable-changed', `the ${stableText(target)} was deleted`);
-  if (!isOldVersion(rollout.plan, look.stable)) {
+  if (observed.stable === null) return reason('stable-changed', `the ${stableText(target)} was deleted`);
+  if (!isOldVersion(rollout.plan, observed.stable)) {
     return reason('stable-changed', `somebody changed the pod template of the ${stableText(target)}`);
   }
   const { stableReplicas } = rollout.plan;
-  if (look.stable.replicas < stableReplicas && !isToBeHeld(rollout)) {
-    const scaled = `from ${stableReplicas} to ${look.stable.replicas} pods`;
+  if (observed.stable.replicas < stableReplicas && !isToBeHeld(rollout)) {
+    const scaled = `from ${stableReplicas} to ${observed.stable.replicas} pods`;
     return reason('stable-changed', `somebody scaled the ${stableText(target)} down ${scaled}`);
   }
   const hasCanary = rollout.phase !== 'preparing' || ['settle', 'workflows'].includes(rollout.stage.name);
-  if (hasCanary && look.canary === null) return reason('canary-not-ready', `the ${canaryText(target)} was deleted`);
-  if (hasCanary && look.canary !== null && isForeign(rollout, look.canary))
+  if (hasCanary && observed.canary === null) return reason('canary-not-ready', `the ${canaryText(target)} was deleted`);
+  if (hasCanary && observed.canary !== null && isForeign(rollout, observed.canary))
     return reason('canary-not-ready', `somebody changed the image of the ${canaryText(target)}`);
-  const moved = movedCanary(rollout, look);
+  const moved = movedCanary(rollout, observed);
   if (moved !== null)
     return reason('image-moved', `a canary pod runs ${moved}, which is not the image that was analysed`);
   const standing: readonly StageName[] = ['settle', 'bake'];
   if (standing.includes(rollout.stage.name) && freshObservation(rollout)?.asWanted === false) {
-    return reason('route-changed', routeChanged(look.changedBy, look.trafficProblem));
+    return reason('route-changed', routeChanged(observed.changedBy, observed.trafficProblem));
   }
   return null;
 };
@@ -99,26 +100,27 @@ const isServing = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
 
 /** An arm that gets traffic and has nobody left to answer, or an adapter that says it will not come up. */
 const badArm = (rollout: Rollout): Reason | null => {
-  const look = freshObservation(rollout);
-  if (look === null) return null;
-  if (look.progress?.kind === 'failed') return reason(look.progress.code, look.progress.reason);
-  if (look.verification?.kind === 'refused') return reason(look.verification.code, look.verification.reason);
-  if (isServing(rollout) && look.canary?.ready === 0) {
+  const observed = freshObservation(rollout);
+  if (observed === null) return null;
+  if (observed.progress?.kind === 'failed') return reason(observed.progress.code, observed.progress.reason);
+  if (observed.verification?.kind === 'refused')
+    return reason(observed.verification.code, observed.verification.reason);
+  if (isServing(rollout) && observed.canary?.ready === 0) {
     return reason(
       'canary-not-ready',
-      `no canary pod is ready any more${look.canary.problem === null ? '' : `: ${look.canary.problem}`}`,
+      `no canary pod is ready any more${observed.canary.problem === null ? '' : `: ${observed.canary.problem}`}`,
     );
   }
-  const unreachable = isServing(rollout) ? nobodyReached(rollout, look) : null;
+  const unreachable = isServing(rollout) ? nobodyReached(rollout, observed) : null;
   if (unreachable !== null) return unreachable;
-  if (isReturning(rollout.stage.name) && look.stable?.ready === 0) {
+  if (isReturning(rollout.stage.name) && observed.stable?.ready === 0) {
     return reason('promote-failed', 'no pod of the updated stable is ready any more');
   }
   if (rollout.stage.name === 'stable-ready') {
     if (isInPlace(rollout.plan) && stableGone(rollout))
       return reason('promote-failed', 'no pod of stable is ready any more while it is updated');
-    const moved = movedImage(look, rollout.analysed);
-    if (moved !== null && look.progress?.kind === 'done') {
+    const moved = movedImage(observed, rollout.analysed);
+    if (moved !== null && observed.progress?.kind === 'done') {
       return reason('image-moved', `stable runs ${moved}, which is not the image that was judged`);
     }
   }

@@ -1,3 +1,4 @@
+// Metrics providers whose data arrives late, in time buckets.
 import type { Folded } from '../../analysis/counted.ts';
 import { evidenceSince } from '../../analysis/late-counts.ts';
 import { type Answers, noData, subjectOf } from '../../analysis/metric-state.ts';
@@ -25,7 +26,7 @@ const neededUntil = (rollout: Rollout, store: Buckets): Ms =>
     rollout.stage.name === 'bake' ? nextBorder(store, rollout.stage.countedUntil) : 0,
   );
 
-const toldOf = (rollout: Rollout, { toldUntil }: MetricState): Ms => toldUntil?.[subjectOf(rollout)] ?? 0;
+const reportedOf = (rollout: Rollout, { toldUntil }: MetricState): Ms => toldUntil?.[subjectOf(rollout)] ?? 0;
 
 /** When the store should have the end of the step; 0: there is none. */
 export const settledAt = (rollout: Rollout): Ms => {
@@ -38,9 +39,9 @@ export const isSettlingStill = (rollout: Rollout, { store }: MetricSpec, { nextA
   store !== undefined && nextAt <= settledAt(rollout);
 
 /** What the store has not told yet, in words; null: nothing, or the metric does without. */
-export const untold = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
+export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
   const { store, name, onNoData } = spec;
-  if (store === undefined || toldOf(rollout, state) >= neededUntil(rollout, store)) return null;
+  if (store === undefined || reportedOf(rollout, state) >= neededUntil(rollout, store)) return null;
   if (isSettlingStill(rollout, spec, state))
     return `${name}: the store is ${formatDuration(store.delayMs)} late, and has the end of this step at ${formatTime(settledAt(rollout))}`;
   return onNoData === 'ignore'
@@ -49,8 +50,8 @@ export const untold = (rollout: Rollout, spec: MetricSpec, state: MetricState): 
 };
 
 /** Whether anything of this weight can have been judged. */
-export const hasToldOfWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
-  store === undefined || toldOf(rollout, state) >= firstOfWeight(rollout, store);
+export const hasDataOfWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
+  store === undefined || reportedOf(rollout, state) >= firstOfWeight(rollout, store);
 
 const endOf = (sample: Sample | undefined): Ms => {
   if (sample?.kind === 'value') return sample.at;
@@ -101,7 +102,7 @@ export const foldLate = (
   const [own, first, trusted] = [of(subjectOf(rollout)), firstOfWeight(rollout, store), trustedUntil(store, askedAt)];
   const withData = { noDataSince: null, noDataWhy: null };
   // A bucket is one measurement, however often it is the newest.
-  const isOld = own?.kind === 'value' && (own.at < first || own.at <= toldOf(rollout, before));
+  const isOld = own?.kind === 'value' && (own.at < first || own.at <= reportedOf(rollout, before));
   const { metric, dropped } = isOld ? { metric: before, dropped: [] } : fold((arm) => ownPart(rollout, store, of, arm));
   const until = (arm: Arm): Ms => Math.max(before.toldUntil?.[arm] ?? 0, endOf(of(arm)));
   const toldUntil = { stable: until('stable'), canary: until('canary') };
@@ -115,12 +116,12 @@ export const foldLate = (
       `the store has nothing newer than ${formatTime(newest)}`,
       now,
     );
-  const judged = isEarly ? { ...metric, ...withData, sampledAt: now } : isStale ? stale() : metric;
-  return { metric: { ...judged, toldUntil, nextAt: nextTrustedAt(store, askedAt) }, dropped };
+  const analysed = isEarly ? { ...metric, ...withData, sampledAt: now } : isStale ? stale() : metric;
+  return { metric: { ...analysed, toldUntil, nextAt: nextTrustedAt(store, askedAt) }, dropped };
 };
 
 /** Nobody waits for the store after a rollback, so its numbers of harm are too low. */
-export const withUntoldHarm = (rollout: Rollout): Rollout => {
+export const withUnreportedHarm = (rollout: Rollout): Rollout => {
   const store = lateCounter(rollout.plan);
   if (store === null || rollout.phase !== 'rolling-back') return rollout;
   const text = `the store is ${formatDuration(store.delayMs)} late: the canary's last requests and failures are not in these numbers`;

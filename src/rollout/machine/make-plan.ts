@@ -53,7 +53,7 @@ export interface Facts {
 const USUAL_SCRAPE_MS: Ms = 15_000;
 /** Of the 60 requests a minute that a held weight may cost, what is left beside lease renewals and saves. */
 const POLL_BUDGET = 36;
-const LOOK_MS: Ms = 5_000;
+const POLL_MS: Ms = 5_000;
 /** The weights of a spec that named none. */
 export const DEFAULT_WEIGHTS = [500, 1_000, 2_000, 5_000, 8_000] as const;
 
@@ -81,7 +81,7 @@ export const makePlan = (spec: Spec, facts: Facts): Result<Planned, Finding> => 
     uids: facts.uids,
     original: facts.original,
     timings: timingsOf(spec, facts),
-    judgement: judgementOf(spec.judgement, facts),
+    judgement: analysisOf(spec.judgement, facts),
     conduct: spec.conduct,
     watchdog: spec.watchdog,
     promoteAt: spec.surroundings.promoteAt,
@@ -149,7 +149,7 @@ const requestSteps = (spec: Spec, { stableReplicas, abilities }: Facts): readonl
   });
   const { mirror } = spec;
   const first = steps.findIndex(({ weight }) => weight > 0);
-  const { intervalMs } = steps[first] ?? { intervalMs: LOOK_MS };
+  const { intervalMs } = steps[first] ?? { intervalMs: POLL_MS };
   return mirror === undefined
     ? steps
     : steps.toSpliced(hasCohort ? 0 : first, 0, {
@@ -203,7 +203,7 @@ const slowScrape = ({ scrapeIntervalMs, ahead, metrics }: Facts): readonly Findi
   return [finding('scrape-interval-slow', 'metrics', message, 'scrape at least every 15 s')];
 };
 
-const judgementOf = (asked: AnalysisSpec, { metrics, calibrations }: Facts): PlannedAnalysis => {
+const analysisOf = (asked: AnalysisSpec, { metrics, calibrations }: Facts): PlannedAnalysis => {
   const { odds, requireEvidence, ignoreFirstMs, minRequests, mode } = asked;
   const parts = partsOf(metrics);
   const byName = Object.entries(calibrations).map(([name, found]) => [name, { ...found, part: parts[name] ?? 0 }]);
@@ -233,7 +233,7 @@ const timingsOf = (spec: Spec, facts: Facts): Timings => {
     verifyMs: Math.max(60_000, 4 * facts.settleMs),
     settleMs: facts.settleMs,
     standMs: Math.max(facts.settleMs, facts.revertMs),
-    observeMs: Math.max(LOOK_MS, Math.ceil((facts.readsPerLook * 60_000) / POLL_BUDGET)),
+    observeMs: Math.max(POLL_MS, Math.ceil((facts.readsPerLook * 60_000) / POLL_BUDGET)),
     counterMs,
     sampleMs: Math.max(facts.paceMs, Math.min(counterMs, USUAL_SCRAPE_MS)),
     minWindowMs: 4 * scrape,

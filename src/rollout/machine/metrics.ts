@@ -18,7 +18,7 @@ import { countsCohort } from '../model/cohort.ts';
 import type { MetricState, Observation, Rollout, StageName } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
-import { foldLate, withUntoldHarm } from './lateness.ts';
+import { foldLate, withUnreportedHarm } from './lateness.ts';
 
 /** Folds one tick's answers into the metrics it asked for, and judges them. */
 export const foldSamples = (
@@ -48,7 +48,7 @@ export const foldSamples = (
   });
   const counted = withWarning(
     sooner(
-      { ...withAssumed(withUntoldHarm(rollout), samples, now), metrics: folded.map(({ metric }) => metric) },
+      { ...withAssumed(withUnreportedHarm(rollout), samples, now), metrics: folded.map(({ metric }) => metric) },
       samples,
       askedAt,
       now,
@@ -77,12 +77,12 @@ const prorated = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] 
 
 /** What a verdict rests on beside its number, once for each metric. */
 const withAssumed = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
-  const told = samples
+  const texts = samples
     .filter(({ arm }) => arm === subjectOf(rollout))
     .flatMap((sample) =>
       [...assumedIn(sample), ...prorated(rollout, sample, now)].map((text) => `metric "${sample.metric}": ${text}`),
     );
-  const fresh = told.filter((text) => !rollout.warnings.includes(text));
+  const fresh = texts.filter((text) => !rollout.warnings.includes(text));
   return fresh.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...fresh] };
 };
 
@@ -181,7 +181,7 @@ const remembered = (rollout: Rollout, metric: MetricState, now: Ms): MetricState
  * The updated stable has had its users for seconds, in which a good version may miss a limit that is meant for minutes: they
  * count alone only where the whole range, with the old version in it, is beyond the limit.
  */
-const toJudge = (spec: MeasuredSpec, answer: Sample | undefined, reference: number | null): Sample | undefined =>
+const toAnalyse = (spec: MeasuredSpec, answer: Sample | undefined, reference: number | null): Sample | undefined =>
   answer?.arm === 'stable' && answer.kind === 'value' && measure(spec, answer.value, reference).kind !== 'failed'
     ? answer
     : withoutEarlier(answer);
@@ -190,7 +190,7 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
   const subject = subjectOf(rollout);
   const reference = withoutEarlier(of(other(subject)));
   const referenceValue = reference?.kind === 'value' ? reference.value : null;
-  const answer = toJudge(spec, of(subject), referenceValue);
+  const answer = toAnalyse(spec, of(subject), referenceValue);
   const why = unusable(answer, subject);
   if (why !== null || answer?.kind !== 'value')
     return noData(rollout, metric, why ?? `no value from the ${subject}`, now);

@@ -15,12 +15,12 @@ export const withPodsDue = (rollout: Rollout): Rollout =>
 
 /** Keeps a look, and of its pods what they add to the counts. */
 export const withObservation = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
-  const looked = { ...rollout, observation };
-  if (!areAnalysed(rollout)) return looked;
+  const polled = { ...rollout, observation };
+  if (!areAnalysed(rollout)) return polled;
   if (health === undefined)
-    return observation.canary?.ready === rollout.observation?.canary?.ready ? looked : withPodsDue(looked);
+    return observation.canary?.ready === rollout.observation?.canary?.ready ? polled : withPodsDue(polled);
   const share = rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  return { ...looked, pods: foldPods(rollout.pods ?? NO_PODS, health, share, observation.at) };
+  return { ...polled, pods: foldPods(rollout.pods ?? NO_PODS, health, share, observation.at) };
 };
 
 /** Where no capacity is made after the last step, nothing else reads them before the point of no return. */

@@ -1,4 +1,4 @@
-// When the cluster is looked at, and how closely.
+// When the cluster is polled, and how much of it is read.
 
 import type { Ms } from '../../util/units.ts';
 import type { Effect, Rollout, StageName } from '../model/rollout.ts';

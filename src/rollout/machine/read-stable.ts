@@ -12,9 +12,9 @@ import { holdOver } from './waiting.ts';
 export const isReadingStable = ({ stage }: Rollout): boolean => stage.name === 'read-stable';
 
 export const readStable = (rollout: Rollout, now: Ms): Rollout => {
-  const look = freshObservation(rollout);
-  if (look === null || look.progress === null) return rollout;
-  return isDeployedByUser(rollout) ? afterDeployStep(rollout, look, now) : afterHalt(rollout, look, now);
+  const observed = freshObservation(rollout);
+  if (observed === null || observed.progress === null) return rollout;
+  return isDeployedByUser(rollout) ? afterDeployStep(rollout, observed, now) : afterHalt(rollout, observed, now);
 };
 
 /** The updated stable failed the analysis, or runs another build: it must not get traffic again unasked. */
@@ -25,11 +25,11 @@ const wasRejected = ({ haltedBy }: Rollout): boolean =>
  * `abort` undoes a halted promotion. A newer release finishes it where stable is ready, or was only interrupted, and undoes it
  * otherwise.
  */
-const afterHalt = (rollout: Rollout, look: Observation, now: Ms): Rollout => {
+const afterHalt = (rollout: Rollout, observed: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
   if (reason === null) return finish(rollout, now);
-  const isUnderWay = look.stable?.isReleased === true && haltedBy?.code === 'cancelled';
-  const canFinish = (look.progress?.kind === 'done' || isUnderWay) && !wasRejected(rollout);
+  const isUnderWay = observed.stable?.isReleased === true && haltedBy?.code === 'cancelled';
+  const canFinish = (observed.progress?.kind === 'done' || isUnderWay) && !wasRejected(rollout);
   return reason.code === 'superseded' && canFinish ? finish(rollout, now) : undo(rollout, reason, now);
 };
 
@@ -37,13 +37,13 @@ const afterHalt = (rollout: Rollout, look: Observation, now: Ms): Rollout => {
  * After `until: promotion` the user's deploy step or GitOps controller updates stable, and the action never writes it. The
  * commit may be in Git already, so a newer release waits for the sync. Only `abort`, `hold` or a halt give that up.
  */
-const afterDeployStep = (rollout: Rollout, look: Observation, now: Ms): Rollout => {
+const afterDeployStep = (rollout: Rollout, observed: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
-  if (look.progress?.kind === 'done' && (reason === null || !wasRejected(rollout))) return finish(rollout, now);
+  if (observed.progress?.kind === 'done' && (reason === null || !wasRejected(rollout))) return finish(rollout, now);
   const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
   const why = (waitsForSync ? null : reason) ?? holdOver(rollout, now);
   if (why === null) return wait(rollout, now);
-  const { stable } = look;
+  const { stable } = observed;
   const isOther = stable !== null && stable.isReleased !== true;
   // A version that nobody analysed gets traffic only when a person has seen the halt, and asks again.
   if (isOther && (isOldVersion(rollout.plan, stable) || haltedBy !== undefined)) return undo(rollout, why, now);

@@ -1,3 +1,4 @@
+// Records events in the state, without deciding anything.
 import type { Ms } from '../../util/units.ts';
 import type { SmokeOutcome } from '../model/checks.ts';
 import { hasUsers } from '../model/cohort.ts';
@@ -31,14 +32,14 @@ const RETRY_MS: readonly Ms[] = [200, 500, 1_000, 2_000, 5_000];
 export const SAVE_RETRY_MS: Ms = 1_000;
 
 /** Where nobody could ask the canary. */
-const ASK_AGAIN_MS: Ms = 1_000;
+const SMOKE_RETRY_MS: Ms = 1_000;
 
 type Answer = Extract<Event, { effect: number }>;
 
 /** Folds what happened into facts. An answer to an effect that is not open changes nothing. */
 export const record = (rollout: Rollout, event: Event): Rollout => {
   if (event.kind === 'cancel-requested') return event.wayBackSent ? wayBackSent(rollout, event.now) : rollout;
-  if (event.kind === 'pods-lost') return lookAgain(withPodsDue(rollout));
+  if (event.kind === 'pods-lost') return pollAgain(withPodsDue(rollout));
   if (!('effect' in event)) return rollout;
   const effect = rollout.open.find(({ id }) => id === event.effect);
   if (effect === undefined) return rollout;
@@ -50,7 +51,7 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
   switch (event.kind) {
     case 'observed':
       return withOutlastingPods(
-        repaired(answered(withLoad(looked(rollout, event.observation, event.now), event.now)), event.now),
+        repaired(answered(withLoad(polled(rollout, event.observation, event.now), event.now)), event.now),
       );
     case 'observe-failed':
       return {
@@ -98,16 +99,16 @@ const recordSmoke = (rollout: Rollout, outcome: SmokeOutcome, now: Ms): Rollout 
   if (outcome.kind !== 'unasked')
     return { ...rollout, smoked: { at: now, why: outcome.kind === 'failed' ? outcome.why : null } };
   const { why, code } = outcome;
-  return { ...rollout, stage: { ...stage, trouble: why, troubleCode: code, retryAt: now + ASK_AGAIN_MS } };
+  return { ...rollout, stage: { ...stage, trouble: why, troubleCode: code, retryAt: now + SMOKE_RETRY_MS } };
 };
 
 /** Where users are on those pods. A look that is under way may have begun before what it should see. */
-const lookAgain = (rollout: Rollout): Rollout =>
+const pollAgain = (rollout: Rollout): Rollout =>
   !hasUsers(rollout, rollout.traffic.wanted)
     ? rollout
     : { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
 
-const looked = (rollout: Rollout, observation: NonNullable<Rollout['observation']>, now: Ms): Rollout => ({
+const polled = (rollout: Rollout, observation: NonNullable<Rollout['observation']>, now: Ms): Rollout => ({
   ...withObservation(withAnalysed(rollout, observation), observation),
   stage: { ...rollout.stage, isSeen: true },
   lookedAt: now,
@@ -189,12 +190,12 @@ const REPAIRED: readonly StageName[] = ['way-back', 'keep-canary'];
  */
 const repaired = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
-  const look = freshObservation(rollout);
-  if (stage.write.kind === 'none' || look === null || usesLastResort(rollout)) return rollout;
-  const isHealthy = stage.name === 'way-back' || (look.canary?.ready ?? 0) > 0;
-  const isUndone = REPAIRED.includes(stage.name) && !look.asWanted && isHealthy;
-  const isKept = stage.name === 'restore-route' && !look.restored;
-  const isOutgrown = (look.canary?.replicas ?? 0) < neededReplicas(rollout);
+  const observed = freshObservation(rollout);
+  if (stage.write.kind === 'none' || observed === null || usesLastResort(rollout)) return rollout;
+  const isHealthy = stage.name === 'way-back' || (observed.canary?.ready ?? 0) > 0;
+  const isUndone = REPAIRED.includes(stage.name) && !observed.asWanted && isHealthy;
+  const isKept = stage.name === 'restore-route' && !observed.restored;
+  const isOutgrown = (observed.canary?.replicas ?? 0) < neededReplicas(rollout);
   if (!isUndone && !isKept && !isOutgrown) return rollout;
   const again: Stage = {
     ...stage,

@@ -26,9 +26,9 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
     isPaused(plan)
       ? `pausing ${autoscalerText(plan)}`
       : `holding ${autoscalerText(plan)} at ${plan.stableReplicas} pods or more`,
-  companions: ({ plan }) => `copying for the canary: ${companionsText(copiedResourcesOf(plan.target, false))}`,
+  companions: ({ plan }) => `copying for the canary: ${copiesText(copiedResourcesOf(plan.target, false))}`,
   'scraped-services': ({ plan }) =>
-    `copying for the canary, to have it scraped: ${companionsText(copiedResourcesOf(plan.target, true))}`,
+    `copying for the canary, to have it scraped: ${copiesText(copiedResourcesOf(plan.target, true))}`,
   'read-stable': ({ plan }) => `looking which version the Deployment ${plan.target.deployment} runs`,
   'await-stable': ({ plan }) => `waiting for the Deployment ${plan.target.deployment} to run the judged version`,
   'route-entry': () => 'the canary is ready; adding it to the route with weight 0',
@@ -82,7 +82,7 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   'remove-canary': ({ plan }) => `removing the Deployment ${plan.target.canaryDeployment}`,
   'give-back': ({ plan }) => `giving the Deployment ${plan.target.canaryDeployment} back`,
   'remove-service': ({ plan }) => `removing the Service ${plan.target.canaryService}`,
-  'remove-companions': ({ plan }) => `removing the canary's copies: ${companionsText(plan.target.companions)}`,
+  'remove-companions': ({ plan }) => `removing the canary's copies: ${copiesText(plan.target.companions)}`,
   'release-autoscaler': ({ plan }) =>
     isPaused(plan)
       ? `letting ${autoscalerText(plan)} scale again`
@@ -95,7 +95,7 @@ const isPaused = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 
 const autoscalerText = ({ target }: Plan): string =>
   target.autoscaler === null ? 'the autoscaler' : refText(target.autoscaler.ref);
 
-const companionsText = (companions: Plan['target']['companions']): string =>
+const copiesText = (companions: Plan['target']['companions']): string =>
   companions.map(({ ref }) => refText(ref)).join(', ');
 
 /** What a stage does, as it begins; null: there is nothing to say. */

@@ -1,3 +1,4 @@
+// Whether the metrics allow the next step, and what the step waits for.
 import { formatCount, formatDuration } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { countsCohort } from '../model/cohort.ts';
@@ -5,7 +6,7 @@ import type { PlannedStep } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../model/rollout.ts';
 import type { MetricSpec } from '../model/spec.ts';
-import { hasToldOfWeight, isSettlingStill, settledAt, untold } from './lateness.ts';
+import { hasDataOfWeight, isSettlingStill, settledAt, unreported } from './lateness.ts';
 import { ENOUGH_REQUESTS, wrongShare } from './share.ts';
 
 /** The canary gets copies of requests, and no user waits for what it answers. */
@@ -55,7 +56,7 @@ export const bakeWaits = (rollout: Rollout): readonly BakeWait[] =>
       const why = `${spec.name}: ${state.noDataWhy ?? 'no data'}`;
       return [{ kind: 'no-data', metric: spec.name, since: state.noDataSince, why }];
     }
-    const late = state.verdict.kind === 'held' ? null : untold(rollout, spec, state);
+    const late = state.verdict.kind === 'held' ? null : unreported(rollout, spec, state);
     if (late !== null) return [{ kind: 'evidence', metric: spec.name, why: late }];
     if (state.verdict.kind === 'pass' || state.verdict.kind === 'ignored') return [];
     // Too little to judge may be ignored; suspicion is not too little.
@@ -85,17 +86,17 @@ export const endUnseen = (rollout: Rollout): boolean =>
 
 /** What a store of buckets has not told of this stage yet, in words. */
 export const unreportedByProvider = (rollout: Rollout): string | null =>
-  deciding(rollout).flatMap(([spec, state]) => untold(rollout, spec, state) ?? [])[0] ?? null;
+  deciding(rollout).flatMap(([spec, state]) => unreported(rollout, spec, state) ?? [])[0] ?? null;
 
 /** Missing data is asked for again in this time at the latest. */
-const ASKED_AGAIN_MS: Ms = 5_000;
+const QUERY_AGAIN_MS: Ms = 5_000;
 
 /** Every metric was asked for since this stage began, with an answer or without. */
 export const polledSince = (rollout: Rollout, now: Ms): boolean =>
   deciding(rollout).every(
     ([, { sampledAt, noDataSince }]) =>
       (sampledAt ?? 0) > rollout.stage.since ||
-      (noDataSince !== null && now - rollout.stage.since >= rollout.plan.timings.minWindowMs + ASKED_AGAIN_MS),
+      (noDataSince !== null && now - rollout.stage.since >= rollout.plan.timings.minWindowMs + QUERY_AGAIN_MS),
   );
 
 /**
@@ -107,7 +108,7 @@ export const wasAnalysed = (rollout: Rollout): boolean => {
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
   if (isUnmet(rollout)) return false;
   if (stage.name !== 'bake' || isSuspected(rollout)) return false;
-  if (deciding(rollout).some(([spec, state]) => spec.onNoData !== 'ignore' && !hasToldOfWeight(rollout, spec, state)))
+  if (deciding(rollout).some(([spec, state]) => spec.onNoData !== 'ignore' && !hasDataOfWeight(rollout, spec, state)))
     return false;
   const scrapedAt = (stage.verifiedAt ?? stage.since) + plan.timings.counterMs;
   return deciding(rollout).every(
@@ -168,19 +169,19 @@ const missingData = (rollout: Rollout, now: Ms): Reason | null => {
       const spec = rollout.plan.metrics.find(({ name }) => name === wait.metric);
       const patience = spec?.onNoData === 'fail' ? rollout.plan.timings.minWindowMs : noDataMs;
       if (now - wait.since >= patience)
-        return withCauses(rollout, couldNotJudge(wait.metric, wait.why, now - wait.since));
+        return withCauses(rollout, couldNotAnalyse(wait.metric, wait.why, now - wait.since));
     }
     // The clock ran out and there is still too little to judge by: the same patience, counted from then. A suspicion is no
     // lack of data: it has an end of its own.
     const since = analysableAt(rollout);
     if (wait.kind === 'evidence' && !isHeld(rollout, wait.metric) && intervalOver(rollout) && now - since >= noDataMs) {
-      return couldNotJudge(wait.metric, wait.why, now - since);
+      return couldNotAnalyse(wait.metric, wait.why, now - since);
     }
   }
   return null;
 };
 
-const couldNotJudge = (metric: string, why: string, waited: Ms): Reason => ({
+const couldNotAnalyse = (metric: string, why: string, waited: Ms): Reason => ({
   code: 'metric-no-data',
   metric,
   text: `could not be judged: ${why}, for ${formatDuration(waited)}`,

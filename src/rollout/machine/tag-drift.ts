@@ -8,14 +8,14 @@ import type { Rollout } from '../model/rollout.ts';
 const platformsOf = ({ platforms = [] }: Digests, id: string): readonly string[] =>
   platforms.filter((one) => one.id === id).map(({ platform }) => platform);
 
-type Doubt = 'platform' | 'kind';
+type Drift = 'platform' | 'kind';
 
 /**
  * Why an id that the canary does not have says nothing; null: it is another image. A runtime may report the digest of the
  * platform's own image instead of the whole name's: then only ids from the same platform are alike. An unknown platform may
  * be any.
  */
-const doubtOf = (stable: Digests, canary: Digests, id: string): Doubt | null => {
+const driftOf = (stable: Digests, canary: Digests, id: string): Drift | null => {
   const alike = canary.imageIds.filter((one) => isSameKindOfId(one, id));
   if (alike.length === 0) return 'kind';
   const platforms = platformsOf(stable, id);
@@ -28,7 +28,7 @@ const doubtOf = (stable: Digests, canary: Digests, id: string): Doubt | null => 
 
 interface Stranger {
   readonly id: string;
-  readonly doubt: Doubt | null;
+  readonly doubt: Drift | null;
 }
 
 /** The pinned digests, with what the nodes tell of them by now: their other digests, and their platforms. */
@@ -42,23 +42,23 @@ const known = (pinned: Digests, { stable, canary }: Observation): Digests => {
 };
 
 /** Images of a side that were not analysed: digests decide, whatever names the nodes have for them. */
-const strangers = (arm: ArmStatus | null, look: Observation, pinned: Digests | undefined): readonly Stranger[] => {
-  const analysed = pinned === undefined ? look.canary : known(pinned, look);
+const strangers = (arm: ArmStatus | null, observed: Observation, pinned: Digests | undefined): readonly Stranger[] => {
+  const analysed = pinned === undefined ? observed.canary : known(pinned, observed);
   if (arm === null || analysed === null || analysed.imageIds.length === 0) return [];
   return arm.imageIds
     .filter((id) => !analysed.imageIds.some((one) => isSameId(one, id)))
-    .map((id) => ({ id, doubt: doubtOf(arm, analysed, id) }));
+    .map((id) => ({ id, doubt: driftOf(arm, analysed, id) }));
 };
 
 const firstMoved = (all: readonly Stranger[]): string | null => all.find(({ doubt }) => doubt === null)?.id ?? null;
 
 /** An image that stable runs and that was not analysed, as a node names it; null when they agree or the nodes do not tell. */
-export const movedImage = (look: Observation, pinned?: Digests): string | null =>
-  firstMoved(strangers(look.stable, look, pinned));
+export const movedImage = (observed: Observation, pinned?: Digests): string | null =>
+  firstMoved(strangers(observed.stable, observed, pinned));
 
 /** The same for a canary pod that started after the first ones. */
-export const movedCanary = ({ analysed }: Pick<Rollout, 'analysed'>, look: Observation): string | null =>
-  analysed === undefined ? null : firstMoved(strangers(look.canary, look, analysed));
+export const movedCanary = ({ analysed }: Pick<Rollout, 'analysed'>, observed: Observation): string | null =>
+  analysed === undefined ? null : firstMoved(strangers(observed.canary, observed, analysed));
 
 const digestsOf = ({ imageIds, platforms }: Digests): Digests => ({ imageIds, ...(platforms && { platforms }) });
 
@@ -73,16 +73,16 @@ export const savedDigests = ({ analysed, observation, phase }: Rollout): Pick<Ro
  * Pins the digests of the first ready canary pods. Later it adds those that are the same build, or cannot be compared, so
  * that the nodes need not be read again.
  */
-export const withAnalysed = (rollout: Rollout, look: Observation): Rollout => {
+export const withAnalysed = (rollout: Rollout, observed: Observation): Rollout => {
   const { analysed, phase, stage, committedAt } = rollout;
-  const { canary, health, progress } = look;
+  const { canary, health, progress } = observed;
   // The user's own canary Deployment has pods of its old version until this stage is done.
   const isNew = phase !== 'preparing' || (stage.name === 'canary' && progress?.kind === 'done');
   const isReady = health?.canary.some((pod) => pod.isReady) === true;
   if (canary === null || canary.imageIds.length === 0 || !isNew || !isReady || committedAt !== null) return rollout;
   if (analysed === undefined) return { ...rollout, analysed: digestsOf(canary) };
   const isKnown = canary.imageIds.every((id) => analysed.imageIds.includes(id));
-  if (isKnown || movedCanary(rollout, look) !== null) return rollout;
+  if (isKnown || movedCanary(rollout, observed) !== null) return rollout;
   const imageIds = [...new Set([...analysed.imageIds, ...canary.imageIds])];
   return { ...rollout, analysed: digestsOf({ imageIds, platforms: canary.platforms ?? analysed.platforms }) };
 };
@@ -96,7 +96,7 @@ const words = ({ stable }: Observation, id: string): string => {
 const some = (texts: readonly string[]): string =>
   [...texts.slice(0, 3), ...(texts.length > 3 ? [`${texts.length - 3} more`] : [])].join(', ');
 
-const WHY: Readonly<Record<Doubt, string>> = {
+const WHY: Readonly<Record<Drift, string>> = {
   platform: 'the canary did not run on this platform',
   kind: "the canary's nodes tell another kind of digest",
 };

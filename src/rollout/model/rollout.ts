@@ -81,7 +81,7 @@ export type WorkloadStage =
   | { readonly kind: 'remove-companions' }
   | { readonly kind: 'hold-autoscaler' | 'raise-autoscaler' | 'release-autoscaler' };
 
-/** What a write is for. `drive` turns it into requests with the adapters, from a fresh read. */
+/** What a write is for. The reconciler turns it into requests with the adapters, from a fresh read. */
 export type Intent =
   | { readonly kind: 'claim' }
   /** The holder mark alone: a takeover past the point of no return must not open a way back again. */

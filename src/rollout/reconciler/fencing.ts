@@ -1,3 +1,4 @@
+// Patches that write and remove the fencing tokens.
 import { asKind } from '../../kube/objects/built-in.ts';
 import { type FencingToken, type Guard, markField, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
 import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';

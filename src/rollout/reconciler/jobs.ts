@@ -52,7 +52,7 @@ const start = async (
 };
 
 /** Starts a Job unless it is there, looks how it is, or removes it. One that cannot be removed goes with the state. */
-export const askJob = async (
+export const pollJob = async (
   context: Context,
   { plan, workflows = [] }: Pick<Rollout, 'plan' | 'workflows'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,

@@ -11,14 +11,14 @@ import { changedBy } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
 import { madeRefs } from './router-objects.ts';
 
-type PollResult = Extract<Effect, { kind: 'observe' }>;
+type ObserveEffect = Extract<Effect, { kind: 'observe' }>;
 type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
 
 /** What a look has to read. A light one, while a weight is held, reads single objects only: what routes, and what runs the pods. */
 export const refsOf = (
   { router, workload }: Adapters,
   plan: Pick<Plan, 'target'>,
-  depth: PollResult['depth'],
+  depth: ObserveEffect['depth'],
 ): readonly ReadRef[] => {
   const all = [
     ...router.reads(plan.target),
@@ -39,7 +39,7 @@ const isRoute = (plan: Pick<Plan, 'target'>, ref: ReadRef): boolean =>
 export const observe = (
   adapters: Adapters,
   rollout: Rollout,
-  look: PollResult,
+  poll: ObserveEffect,
   seen: ObjectCache,
   at: Ms,
 ): Observation => {
@@ -47,31 +47,32 @@ export const observe = (
   const { target, original } = rollout.plan;
   const traffic = router.current(seen, target, original);
   const arms = workload.observe(seen, target);
-  const asWanted = isAsWanted(adapters, rollout, seen, look.want);
+  const asWanted = isAsWanted(adapters, rollout, seen, poll.want);
   const health = (arm: Arm): readonly PodHealth[] => healthOf(workload.pods(seen, target, arm));
   return {
     at,
-    ...(look.depth === 'pods' && { health: { stable: health('stable'), canary: health('canary') } }),
-    ...(look.depth === 'pods' && { canaryPods: workload.pods(seen, target, 'canary').filter(mayRun).length }),
-    asked: look.want,
+    ...(poll.depth === 'pods' && { health: { stable: health('stable'), canary: health('canary') } }),
+    ...(poll.depth === 'pods' && { canaryPods: workload.pods(seen, target, 'canary').filter(mayRun).length }),
+    asked: poll.want,
     traffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,
     changedBy: asWanted ? null : changedBy(router, seen, target),
     asWanted,
-    verification: router.verify(seen, target, look.want, original),
-    progress: look.stage === null ? null : workload.progress(seen, target, look.stage),
+    verification: router.verify(seen, target, poll.want, original),
+    progress: poll.stage === null ? null : workload.progress(seen, target, poll.stage),
     restored: isReadable(router, seen, target) && router.restore(seen, target, original, guard).length === 0,
-    stable: arms.stable === null ? null : asRead(arms.stable, look),
+    stable: arms.stable === null ? null : asRead(arms.stable, poll),
     // A light look does not read EndpointSlices, so it says nothing about them.
     canary:
       arms.canary === null
         ? null
-        : { ...asRead(arms.canary, look), endpoints: look.depth === 'light' ? null : arms.canary.endpoints },
+        : { ...asRead(arms.canary, poll), endpoints: poll.depth === 'light' ? null : arms.canary.endpoints },
   };
 };
 
 /** Pods that an earlier look read are as they were then. */
-const asRead = (arm: ArmStatus, { depth }: PollResult): ArmStatus => (depth === 'pods' ? arm : { ...arm, lives: null });
+const asRead = (arm: ArmStatus, { depth }: ObserveEffect): ArmStatus =>
+  depth === 'pods' ? arm : { ...arm, lives: null };
 
 /** What cannot be read may lead to the canary still. */
 const isReadable = ({ unread }: TrafficRouter, seen: ObjectCache, target: Target): boolean =>

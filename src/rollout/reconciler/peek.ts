@@ -1,4 +1,4 @@
-// One read of both sides of a rollout that nobody drives. It needs no lock, and writes nothing.
+// One read of both arms of an orphaned rollout. It needs no lock, and writes nothing.
 
 import { readAll } from '../../kube/objects/read.ts';
 import type { Ms } from '../../util/units.ts';

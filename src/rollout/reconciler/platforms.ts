@@ -4,7 +4,7 @@ import type { Cluster } from '../../ports/cluster.ts';
 import { movedCanary, movedImage } from '../machine/tag-drift.ts';
 import type { Effect, Observation, Rollout } from '../model/rollout.ts';
 
-type PollResult = Extract<Effect, { kind: 'observe' }>;
+type ObserveEffect = Extract<Effect, { kind: 'observe' }>;
 
 /**
  * With the nodes, where a pod runs another image than the one that was analysed: it may be the same one on another
@@ -14,11 +14,11 @@ export const cacheWithNodes = async (
   cluster: Cluster,
   rollout: Pick<Rollout, 'analysed' | 'committedAt'>,
   observation: Observation,
-  look: PollResult,
+  poll: ObserveEffect,
   seen: ObjectCache,
   signal: AbortSignal,
 ): Promise<ObjectCache | null> => {
-  const isUpdated = look.stage?.kind === 'update-stable' && observation.progress?.kind === 'done';
+  const isUpdated = poll.stage?.kind === 'update-stable' && observation.progress?.kind === 'done';
   const ofStable = isUpdated ? movedImage(observation, rollout.analysed) : null;
   const ofCanary = rollout.committedAt === null ? movedCanary(rollout, observation) : null;
   if (ofStable === null && ofCanary === null) return null;

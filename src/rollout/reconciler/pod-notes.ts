@@ -1,3 +1,4 @@
+// Container states and last log lines of failed pods, for the report.
 import { asKind } from '../../kube/objects/built-in.ts';
 import { type KubeObject, objectRef, POD } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';

@@ -11,7 +11,7 @@ import type { Command } from '../model/command.ts';
 import type { Effect, Event, Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
-import { askJob } from './jobs.ts';
+import { pollJob } from './jobs.ts';
 import { holdsLock, keepLease, lostAsleep } from './lease.ts';
 import { observe, refsOf } from './observe.ts';
 import { cacheWithNodes } from './platforms.ts';
@@ -19,7 +19,7 @@ import { bindQueries, counted } from './sampling.ts';
 import { askPods } from './smoke.ts';
 import { watchCanary } from './watch-canary.ts';
 import { keepWatchdog, watchdogStartup } from './watchdog.ts';
-import { askWorkflow } from './workflows.ts';
+import { pollWorkflow } from './workflows.ts';
 import { write } from './write.ts';
 
 /** What effects under way share: what was seen last, and which of them are still wanted. */
@@ -39,7 +39,7 @@ const ACKNOWLEDGE_PAUSE_MS: Ms = 5_000;
  * cannot be dropped), feeds the answers back. Yields the rollout after every event and ends when it is terminal. `first`
  * is what is known already: a command that was found when the rollout was taken over.
  */
-export async function* drive(
+export async function* reconcile(
   context: ReconcileContext,
   start: Rollout,
   first: readonly Event[] = [],
@@ -57,9 +57,9 @@ export async function* drive(
   };
   context.cancelled.addEventListener('abort', cancel, { once: true });
   if (context.cancelled.aborted) cancel();
-  const beside = [
+  const background = [
     keepLease(context, over.signal, (how) => events.push({ kind: 'lock-lost', now: clock.now(), how })),
-    hearCommands(context, over.signal, (command) => events.push({ kind: 'commanded', now: clock.now(), command })),
+    watchCommands(context, over.signal, (command) => events.push({ kind: 'commanded', now: clock.now(), command })),
     watchCanary(context, start.plan.target, over.signal, () => events.push({ kind: 'pods-lost', now: clock.now() })),
     keepWatchdog(
       context,
@@ -97,7 +97,7 @@ export async function* drive(
     over.abort();
     memory.open = [];
     for (const stop of running.values()) stop?.abort();
-    await Promise.all(beside);
+    await Promise.all(background);
   }
 }
 
@@ -114,7 +114,7 @@ const dropClosed = (running: Running, open: readonly Effect[]): void => {
 };
 
 /** Commands come from the cluster; a cluster that does not tell them keeps nothing else from going on. */
-const hearCommands = async (
+const watchCommands = async (
   { store }: ReconcileContext,
   signal: AbortSignal,
   heard: (command: Command) => void,
@@ -187,8 +187,8 @@ const answerTo = async (
       }
       memory.seen = mergeCaches(memory.seen, read.seen);
       const first = observe(context, rollout, effect, memory.seen, at);
-      const told = await cacheWithNodes(cluster, rollout, first, effect, memory.seen, signal);
-      const observation = told === null ? first : observe(context, rollout, effect, told, at);
+      const withNodes = await cacheWithNodes(cluster, rollout, first, effect, memory.seen, signal);
+      const observation = withNodes === null ? first : observe(context, rollout, effect, withNodes, at);
       const progress =
         rollout.stage.name === 'watchdog'
           ? await watchdogStartup(context, rollout.plan, memory.seen, signal)
@@ -214,7 +214,7 @@ const answerTo = async (
       return { ...answered, kind: 'smoked', now: clock.now(), outcome };
     }
     case 'workflow': {
-      const outcome = await (isJob(effect) ? askJob : askWorkflow)(context, rollout, effect, dropped);
+      const outcome = await (isJob(effect) ? pollJob : pollWorkflow)(context, rollout, effect, dropped);
       return { ...answered, kind: 'workflow-seen', now: clock.now(), outcome };
     }
     case 'write':

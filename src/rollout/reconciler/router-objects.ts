@@ -1,3 +1,4 @@
+// Objects that a router creates for the canary.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { type Guard, markField } from '../../kube/objects/fencing-tokens.ts';
 import { isHeld, isMade, MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';

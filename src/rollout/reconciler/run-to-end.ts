@@ -1,3 +1,4 @@
+// Runs the reconcile loop to its end, reports progress, and cleans up.
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import type { AskedWorkflow } from '../model/checks.ts';
@@ -6,7 +7,7 @@ import type { Event, Rollout } from '../model/rollout.ts';
 import type { Dependencies, ReconcileContext } from './context.ts';
 import { releaseLock } from './lease.ts';
 import { type Noted, notePods } from './pod-diagnostics.ts';
-import { drive } from './reconcile.ts';
+import { reconcile } from './reconcile.ts';
 import { removeWatchdog } from './watchdog.ts';
 
 /** How a job ended, with the last words of pods that failed. */
@@ -29,20 +30,20 @@ export const reconcileToEnd = async (
   let rollout = start;
   let notes: Promise<Noted> | null = null;
   let afterSteps: Promise<Noted> | null = null;
-  let shown = { turn: '', waits: '', at: 0 };
-  for await (const next of drive({ ...context, store: saving(context.store) }, start, first)) {
+  let shown = { milestone: '', waits: '', at: 0 };
+  for await (const next of reconcile({ ...context, store: saving(context.store) }, start, first)) {
     if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
       afterSteps ??= notePods(context, next);
     rollout = next;
     input.witness?.turned(next);
     if (next.phase === 'rolling-back') notes ??= notePods(context, next);
-    const turn = turnOf(next);
+    const milestone = milestoneOf(next);
     const waits = JSON.stringify(next.waits.map(({ kind }) => kind));
     const now = context.clock.now();
-    const isNews = turn !== shown.turn || (waits !== shown.waits && now - shown.at >= WAITS_EVERY_MS);
+    const isNews = milestone !== shown.milestone || (waits !== shown.waits && now - shown.at >= WAITS_EVERY_MS);
     if (!isNews) continue;
     input.progress(next);
-    shown = { turn, waits, at: now };
+    shown = { milestone, waits, at: now };
   }
   const left = await putAway(saving(input.store), context, rollout);
   const warnings = left === null ? rollout.warnings : [...rollout.warnings, left];
@@ -54,7 +55,7 @@ export const reconcileToEnd = async (
 const WAITS_EVERY_MS = 60_000;
 
 /** What a reader would want to be told at once: a new phase, step, weight held, a command, a pause, a workflow's run. */
-const turnOf = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
+const milestoneOf = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
   JSON.stringify([phase, step, stage.name === 'bake', asked.length, paused?.since, approval, workflows?.map(runOf)]);
 
 const runOf = ({ state, run }: AskedWorkflow): readonly unknown[] => [state, run?.id];

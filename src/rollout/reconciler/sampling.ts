@@ -75,7 +75,7 @@ const needsTarget = (spec: MeasuredSpec, arm: Arm, { rollout, now }: During): bo
   now - (rollout.stage.verifiedAt ?? rollout.stage.since) < Math.min(DISCOVERY_MS, rollout.plan.timings.noDataMs / 2) &&
   hasDefaultValue(spec.query);
 
-const toBeJudged = (
+const toAnalyse = (
   query: BoundQuery,
   spec: MetricSpec,
   bind: (text: string) => string,
@@ -119,7 +119,7 @@ export const bindQueries = (
         return { ...boundQuery(spec, common, (text) => text, options.raw ?? null), store: { ...spec.store, values } };
       const bind = (text: string): string => bindPlaceholders(text, values);
       const query = withTargets(boundQuery(spec, common, bind, options.raw ?? null), spec, bind);
-      return toBeJudged(query, spec, bind, options.during);
+      return toAnalyse(query, spec, bind, options.during);
     }),
   );
 };

@@ -74,12 +74,12 @@ const ask = async (
     check.path,
     AbortSignal.any([signal, within]),
   );
-  if (answer.kind === 'ok') return judge(check, answer.value.status, answer.value.body);
+  if (answer.kind === 'ok') return verdictOf(check, answer.value.status, answer.value.body);
   if (answer.kind === 'forbidden') return unasked(answer);
   // The API server passes a silent pod on like its own silence: whether it is there itself tells them apart.
   const there = await cluster.read(known, signal);
   if (there.kind !== 'ok' && there.kind !== 'missing') return unasked(there);
-  if (answer.kind === 'unauthorised') return judge(check, 401, '');
+  if (answer.kind === 'unauthorised') return verdictOf(check, 401, '');
   return failed(
     check,
     within.aborted ? `no answer within ${formatDuration(check.withinMs)}` : `nobody answers on port ${port}`,
@@ -89,7 +89,7 @@ const ask = async (
 const failed = ({ path }: PlannedCheck, why: string): SmokeOutcome => ({ kind: 'failed', why: `${path}: ${why}` });
 
 /** The answer itself is never quoted: it may hold what only users should see. */
-const judge = (check: PlannedCheck, status: number, body: string): SmokeOutcome => {
+const verdictOf = (check: PlannedCheck, status: number, body: string): SmokeOutcome => {
   const isFit = check.status === null ? status >= 200 && status < 400 : status === check.status;
   if (!isFit) return failed(check, `status ${status} instead of ${check.status ?? '200 to 399'}`);
   if (check.body !== null && !body.includes(check.body))

@@ -130,13 +130,13 @@ const noStableText = ({ plan: { target } }: Rollout): string =>
 
 /** With the adapters that the saved plan names; null when this version does not have them. */
 export const reconnect = (
-  means: Dependencies & { readonly store: StateStore },
+  dependencies: Dependencies & { readonly store: StateStore },
   { plan }: Rollout,
   token: string,
 ): ReconcileContext | null => {
-  const router = means.routers.find(({ name }) => name === plan.target.router);
-  if (router === undefined || workloadFor(means, plan) === null) return null;
-  return contextOf(means, means.store, plan, router, token);
+  const router = dependencies.routers.find(({ name }) => name === plan.target.router);
+  if (router === undefined || workloadFor(dependencies, plan) === null) return null;
+  return contextOf(dependencies, dependencies.store, plan, router, token);
 };
 
 const openAgain = async (context: ReconcileContext, saved: Rollout, opening: Opening): Promise<Taken | string> => {

@@ -100,7 +100,7 @@ export const keepWatchdog = async (
   };
   while (!signal.aborted) {
     const rollout = rolloutNow();
-    const health = isWatched(rollout) ? await look(context, rollout.plan, signal, tell) : null;
+    const health = isWatched(rollout) ? await poll(context, rollout.plan, signal, tell) : null;
     if (health?.kind === 'alive') said = '';
     const now = context.clock.now();
     unreadySince = health?.kind === 'unready' ? (unreadySince ?? now) : null;
@@ -116,7 +116,7 @@ const unreadyText = ({ watchdog }: ReconcileContext, { target }: Plan): string =
   `the watchdog (${watchdog === null ? '' : refText(watchdog.ref(target))}) does not see the Lease: its pod does not start, or may not or cannot reach the API server; until it does, only the next run or \`sweep\` finishes this rollout if the runner is lost`;
 
 /** One look; null when there was no answer. */
-const look = async (
+const poll = async (
   context: ReconcileContext,
   plan: Plan,
   signal: AbortSignal,

@@ -37,7 +37,7 @@ const TRIES = 3;
 const PAUSE_MS = 2_000;
 
 /** Starts a workflow, looks how it is, or cancels it. */
-export const askWorkflow = async (
+export const pollWorkflow = async (
   context: Pick<ReconcileContext, 'workflows' | 'clock'>,
   { plan, workflows: all = [] }: Pick<Rollout, 'plan' | 'workflows'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,

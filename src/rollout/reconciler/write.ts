@@ -1,3 +1,4 @@
+// Carries out one write effect: reads, plans its requests, and sends them.
 import { unmakeRequest } from '../../kube/objects/managed.ts';
 import {
   DEPLOYMENT,
@@ -126,9 +127,9 @@ const plannedFor = (
   intent: Intent,
   { seen, left, isWanted }: { readonly seen: ObjectCache; readonly left: Left; readonly isWanted: () => boolean },
 ): Result<readonly Request[], WriteOutcome> => {
-  const strange = intent.kind === 'traffic' ? strangeMade(seen, rollout.plan.target, context.guard) : null;
-  if (strange !== null) {
-    const why = `${refText(strange)} is there and is not this rollout's, and the canary's part of the route needs its name`;
+  const foreign = intent.kind === 'traffic' ? strangeMade(seen, rollout.plan.target, context.guard) : null;
+  if (foreign !== null) {
+    const why = `${refText(foreign)} is there and is not this rollout's, and the canary's part of the route needs its name`;
     return problem(refusedWith('object-exists', why, true));
   }
   const planned = requestsFor(context, rollout, intent, seen);

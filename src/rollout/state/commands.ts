@@ -34,7 +34,7 @@ export const commandChannel = (cluster: Cluster, ref: ObjectRef, clock: Clock): 
   return {
     commands: (signal) => commands(channel, clock, signal),
     pending: async (signal) => {
-      const heard = await hear(channel, null, signal);
+      const heard = await receive(channel, null, signal);
       return heard.kind === 'missing' ? { kind: 'ok', value: null } : heard;
     },
     hand: (command, signal) => hand(channel, command, signal),
@@ -55,10 +55,10 @@ async function* commands(channel: Channel, clock: Clock, signal: AbortSignal): A
     if (given?.raw === last) continue;
     last = given?.raw ?? null;
     if (given === null) continue;
-    let heard = await hear(channel, object, signal);
+    let heard = await receive(channel, object, signal);
     while (isAway(heard) && !signal.aborted) {
       await clock.sleepUntil(clock.now() + AGAIN_MS, signal).catch(() => undefined);
-      heard = await hear(channel, null, signal);
+      heard = await receive(channel, null, signal);
     }
     // Where the write is refused it is known by its text alone: nobody is kept from stopping a rollout.
     const command = heard.kind === 'ok' ? heard.value : heard.kind === 'missing' ? null : given;
@@ -100,7 +100,11 @@ const change = async <Value>(
 };
 
 /** Gives the command that stands there an id of its own, and writes it back as heard; null: there is none. */
-const hear = (channel: Channel, seen: KubeObject | null, signal: AbortSignal): Promise<CallResult<Command | null>> => {
+const receive = (
+  channel: Channel,
+  seen: KubeObject | null,
+  signal: AbortSignal,
+): Promise<CallResult<Command | null>> => {
   const plan = (found: KubeObject): Change<Command | null> => {
     const given = commandIn(found);
     if (given === null || isHeard(found)) return { operations: [], done: given };

@@ -154,7 +154,7 @@ const acquire = async (
     const lease = found.value;
     const holder = lease === null ? null : holderOf(lease);
     if (lease !== null && holder !== null && holder !== claim.holder.id) {
-      const watched = await standsStill(lease, read, clock, signal);
+      const watched = await isUnrenewed(lease, read, clock, signal);
       if (watched.kind !== 'still') return watched;
     }
     isNew = lease === null || (isNew && holder === claim.holder.id);
@@ -175,14 +175,14 @@ const acquire = async (
  * Watches a foreign Lease for as long as it is valid. Two machines' clocks are never compared: what counts is that the
  * holder renews it. `held` when it changed to or stayed with a living holder.
  */
-const standsStill = async (
+const isUnrenewed = async (
   lease: KubeObject,
   read: Lock['read'],
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Locked | { readonly kind: 'still' }> => {
   let watchedMs = 0;
-  let lookedAt = clock.now();
+  let readAt = clock.now();
   while (watchedMs < LEASE_SECONDS * 1000) {
     try {
       await clock.sleepUntil(clock.now() + POLL_MS, signal);
@@ -194,8 +194,8 @@ const standsStill = async (
     const now = found.value;
     if (now === null || holderOf(now) === null) return { kind: 'still' };
     if (now.metadata.resourceVersion !== lease.metadata.resourceVersion) return { kind: 'held', lease: now };
-    watchedMs += Math.min(clock.now() - lookedAt, LONGEST_POLL_MS);
-    lookedAt = clock.now();
+    watchedMs += Math.min(clock.now() - readAt, LONGEST_POLL_MS);
+    readAt = clock.now();
   }
   return { kind: 'still' };
 };

@@ -135,8 +135,8 @@ const foreignIn = ({ plan, step, metrics }: Rollout, bounds: StateBounds): strin
   const strange = (target.made ?? []).find((ref) => !bounds.routeKinds.some((kind) => groupOf(kind) === groupOf(ref)));
   if (strange !== undefined) return `the state names ${refText(strange)} as made by a router`;
   const { autoscaler, hpa, companions, made = [] } = target;
-  const beside = [...[autoscaler, hpa, ...companions].flatMap((one) => one?.ref ?? []), ...made];
-  const outside = beside.find((ref) => ref.namespace !== bounds.namespace);
+  const others = [...[autoscaler, hpa, ...companions].flatMap((one) => one?.ref ?? []), ...made];
+  const outside = others.find((ref) => ref.namespace !== bounds.namespace);
   if (outside !== undefined) return `the state names ${refText(outside)}, which is in another namespace`;
   if (step >= plan.steps.length) return 'the state names a step that its plan does not have';
   const isPlanned = plan.metrics.every(({ name }, index) => metrics[index]?.name === name);

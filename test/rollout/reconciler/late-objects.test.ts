@@ -7,7 +7,7 @@ import { reopen } from '../../../src/rollout/machine/reopen.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { ArmStatus, Intent, StageName, WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
-import { drive } from '../../../src/rollout/reconciler/reconcile.ts';
+import { reconcile } from '../../../src/rollout/reconciler/reconcile.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
 import { ok } from '../../../src/util/units.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
@@ -177,7 +177,7 @@ describe('a run that takes over after its predecessor sent the creation', () => 
     const saved = startRollout({ ...makingPlan(), metrics: [] }, context.clock.now());
     const stages: StageName[] = [];
     let last = reopen(saved, why, context.clock.now());
-    for await (const next of drive(context, last)) {
+    for await (const next of reconcile(context, last)) {
       last = next;
       if (stages.includes(next.stage.name)) continue;
       stages.push(next.stage.name);

@@ -7,7 +7,7 @@ import type { Entry } from '../../../src/rollout/model/journal.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
 import type { ArmStatus, Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { ReconcileContext } from '../../../src/rollout/reconciler/context.ts';
-import { drive } from '../../../src/rollout/reconciler/reconcile.ts';
+import { reconcile } from '../../../src/rollout/reconciler/reconcile.ts';
 import { fieldsOf } from '../../../src/util/shape.ts';
 import { problem } from '../../../src/util/units.ts';
 import { fakeClock } from '../../fakes/clock.ts';
@@ -63,7 +63,7 @@ const run = async (
   const journal: Entry[] = [];
   const context = aContext(cluster, { workload: ready, log: (entry) => journal.push(entry), ...change });
   let rollout = saved ?? startRollout(quick, context.clock.now());
-  for await (const next of drive(context, rollout)) {
+  for await (const next of reconcile(context, rollout)) {
     rollout = next;
     each(next, cluster);
   }

@@ -12,8 +12,8 @@ const restored = (rollout: Parameters<StageRule['applies']>[0]): string | null =
 const canaryLeft = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
-  const look = freshObservation(rollout);
-  return look !== null && look.canary === null ? null : 'the canary Deployment to be gone';
+  const observed = freshObservation(rollout);
+  return observed !== null && observed.canary === null ? null : 'the canary Deployment to be gone';
 };
 
 /** After a promotion the pair keeps the version that stable has now: the old one beside it would be a step back for its users. */

@@ -8,7 +8,7 @@ import { type StageRule, stage, unverified } from './rule.ts';
 const SCRAPES = 2;
 
 /** What the cohort sent and the source has not told yet would be taken for evidence of the first weight. */
-const untold = ({ plan, metrics }: Rollout): string | null => {
+const unreported = ({ plan, metrics }: Rollout): string | null => {
   const late = metrics.find(
     ({ name, total, shareScrapes, unshared, noDataSince }) =>
       total.canary.requests > 0 &&
@@ -27,7 +27,7 @@ export const endCohort: StageRule = stage('end-cohort', 'weight-not-confirmed', 
   intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
   waitingFor: (rollout, now) => {
     const isPatient = now - (rollout.stage.verifiedAt ?? now) < rollout.plan.timings.noDataMs;
-    return unverified(rollout, now) ?? (isPatient ? untold(rollout) : null);
+    return unverified(rollout, now) ?? (isPatient ? unreported(rollout) : null);
   },
   deadlineMs: ({ timings }) => timings.verifyMs + timings.noDataMs,
 });

@@ -101,8 +101,8 @@ export const preparing: readonly StageRule[] = [
     applies: (rollout) => splitsRequests(rollout) && rollout.plan.abilities.zeroWeightEntry,
     waitingFor: (rollout, now) => {
       const over = rollout.stage.since + rollout.plan.timings.standMs;
-      const look = freshObservation(rollout);
-      return now >= over && look !== null && look.at >= over ? null : 'the route entry to stand';
+      const observed = freshObservation(rollout);
+      return now >= over && observed !== null && observed.at >= over ? null : 'the route entry to stand';
     },
     deadlineMs: ({ timings }) => timings.standMs + timings.verifyMs,
   }),

@@ -48,9 +48,13 @@ const revert = ({ plan }: Rollout): WorkloadStage => ({
 const rollingUpdateMs = ({ timings, stableReplicas }: Plan): Ms => timings.readyMs * Math.max(1, stableReplicas);
 
 const stableMissing = (rollout: Rollout): string | null => {
-  const look = freshObservation(rollout);
-  if (look === null) return 'a look at stable';
-  return look.progress?.kind === 'pending' ? look.progress.waitingFor : look.progress === null ? 'stable' : null;
+  const observed = freshObservation(rollout);
+  if (observed === null) return 'a look at stable';
+  return observed.progress?.kind === 'pending'
+    ? observed.progress.waitingFor
+    : observed.progress === null
+      ? 'stable'
+      : null;
 };
 
 /** A metric that says nothing about the updated stable, in words; null when all that decide have data. */

@@ -47,13 +47,13 @@ export const outlastingPods = (rollout: Rollout): string | null => {
 const notReturned = (rollout: Rollout, now: number): string | null => {
   if (stillInFlight(rollout)) return 'a write that was under way';
   if (usesLastResort(rollout) && rollout.stage.write.kind === 'done') return null;
-  const look = freshObservation(rollout);
-  if (look?.asWanted !== true) return unverified(rollout, now) ?? 'the weights to be back';
+  const observed = freshObservation(rollout);
+  if (observed?.asWanted !== true) return unverified(rollout, now) ?? 'the weights to be back';
   if (lingeringPods(rollout) > 0)
     return outlastingPods(rollout) === null ? unverified(rollout, now) : unreached(rollout);
   // Others took our entries out of the route: nothing leads to the canary, and no status will ever name our weights.
   const hasSettled = now - rollout.stage.since >= rollout.plan.timings.settleMs;
-  return hasSettled && (look.trafficProblem !== null || isTaken(look)) ? null : unverified(rollout, now);
+  return hasSettled && (observed.trafficProblem !== null || isTaken(observed)) ? null : unverified(rollout, now);
 };
 
 /** All traffic to stable, at once; then everything that was added goes. */

@@ -73,9 +73,9 @@ export const trafficWith = (
 export const unreached = (rollout: Rollout): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
-  const look = freshObservation(rollout);
-  if (look === null) return 'a look at the route';
-  const { verification } = look;
+  const observed = freshObservation(rollout);
+  if (observed === null) return 'a look at the route';
+  const { verification } = observed;
   if (verification === null || verification.kind === 'pending') return verification?.waitingFor ?? 'the router';
   return verification.kind === 'refused' ? verification.reason : null;
 };
@@ -109,11 +109,11 @@ export const isSettling = (rollout: Rollout, now: Ms): boolean =>
 
 /** Pods ready and, where there is a Service, in its endpoints. */
 export const podsMissing = (rollout: Rollout, wanted: number): string | null => {
-  const look = freshObservation(rollout);
-  if (look === null) return 'a look at the pods';
-  const { canary } = look;
+  const observed = freshObservation(rollout);
+  if (observed === null) return 'a look at the pods';
+  const { canary } = observed;
   // Pods of the user's own canary Deployment may be those of the version before: only the adapter tells.
-  if (rollout.plan.target.pair !== null && look.progress?.kind === 'pending') return look.progress.waitingFor;
+  if (rollout.plan.target.pair !== null && observed.progress?.kind === 'pending') return observed.progress.waitingFor;
   if (canary === null) return 'the canary Deployment';
   const ready = canary.endpoints === null ? canary.ready : Math.min(canary.ready, canary.endpoints);
   if (ready >= wanted && canary.replicas >= wanted) return null;

@@ -18,7 +18,7 @@ const wanted = (rollout: Rollout): readonly PlannedWorkflow[] => {
   return all.filter(({ at }) => isFirst || (at === 'weights' && !skipsSteps));
 };
 
-const askedFor = ({ workflows = [], step }: Rollout, { file }: PlannedWorkflow): AskedWorkflow | null =>
+const requestedFor = ({ workflows = [], step }: Rollout, { file }: PlannedWorkflow): AskedWorkflow | null =>
   workflows.find((one) => one.file === file && one.step === step) ?? null;
 
 const plannedFor = (rollout: Rollout, asked: AskedWorkflow): PlannedWorkflow | null =>
@@ -26,7 +26,7 @@ const plannedFor = (rollout: Rollout, asked: AskedWorkflow): PlannedWorkflow | n
 
 /** What still has to pass, in words; null: nothing. */
 export const untested = (rollout: Rollout): string | null => {
-  const open = wanted(rollout).find((one) => askedFor(rollout, one)?.state !== 'passed');
+  const open = wanted(rollout).find((one) => requestedFor(rollout, one)?.state !== 'passed');
   return open === undefined ? null : `the ${testKind(open)} ${open.file}`;
 };
 
@@ -44,8 +44,8 @@ const isBegin = ({ stage: { name }, checks, paused }: Rollout): boolean =>
   name === 'workflows' || (name === 'bake' && !(checks && paused !== null));
 
 /** With those that are to be started now, as asked for. */
-export const withAsked = (rollout: Rollout, now: Ms): Rollout => {
-  const fresh = isBegin(rollout) ? wanted(rollout).filter((one) => askedFor(rollout, one) === null) : [];
+export const withRequested = (rollout: Rollout, now: Ms): Rollout => {
+  const fresh = isBegin(rollout) ? wanted(rollout).filter((one) => requestedFor(rollout, one) === null) : [];
   if (fresh.length === 0) return rollout;
   const { step, workflows: before = [] } = rollout;
   const asked = fresh.map(
@@ -69,10 +69,10 @@ const isSame = (asked: AskedWorkflow, effect: Effect): boolean =>
 const unanswered = ({ workflows: all = [], open }: Rollout): readonly AskedWorkflow[] =>
   all.filter((one) => one.endedAt === null && !open.some((effect) => isSame(one, effect)));
 
-export type Asking = Omit<Extract<Effect, { kind: 'workflow' }>, 'id' | 'since'>;
+export type WorkflowRequest = Omit<Extract<Effect, { kind: 'workflow' }>, 'id' | 'since'>;
 
 /** What GitHub should be asked now. A run that decides nothing any more is cancelled. */
-export const askings = (rollout: Rollout, now: Ms): readonly Asking[] =>
+export const workflowRequests = (rollout: Rollout, now: Ms): readonly WorkflowRequest[] =>
   unanswered(rollout)
     .filter((one) => one.nextAt <= now || plannedFor(rollout, one) === null)
     .map((one) => ({
@@ -89,7 +89,7 @@ const countedFrom = ({ askedAt, rateLimitedMs = 0 }: AskedWorkflow): Ms => asked
 export const workflowInstants = (rollout: Rollout): readonly Ms[] => [
   ...unanswered(rollout).map(({ nextAt }) => nextAt),
   ...wanted(rollout).flatMap((one) => {
-    const asked = askedFor(rollout, one);
+    const asked = requestedFor(rollout, one);
     return asked === null || asked.endedAt !== null
       ? []
       : [one.withinMs, UNSEEN_MS].map((ms) => countedFrom(asked) + ms);
@@ -99,7 +99,7 @@ export const workflowInstants = (rollout: Rollout): readonly Ms[] => [
 // --- what comes of it -----------------------------------------------------------
 
 /** Polls are conditional requests: only one that finds a change counts against the rate limit. */
-const askAgainAfter = (goneMs: Ms): Ms => Math.min(30_000, Math.max(5_000, goneMs / 20));
+const retryAfter = (goneMs: Ms): Ms => Math.min(30_000, Math.max(5_000, goneMs / 20));
 
 /** A run that was just dispatched is still queued, and each state that a poll finds costs a request. */
 const FIRST_POLL_MS: Ms = 10_000;
@@ -108,7 +108,7 @@ const FIRST_POLL_MS: Ms = 10_000;
 const ANSWER_MS: Ms = 30_000;
 
 /** At a Job: users have the canary while its failure is not seen. */
-const lookAgainAfter = (goneMs: Ms): Ms => Math.min(5_000, Math.max(1_000, goneMs / 20));
+const pollAgainAfter = (goneMs: Ms): Ms => Math.min(5_000, Math.max(1_000, goneMs / 20));
 
 /** GitHub's own words for an end: github/docs@1509b28, workflow-run-statuses.md. */
 const ENDS: Readonly<Record<string, string>> = {
@@ -120,8 +120,8 @@ const ENDS: Readonly<Record<string, string>> = {
   action_required: 'needs somebody to act',
 };
 
-const told = (asked: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): AskedWorkflow => {
-  const nextAt = now + (isJob(asked) ? lookAgainAfter : askAgainAfter)(now - asked.askedAt);
+const withOutcome = (asked: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): AskedWorkflow => {
+  const nextAt = now + (isJob(asked) ? pollAgainAfter : retryAfter)(now - asked.askedAt);
   switch (outcome.kind) {
     case 'job': {
       const { state, why } = outcome;
@@ -152,13 +152,13 @@ const told = (asked: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): AskedWor
 
 export const recordWorkflow = (
   rollout: Rollout,
-  { file, step, cancels }: Asking,
+  { file, step, cancels }: WorkflowRequest,
   outcome: WorkflowOutcome,
   now: Ms,
 ): Rollout => {
   const all = (rollout.workflows ?? []).map((one) => {
     if (one.file !== file || one.step !== step) return one;
-    if (!cancels) return told(one, outcome, now);
+    if (!cancels) return withOutcome(one, outcome, now);
     // Whether it could be cancelled or not: nothing waits for it.
     const why = outcome.kind === 'unasked' ? outcome.why : null;
     return { ...one, state: 'dropped' as const, why, endedAt: now };
@@ -195,7 +195,7 @@ const failureOf = (one: PlannedWorkflow, asked: AskedWorkflow, now: Ms): string 
 /** What the workflows say against the canary, or that nobody could ask them; null: nothing yet. */
 export const badWorkflow = (rollout: Rollout, now: Ms): Reason | null => {
   for (const one of wanted(rollout)) {
-    const asked = askedFor(rollout, one);
+    const asked = requestedFor(rollout, one);
     const text = asked === null ? null : failureOf(one, asked, now);
     if (text !== null) return { code: 'check-failed', text, metric: null };
   }
@@ -205,7 +205,7 @@ export const badWorkflow = (rollout: Rollout, now: Ms): Reason | null => {
 /** The check that `badWorkflow` reports; also once the rollback has begun, when none is wanted any more. */
 export const failedWorkflow = (rollout: Rollout, now: Ms): AskedWorkflow | null => {
   for (const one of rollout.plan.workflows ?? []) {
-    const asked = askedFor(rollout, one);
+    const asked = requestedFor(rollout, one);
     if (asked !== null && failureOf(one, asked, now) !== null) return asked;
   }
   return null;
