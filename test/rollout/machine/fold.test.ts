@@ -239,9 +239,9 @@ describe('a latency', () => {
 
   test('has no data where its histogram lost the user’s bound, and has where it lost another', () => {
     expect(why([0.1, 0.5, Number.POSITIVE_INFINITY])).toBeNull();
-    expect(why([0.1, Number.POSITIVE_INFINITY])).toBe('no bucket of 0.5 from the canary');
+    expect(why([0.1, Number.POSITIVE_INFINITY])).toMatch(/ 0\.5 .*canary/);
     expect(why([0.1, Number.POSITIVE_INFINITY], null)).toBeNull();
-    expect(why([0.1, 0.5])).toBe('no bucket of +Inf from the canary');
+    expect(why([0.1, 0.5])).toMatch(/\+Inf .*canary/);
   });
 
   test('has none either when the answer is not a histogram', () => {

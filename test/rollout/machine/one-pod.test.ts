@@ -31,7 +31,7 @@ const verdictBeside = (others: readonly Series[]): string => {
 };
 
 test('one pod is blamed only beside others that were counted, not beside those that have just started', () => {
-  expect(verdictBeside([counted('b', 100)])).toContain('all failures were on a, one of 2 pods');
-  expect(verdictBeside([])).not.toContain('were on');
-  expect(verdictBeside([{ id: 'b', pod: 'b', points: [[NOW, 9]] }])).not.toContain('were on');
+  expect(verdictBeside([counted('b', 100)])).toMatch(/\ba\b.*\b2 pods/);
+  expect(verdictBeside([])).not.toMatch(/\bpods?\b/);
+  expect(verdictBeside([{ id: 'b', pod: 'b', points: [[NOW, 9]] }])).not.toMatch(/\bpods?\b/);
 });

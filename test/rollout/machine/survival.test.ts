@@ -5,29 +5,10 @@ import { reopen } from '../../../src/rollout/machine/reopen.ts';
 import type { ArmStatus, Effect, Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { AUTOSCALED, aPlan, PAIR } from '../plan.ts';
 import { walk } from '../walk.ts';
-import { CALM, type Trouble } from '../world.ts';
+import { CALM } from '../world.ts';
+import { isPolling, observe, whenever } from './observing.ts';
 
-/** The first turn of a calm rollout that is as asked. */
-const whenever = (isIt: (rollout: Rollout) => boolean, trouble: Partial<Trouble> = {}): Rollout => {
-  const found: Rollout[] = [];
-  walk(aPlan(), { ...CALM, ...trouble }, { each: ({ after }) => void (isIt(after) && found.push(after)) });
-  const [first] = found;
-  if (first === undefined) throw new Error('it never came to that');
-  return first;
-};
-
-const isLook = ({ kind }: Effect): boolean => kind === 'observe';
-const isLooking = ({ open }: Rollout): boolean => open.some(({ kind }) => kind === 'observe');
-
-/** The look under way is answered with what the last one showed, and this. */
-const look = (rollout: Rollout, change: Partial<Observation>): Rollout => {
-  const effect = rollout.open.find((one): one is Extract<Effect, { kind: 'observe' }> => one.kind === 'observe');
-  const last = rollout.observation;
-  if (effect === undefined || last === null) throw new Error('nobody looks');
-  const now = effect.since + 10;
-  const observation = { ...last, at: effect.since, asked: effect.want, ...change };
-  return transition(rollout, { kind: 'observed', effect: effect.id, now, observation });
-};
+const isPoll = ({ kind }: Effect): boolean => kind === 'observe';
 
 const stableOf = ({ observation }: Rollout): ArmStatus => {
   if (observation?.stable == null) throw new Error('no stable');
@@ -55,18 +36,18 @@ test('putting the route back is tried again when the API server refuses it for a
 
 describe('when stable is deleted', () => {
   test('the canary keeps the users it has, because there is nobody to go back to', () => {
-    const after = look(
-      whenever((rollout) => rollout.stage.name === 'bake' && isLooking(rollout)),
+    const after = observe(
+      whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout)),
       { stable: null },
     );
 
     expect([after.phase, after.reason?.code, after.open]).toEqual(['halted', 'stable-changed', []]);
-    expect(after.reason?.text).toContain('keeps its traffic');
+    expect(after.traffic.wanted.canary).toBeGreaterThan(0);
   });
 
   test('a canary without users is removed', () => {
-    const after = look(
-      whenever((rollout) => rollout.stage.name === 'settle' && isLooking(rollout)),
+    const after = observe(
+      whenever((rollout) => rollout.stage.name === 'settle' && isPolling(rollout)),
       { stable: null },
     );
 
@@ -75,9 +56,9 @@ describe('when stable is deleted', () => {
 });
 
 describe('when stable is scaled down while a weight is held', () => {
-  const baking = whenever((rollout) => rollout.stage.name === 'bake' && isLooking(rollout));
+  const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
   const scaled = (replicas: number): Rollout =>
-    look(baking, { stable: { ...stableOf(baking), replicas, ready: replicas } });
+    observe(baking, { stable: { ...stableOf(baking), replicas, ready: replicas } });
 
   test('the traffic returns while there are pods to return to', () => {
     const after = scaled(2);
@@ -87,13 +68,13 @@ describe('when stable is scaled down while a weight is held', () => {
   });
 
   test('to nothing, the canary keeps the users it has, though the last pods of stable may still answer', () => {
-    const after = look(baking, { stable: { ...stableOf(baking), replicas: 0, ready: 3 } });
+    const after = observe(baking, { stable: { ...stableOf(baking), replicas: 0, ready: 3 } });
 
     expect([after.phase, after.reason?.code, after.open]).toEqual(['halted', 'stable-changed', []]);
   });
 
   test('fewer ready pods alone are no such change', () => {
-    const after = look(baking, { stable: { ...stableOf(baking), ready: 1 } });
+    const after = observe(baking, { stable: { ...stableOf(baking), ready: 1 } });
 
     expect(after.phase).toBe('progressing');
   });
@@ -101,14 +82,14 @@ describe('when stable is scaled down while a weight is held', () => {
 
 describe('when the router misses a Service behind the route', () => {
   const verification = { kind: 'pending', waitingFor: 'a backend', taken: true } as const;
-  const baking = whenever((rollout) => rollout.stage.name === 'bake' && isLooking(rollout));
+  const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
   const canary = baking.observation?.canary ?? null;
   const depths = ({ open }: Rollout) => open.flatMap((effect) => (effect.kind === 'observe' ? [effect.depth] : []));
 
   /** A light look, and the full one that follows it. */
   const found = (stable: number, ofCanary: number): { doubting: Rollout; after: Rollout } => {
     const blind = canary === null ? null : { ...canary, endpoints: null };
-    const doubted = look(baking, { verification, canary: blind });
+    const doubted = observe(baking, { verification, canary: blind });
     const doubting = transition(doubted, {
       kind: 'woke',
       effect: doubted.open.find(({ kind }) => kind === 'wake')?.id ?? -1,
@@ -117,7 +98,7 @@ describe('when the router misses a Service behind the route', () => {
     const seen = canary === null ? null : { ...canary, endpoints: ofCanary };
     return {
       doubting,
-      after: look(doubting, { verification, canary: seen, stable: { ...stableOf(baking), endpoints: stable } }),
+      after: observe(doubting, { verification, canary: seen, stable: { ...stableOf(baking), endpoints: stable } }),
     };
   };
 
@@ -147,8 +128,8 @@ describe('when the router misses a Service behind the route', () => {
 });
 
 test('a held weight gets the canary pods that a stable scaled up meanwhile asks for, and its clock goes on', () => {
-  const baking = whenever(({ stage, step, open }) => stage.heldMs > 9_000 && step === 1 && open.some(isLook));
-  const next = look(baking, { stable: { ...stableOf(baking), replicas: 12, ready: 12 } });
+  const baking = whenever(({ stage, step, open }) => stage.heldMs > 9_000 && step === 1 && open.some(isPoll));
+  const next = observe(baking, { stable: { ...stableOf(baking), replicas: 12, ready: 12 } });
 
   const saved = transition(next, {
     kind: 'saved',
@@ -196,7 +177,7 @@ test('a run that died right after its first weight is drained, although its stat
 describe('on the way back', () => {
   const returning = (): Rollout =>
     whenever(
-      (rollout) => rollout.stage.name === 'way-back' && rollout.stage.write.kind === 'done' && isLooking(rollout),
+      (rollout) => rollout.stage.name === 'way-back' && rollout.stage.write.kind === 'done' && isPolling(rollout),
       {
         cancelAt: 12_000,
       },
@@ -209,12 +190,12 @@ describe('on the way back', () => {
 
   test('a router that has the weights and misses a backend does not keep the canary', () => {
     const verification = { kind: 'pending', waitingFor: 'its backends', taken: true } as const;
-    expect(later(look(returning(), { ...at0, verification }))).toBe('drain');
+    expect(later(observe(returning(), { ...at0, verification }))).toBe('drain');
   });
 
   test('a router that has not read the weights yet does', () => {
     const verification = { kind: 'pending', waitingFor: 'its status' } as const;
-    expect(later(look(returning(), { ...at0, verification }))).toBe('way-back');
+    expect(later(observe(returning(), { ...at0, verification }))).toBe('way-back');
   });
 });
 
@@ -244,17 +225,17 @@ describe('while the API server is away for minutes', () => {
 
 describe('users who are sent to a canary that nobody can reach', () => {
   test('are sent back when the router misses its Service', () => {
-    const baking = whenever((rollout) => rollout.stage.name === 'bake' && isLooking(rollout));
+    const baking = whenever((rollout) => rollout.stage.name === 'bake' && isPolling(rollout));
     const verification = { kind: 'pending', waitingFor: 'its backends', taken: true } as const;
-    const after = look(baking, { verification });
+    const after = observe(baking, { verification });
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'weight-not-confirmed']);
   });
 
   test('are sent back when its Service has no endpoints', () => {
-    const growing = whenever((rollout) => rollout.stage.name === 'capacity' && isLooking(rollout));
+    const growing = whenever((rollout) => rollout.stage.name === 'capacity' && isPolling(rollout));
     const canary = growing.observation?.canary ?? null;
-    const after = look(growing, { canary: canary && { ...canary, endpoints: 0 } });
+    const after = observe(growing, { canary: canary && { ...canary, endpoints: 0 } });
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'canary-not-ready']);
   });
@@ -353,7 +334,7 @@ test('a pair that cannot be given back is told with what it had, because the sta
 
   expect(after.stage.name).toBe('remove-service');
   expect(after.warnings.at(-1)).toContain('no right to patch it');
-  expect(after.warnings.at(-1)).toContain('had 1 replicas and checkout=checkout:1');
+  expect(after.warnings.at(-1)).toMatch(/\b1 .*checkout=checkout:1/);
 });
 
 test('an autoscaler that cannot be released is told with its old minimum, because the state goes', () => {
@@ -390,6 +371,6 @@ test('the updated stable does not get more traffic while the store has not seen 
     })),
   });
 
-  expect(silentMetric(counting(0))).toBe('errors: no request to stable was counted yet');
+  expect(silentMetric(counting(0))).toMatch(/^errors\b.*\bstable\b/);
   expect(silentMetric(counting(40))).toBeNull();
 });

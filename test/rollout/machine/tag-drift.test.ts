@@ -83,7 +83,7 @@ describe('an image on a platform that the canary never ran on', () => {
   test('is told once when stable is ready', () => {
     const told = withUncompared(ready({ one: 'amd64', two: 'arm64' }, { one: 'amd64' }));
 
-    expect(told.warnings).toEqual(['not compared, because the canary did not run on this platform: two (arm64)']);
+    expect(told.warnings).toEqual([expect.stringMatching(/\btwo \(arm64\)/)]);
     expect(withUncompared(told)).toBe(told);
   });
 

@@ -12,7 +12,7 @@ import {
 } from '../../../src/rollout/reconciler/fencing.ts';
 import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
 import { mailbox } from '../../../src/util/mailbox.ts';
-import { fakeCluster } from '../../fakes/cluster.ts';
+import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { ERRORS, LATENCY } from '../plan.ts';
 import {
   aPlan,
@@ -268,15 +268,26 @@ describe('choosing a route', () => {
     const mistyped = { ...ROUTE, name: 'chekout' };
 
     expect(await missingRoutes(cluster, [mistyped], () => false, signal())).toMatchObject([
-      { code: 'route-not-found', where: 'Split shop/chekout', advice: 'Did you mean "checkout"?' },
+      {
+        rule: 'route-missing',
+        code: 'route-not-found',
+        where: 'Split shop/chekout',
+        advice: expect.stringContaining('"checkout"'),
+      },
     ]);
     expect(await missingRoutes(fakeCluster(), [ROUTE], () => false, signal())).toMatchObject([
-      { advice: expect.stringContaining('routes have to be in the namespace of the Deployment') },
+      { rule: 'route-missing', advice: expect.stringMatching(/namespace.*\bshop\b/) },
     ]);
   });
 });
 
 describe('a dry run', () => {
+  const runDry = async (cluster: FakeCluster) => {
+    const read = await readAll(cluster, [ROUTE, STABLE_SERVICE, CANARY_SERVICE], signal());
+    if (read.kind === 'failed') throw new Error(read.what);
+    return dryRun({ cluster, router, workload, watchdog: null, guard, seen: read.seen, plan: aPlan() }, signal());
+  };
+
   test('sends everything dry, and reports what is refused with its causes', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
     cluster.interfere((verb) =>
@@ -284,13 +295,8 @@ describe('a dry run', () => {
         ? { kind: 'invalid', message: 'not valid', causes: [{ field: 'spec.x', message: 'must be set' }] }
         : undefined,
     );
-    const read = await readAll(cluster, [ROUTE, STABLE_SERVICE, CANARY_SERVICE], signal());
-    if (read.kind === 'failed') throw new Error(read.what);
 
-    const findings = await dryRun(
-      { cluster, router, workload, watchdog: null, guard, seen: read.seen, plan: aPlan() },
-      signal(),
-    );
+    const findings = await runDry(cluster);
 
     expect(cluster.writes.every((one) => one.dryRun)).toBe(true);
     expect(findings.filter(({ message }) => message === 'not valid (spec.x: must be set)')).toHaveLength(1);
@@ -305,13 +311,8 @@ describe('a dry run', () => {
       conflicts -= 1;
       return { kind: 'conflict', message: 'the object is not as it was' };
     });
-    const read = await readAll(cluster, [ROUTE, STABLE_SERVICE, CANARY_SERVICE], signal());
-    if (read.kind === 'failed') throw new Error(read.what);
 
-    const findings = await dryRun(
-      { cluster, router, workload, watchdog: null, guard, seen: read.seen, plan: aPlan() },
-      signal(),
-    );
+    const findings = await runDry(cluster);
 
     expect(conflicts).toBe(0);
     expect(findings.filter(({ message }) => message.includes('not as it was'))).toEqual([]);

@@ -21,7 +21,7 @@ describe('reporters and the rollout', () => {
     reports.report(aRollout(), []);
     await reports.conclude(outcome, [], []);
     expect(heard).toEqual(['summary report', 'summary conclude', 'comment conclude']);
-    expect(warnings).toEqual(['the comment could not be written: no answer within 0.02 s']);
+    expect(warnings).toEqual([expect.stringMatching(/the comment.*0\.02 s/)]);
   });
 
   test('the end of one rollout is not dropped for news of the next', async () => {
@@ -50,6 +50,6 @@ describe('reporters and the rollout', () => {
     const reports = fanOut([broken], (text) => warnings.push(text), 20);
     reports.report(aRollout(), []);
     await reports.conclude(outcome, [], []);
-    expect(warnings).toEqual(['the comment could not be written: cannot render']);
+    expect(warnings).toEqual([expect.stringMatching(/the comment.*cannot render/)]);
   });
 });

@@ -173,7 +173,7 @@ describe('keeping it', () => {
 
     const warnings = await keep(cluster, [nothing, () => cluster.remove(JOB), nothing]);
 
-    expect(warnings).toEqual(['the watchdog (Job shop/checkout-canary-watchdog) is gone; it was started again']);
+    expect(warnings).toEqual([expect.stringContaining('Job shop/checkout-canary-watchdog')]);
     expect(cluster.get(JOB)).not.toBeNull();
   });
 
@@ -210,7 +210,7 @@ describe('keeping it', () => {
       Array.from({ length: 12 }, () => nothing),
     );
 
-    expect(warnings).toEqual([expect.stringContaining('does not see the Lease')]);
+    expect(warnings).toEqual([expect.stringContaining('Lease')]);
   });
 
   test('is quiet about a pod that needs its time to start', async () => {

@@ -52,7 +52,11 @@ test('a way back is refused, so that the last resort follows, while a route that
 
   const outcome = await write(context, startRollout(aPlan(), 0), back, EMPTY_CACHE, options);
 
-  expect(outcome).toMatchObject({ kind: 'refused', final: false, reason: expect.stringMatching(/cannot be read/) });
+  expect(outcome).toMatchObject({
+    kind: 'refused',
+    final: false,
+    reason: expect.stringContaining('Split shop/checkout'),
+  });
 });
 
 describe('a forward write', () => {

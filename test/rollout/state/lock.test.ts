@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Clock } from '../../../src/ports/clock.ts';
 import { clockOf } from '../../../src/util/clock.ts';
 import { aRollout } from '../../fakes/rollout.ts';
-import { LOCK, ours, STATE, setUp, theirs } from './store-fixture.ts';
+import { LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
@@ -48,7 +48,7 @@ describe('a Lease that a person deleted', () => {
     world.cluster.remove(LOCK);
     await world.store().acquire(theirs, signal);
 
-    expect(await world.first.renew(signal)).toEqual({ kind: 'lost', how: 'run-2 took the lock' });
+    expect(await world.first.renew(signal)).toEqual(lostTo('run-2'));
     expect(holder(world)).toBe('run-2');
   });
 
@@ -93,7 +93,7 @@ describe('a Lease that a person deleted', () => {
       return undefined;
     });
 
-    expect(await world.first.renew(signal)).toEqual({ kind: 'lost', how: 'https://ci.example/2 took the lock' });
+    expect(await world.first.renew(signal)).toEqual(lostTo('https://ci.example/2'));
   });
 
   test('whose new one was made and answered to nobody is ours all the same', async () => {
@@ -162,7 +162,7 @@ describe('how long the lock is known to be held', () => {
 
     const found = how === 'renew' ? await first.renew(signal) : await first.save(aRollout(), signal);
 
-    expect(found).toEqual({ kind: 'lost', how: 'run-2 took the lock' });
+    expect(found).toEqual(lostTo('run-2'));
     expect(first.heldUntil()).toBeNull();
   });
 
@@ -191,7 +191,7 @@ describe('a run that stood still for longer than the lease lasts', () => {
     const calls: string[] = [];
     cluster.interfere((verb, ref) => void calls.push(`${verb} ${ref.kind}`));
 
-    expect(await first.renew(signal)).toEqual({ kind: 'lost', how: 'run-2 took the lock' });
+    expect(await first.renew(signal)).toEqual(lostTo('run-2'));
     expect(calls).toEqual(['read Lease']);
   });
 

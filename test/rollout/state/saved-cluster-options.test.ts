@@ -27,7 +27,7 @@ test('a held autoscaler and a copy are read back', () => {
 });
 
 test.each<readonly [string, Autoscaler]>([
-  ['another namespace', { ref: { ...HPA, namespace: 'kube-system' }, fields: [MINIMUM] }],
+  ['kube-system/checkout-canary', { ref: { ...HPA, namespace: 'kube-system' }, fields: [MINIMUM] }],
   ['another resource', { ref: { ...HPA, apiVersion: 'v1', plural: 'serviceaccounts' }, fields: [MINIMUM] }],
   ['a field of another kind', { ref: HPA, fields: [PAUSED] }],
   ['any annotation', { ref: HPA, fields: [{ ...PAUSED, path: '/metadata/annotations/owner' }] }],
@@ -48,7 +48,7 @@ test('what a router made is read back, where it is of a kind and a place that ro
 
   expect(whyNot({ made: [made] })).toBeNull();
   expect(whyNot({ made: [{ ...made, namespace: 'kube-system' }] })).toContain('another namespace');
-  expect(whyNot({ made: [secret] })).toContain('made by a router');
+  expect(whyNot({ made: [secret] })).toContain('Secret shop/token');
 });
 
 test('the copy of a Service is read back, and that of no other resource of its group', () => {

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import type { FakeCluster } from '../../fakes/cluster.ts';
 import { aPlan, aRollout } from '../../fakes/rollout.ts';
-import { HTTP_ROUTE, LOCK, ours, STATE, setUp, theirs } from './store-fixture.ts';
+import { HTTP_ROUTE, LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
 
 const { signal } = new AbortController();
 
@@ -12,6 +12,14 @@ const edit = (cluster: FakeCluster, change: (state: Record<string, unknown>) => 
   const data = Object(object?.['data']);
   const state: unknown = change(JSON.parse(data.state));
   if (object !== null) cluster.put(STATE, { ...object, data: { state: JSON.stringify(state) } });
+};
+
+const withSavedState = async () => {
+  const { store, cluster } = setUp();
+  const first = store();
+  await first.acquire(ours, signal);
+  await first.save(aRollout(), signal);
+  return { store, cluster, first };
 };
 
 describe('the state', () => {
@@ -34,11 +42,7 @@ describe('the state', () => {
   });
 
   test('names who made it, and for which run', async () => {
-    const { store, cluster } = setUp();
-    const first = store();
-    await first.acquire(ours, signal);
-
-    await first.save(aRollout(), signal);
+    const { cluster } = await withSavedState();
 
     expect(cluster.get(STATE)?.metadata.labels).toEqual({ 'app.kubernetes.io/managed-by': 'canary-rollout' });
     expect(cluster.get(STATE)?.metadata.annotations?.['canary-rollout.github.io/run-url']).toBe(ours.runUrl);
@@ -101,10 +105,7 @@ describe('the state', () => {
     ['that is a list', () => [], /wrong form/],
     ['that is a text', () => 'promoted', /not a JSON object/],
   ])('%s is unreadable, and says why', async (_name, change, why) => {
-    const { store, cluster } = setUp();
-    const first = store();
-    await first.acquire(ours, signal);
-    await first.save(aRollout(), signal);
+    const { store, cluster } = await withSavedState();
     edit(cluster, change);
 
     const loaded = await store().load(signal);
@@ -186,10 +187,7 @@ describe('the lock', () => {
   });
 
   test('that was taken over is lost to the one who had it: no renewal, no save, no release', async () => {
-    const { store, cluster } = setUp();
-    const first = store();
-    await first.acquire(ours, signal);
-    await first.save(aRollout(), signal);
+    const { store, cluster, first } = await withSavedState();
     await store().acquire(theirs, signal);
     const before = cluster.get(STATE);
 
@@ -200,7 +198,7 @@ describe('the lock', () => {
       await first.release(true, signal),
     ];
 
-    expect(results).toEqual(Array.from({ length: 4 }, () => ({ kind: 'lost', how: 'run-2 took the lock' })));
+    expect(results).toEqual(Array.from({ length: 4 }, () => lostTo('run-2')));
     expect(cluster.get(STATE)).toEqual(before);
   });
 
@@ -213,7 +211,7 @@ describe('the lock', () => {
 
     const zombie = await first.save(aRollout(), signal);
 
-    expect(zombie).toEqual({ kind: 'lost', how: 'run-2 took the lock' });
+    expect(zombie).toEqual(lostTo('run-2'));
     expect(cluster.get(STATE)).toBeNull();
   });
 
@@ -302,10 +300,7 @@ const touch = (cluster: FakeCluster): void => {
 
 describe('the end', () => {
   test('leaves nothing behind', async () => {
-    const { store, cluster } = setUp();
-    const first = store();
-    await first.acquire(ours, signal);
-    await first.save(aRollout(), signal);
+    const { cluster, first } = await withSavedState();
 
     const released = await first.release(false, signal);
 
@@ -314,10 +309,7 @@ describe('the end', () => {
   });
 
   test('deletes only what it has read', async () => {
-    const { store, cluster } = setUp();
-    const first = store();
-    await first.acquire(ours, signal);
-    await first.save(aRollout(), signal);
+    const { cluster, first } = await withSavedState();
 
     await first.release(false, signal);
 

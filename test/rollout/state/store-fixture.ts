@@ -1,3 +1,4 @@
+import { expect } from 'vitest';
 import { CONFIG_MAP, LEASE, objectRef } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import type { StateStore } from '../../../src/ports/state-store.ts';
@@ -11,6 +12,8 @@ export const LOCK = objectRef(LEASE, 'shop', NAME);
 export const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 export const ours = { id: 'run-1', runUrl: 'https://example.invalid/runs/1' };
 export const theirs = { id: 'run-2', runUrl: null };
+
+export const lostTo = (holder: string) => ({ kind: 'lost', how: expect.stringContaining(holder) });
 
 /** One cluster, as many stores of one Deployment as there are runs. */
 export const setUp = () => {

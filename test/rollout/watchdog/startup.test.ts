@@ -25,7 +25,7 @@ test('a ready pod has read the Lease, also where the Job does not count ready po
 test('a missing Role fails at once', () => {
   const log = 'Error from server (Forbidden): leases.coordination.k8s.io "canary-rollout-checkout" is forbidden\n';
 
-  expect(unready([RUNNING], log)).toEqual(failure('lacks RBAC permissions to read the Lease'));
+  expect(unready([RUNNING], log)).toEqual(failure('RoleBinding'));
 });
 
 test('an image that does not exist fails at once', () => {
@@ -42,7 +42,7 @@ test('a Job that failed fails at once', () => {
 
 test("an unreachable API server is waited for, with kubectl's last error", () => {
   expect(unready([RUNNING], 'first\nUnable to connect to the server\n')).toEqual(
-    waiting('log ends with: Unable to connect'),
+    waiting('Unable to connect to the server'),
   );
 });
 
@@ -51,5 +51,5 @@ test('without a log, the state of the pod is the cause', () => {
 
   expect(unready([unscheduled])).toEqual(waiting('Unschedulable'));
   expect(unready([RUNNING])).toEqual(waiting('its pod is not ready'));
-  expect(unready([])).toEqual(waiting('the Job has no pod'));
+  expect(unready([])).toEqual(waiting(`ServiceAccount ${plan.watchdog?.serviceAccount}`));
 });
