@@ -1,6 +1,8 @@
 import { asKind } from '../../kube/objects/built-in.ts';
+import { conditionOf, isTrue } from '../../kube/objects/conditions.ts';
 import { type KubeObject, type ObjectCache, objectIn, type Request } from '../../kube/objects/objects.ts';
 import type { Watchdog, WatchdogHealth } from '../../ports/watchdog.ts';
+import { countOf, textOf } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { WatchdogSpec } from '../model/spec.ts';
@@ -32,15 +34,16 @@ const deletion = (job: KubeObject, target: Target): Request => ({
 
 /** What a condition says that is true. null: it is not. */
 const trueOf = (job: KubeObject, type: string): string | null => {
-  const found = asKind('Job', job).status?.conditions?.find((condition) => condition.type === type);
-  return found?.status === 'True' ? [found.reason, found.message].filter(Boolean).join(': ') : null;
+  const found = conditionOf(asKind('Job', job).status, type);
+  if (found === null || !isTrue(found)) return null;
+  return [textOf(found['reason']), textOf(found['message'])].filter((part) => part !== null && part !== '').join(': ');
 };
 
 const healthOf = (job: KubeObject): WatchdogHealth => {
   const failure = trueOf(job, 'Failed');
   if (failure !== null) return { kind: 'dead', reason: failure === '' ? 'the Job failed' : failure };
   if (trueOf(job, 'Complete') !== null) return { kind: 'dead', reason: 'it ended by itself' };
-  return { kind: (asKind('Job', job).status?.ready ?? 0) > 0 ? 'alive' : 'unready' };
+  return { kind: (countOf(asKind('Job', job).status?.ready) ?? 0) > 0 ? 'alive' : 'unready' };
 };
 
 const removals = (seen: ObjectCache, target: Target): readonly Request[] => {
