@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { thinTraffic } from '../../src/analysis/traffic-estimate.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import { aSpec } from '../fakes/spec.ts';
+import { naming } from '../providers/findings.ts';
 
 const MINUTE = 60_000;
 
@@ -48,17 +49,15 @@ describe('traffic that cannot fill a step', () => {
   test('is told with what would do', () => {
     const found = thinTraffic('metric "errors"', past(12), plan());
 
-    expect(found).toMatchObject({ severity: 'warning', code: 'metric-no-data' });
-    expect(found?.message).toContain('Stable gets 12 requests a minute: at 5 % that makes 3 of the 20 requests');
-    expect(found?.advice).toBe(
-      'Release when there is more traffic, or begin with the weight 28, or hold it for 34m (`interval`), or set `min-requests: 3`, which shows large faults only',
-    );
+    expect(found).toMatchObject({ rule: 'metrics-low-traffic', severity: 'warning', code: 'metric-no-data' });
+    expect(found?.message).toEqual(naming('12', '5 %', '3', '20'));
+    expect(found?.advice).toEqual(naming('28', '34m', '`min-requests: 3`'));
   });
 
   test('is told where there is none at all', () => {
     const found = thinTraffic('metric "errors"', past(0), plan());
 
-    expect(found?.message).toContain('Stable gets no requests');
+    expect(found?.message).toEqual(naming('5 %', ' 0 ', '20'));
     expect(found?.advice).toContain('`on-no-data: ignore`');
   });
 

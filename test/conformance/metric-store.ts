@@ -188,10 +188,10 @@ export const metricStoreConformance = (open: () => Promise<LiveStore>): void => 
         { code: 'metric-invalid', message: expect.stringContaining('`le`') },
       ]);
       expect(await findingsFor(latency('http_request_duration_seconds'))).toMatchObject([
-        { code: 'metric-not-found', advice: 'Select the buckets: http_request_duration_seconds_bucket.' },
+        { code: 'metric-not-found', advice: expect.stringContaining('http_request_duration_seconds_bucket') },
       ]);
       expect(await findingsFor(latency('nothing_bucket'))).toMatchObject([
-        { code: 'metric-not-found', message: expect.stringContaining('There is no metric "nothing_bucket"') },
+        { code: 'metric-not-found', message: expect.stringContaining('"nothing_bucket"') },
       ]);
     });
   });

@@ -1,13 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Finding } from '../../src/findings/finding.ts';
+import { type Finding, finding } from '../../src/findings/finding.ts';
 import { whenScraped } from '../../src/preflight/await-scrapes.ts';
 
 const missing = (passes?: 'soon' | 'perhaps'): Finding => ({
-  severity: 'error',
-  code: 'metric-not-found',
-  message: 'no data',
-  where: 'metric "x"',
-  advice: null,
+  ...finding('query-no-data', 'metric "x"', 'no data'),
   ...(passes === undefined ? {} : { passes }),
 });
 

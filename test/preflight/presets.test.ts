@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import type { Finding } from '../../src/findings/finding.ts';
+import { type Finding, finding } from '../../src/findings/finding.ts';
 import { objectRef } from '../../src/kube/objects/objects.ts';
 import type { Preset } from '../../src/ports/preset.ts';
 import { type Probe, resolvePresets, whyNotSeparate } from '../../src/preflight/presets.ts';
 import { PRESETS } from '../../src/providers/presets/index.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import type { CountedSpec, MetricSpec, PresetSpec } from '../../src/rollout/model/spec.ts';
+import { naming } from '../providers/findings.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 
 const routeRef = (kind: string, name: string) =>
@@ -52,7 +53,7 @@ const resolve = (spec: PresetSpec, target: Target, ...present: readonly RegExp[]
   resolvePresets([spec], PRESETS, target, storeWith(...present).probe);
 
 const messageOf = ({ findings }: { readonly findings: readonly Finding[] }): string =>
-  findings.map(({ severity, message, advice }) => `${severity}: ${message} → ${advice}`).join('\n');
+  findings.map(({ severity, rule, message, advice }) => `${severity} ${rule}: ${message} → ${advice}`).join('\n');
 
 describe('a preset', () => {
   test('becomes a metric of failures and one of latency', async () => {
@@ -101,15 +102,15 @@ describe('a preset', () => {
     const resolved = await resolve(asked(), routed(), /^traefik_service_requests_total/);
 
     expect(resolved.metrics.map(({ name }) => name)).toEqual(['users']);
-    expect(messageOf(resolved)).toContain('warning: the preset `traefik` judges failures only, not latency');
-    expect(messageOf(resolved)).toContain('`traefik_service_request_duration_seconds_bucket`');
+    expect(messageOf(resolved)).toEqual(
+      naming('warning preset-no-latency', '`traefik_service_request_duration_seconds_bucket`'),
+    );
   });
 
   test('with a bound and no histogram is refused', async () => {
     const resolved = await resolve(asked({ bound: 0.3 }), routed(), /^traefik_service_requests_total/);
 
-    expect(messageOf(resolved)).toContain('error: the preset `traefik` judges failures only');
-    expect(messageOf(resolved)).toContain('`bound` is set');
+    expect(messageOf(resolved)).toEqual(naming('error preset-no-latency', '`bound`'));
   });
 
   test('tries its spellings in their order and takes the first that the store has', async () => {
@@ -129,8 +130,8 @@ describe('a preset', () => {
     const resolved = await resolve(asked(), routed());
 
     expect(resolved.metrics).toEqual([]);
-    expect(messageOf(resolved)).toBe(
-      'error: the store has nothing of stable for the preset `traefik`; looked for `traefik_service_requests_total` → Traefik needs `metrics.prometheus.addServicesLabels` (on by default), and its pods must be scraped; `preset: auto` looks for all presets',
+    expect(messageOf(resolved)).toEqual(
+      naming('error preset-no-data', '`traefik_service_requests_total`', 'addServicesLabels', '`preset: auto`'),
     );
   });
 
@@ -159,8 +160,8 @@ describe('a preset', () => {
   });
 
   test('that nobody knows is refused with those there are', async () => {
-    expect(messageOf(await resolve(asked({ preset: 'trafik' }), routed()))).toContain(
-      'unknown preset `trafik`; known: `auto` `traefik` `istio`',
+    expect(messageOf(await resolve(asked({ preset: 'trafik' }), routed()))).toEqual(
+      naming('error preset-unknown', '`trafik`', '`auto` `traefik` `istio`'),
     );
   });
 });
@@ -174,15 +175,13 @@ describe('a preset that cannot tell the arms apart', () => {
 
       expect(store.questions).toEqual([]);
       expect(resolved.metrics).toEqual([]);
-      expect(messageOf(resolved)).toContain(
-        'requests are counted by Service, and both versions are behind the Service checkout',
-      );
+      expect(messageOf(resolved)).toEqual(naming('error preset-cannot-separate', 'Service checkout'));
     },
   );
 
   test('counts by Service where there is none', async () => {
     const worker = routed({ router: 'replicas', routes: [], service: null, canaryService: null });
-    expect(messageOf(await resolve(asked(), worker))).toContain('by Service, and there is none');
+    expect(messageOf(await resolve(asked(), worker))).toEqual(naming('error preset-cannot-separate', 'Service'));
   });
 
   test.each(['istio', 'linkerd', 'http', 'otel'])('is not %s, which counts by workload or pod', (name) => {
@@ -197,7 +196,7 @@ describe('a preset that cannot tell the arms apart', () => {
 
   test.each(['traefik', 'contour'])('is refused where it would have to know failed gRPC calls: %s', async (preset) => {
     const resolved = await resolve(asked({ preset }), GRPC, /./);
-    expect(messageOf(resolved)).toContain('what is counted does not show which gRPC calls failed');
+    expect(messageOf(resolved)).toEqual(naming('error preset-cannot-separate', 'gRPC'));
   });
 
   test('of gRPC calls is judged by their own status', async () => {
@@ -208,8 +207,8 @@ describe('a preset that cannot tell the arms apart', () => {
   test('says which half of the requests it judges where routes of both kinds are split', async () => {
     const target = routed({ routes: [routeRef('HTTPRoute', 'checkout'), routeRef('GRPCRoute', 'checkout')] });
 
-    expect(messageOf(await resolve(asked({ preset: 'contour' }), target, /./))).toContain(
-      'warning: the preset `contour` judges the HTTP requests of these routes only',
+    expect(messageOf(await resolve(asked({ preset: 'contour' }), target, /./))).toEqual(
+      naming('warning preset-one-protocol', '`contour`', 'HTTP', '→', 'gRPC'),
     );
     expect(messageOf(await resolve(asked({ preset: 'linkerd' }), target, /^response_/))).toBe('');
   });
@@ -218,15 +217,14 @@ describe('a preset that cannot tell the arms apart', () => {
     const resolved = await resolve(asked({ preset: 'nginx' }), routed(), /method=""/);
 
     expect(resolved.findings[0]?.code).toBe('invalid-config');
-    expect(messageOf(resolved)).toContain('ingress-nginx before 1.1.2 may count both versions as stable');
+    expect(messageOf(resolved)).toEqual(naming('preset-cannot-separate', '1.1.2'));
   });
 
   test('is Envoy Gateway where it has one cluster for both', async () => {
     const resolved = await resolve(asked({ preset: 'envoy-gateway' }), routed(), /route\/\{\{namespace\}\}/);
 
     expect(resolved.findings[0]?.code).toBe('invalid-config');
-    expect(messageOf(resolved)).toContain('counts all backends of a rule as one cluster');
-    expect(messageOf(resolved)).toContain('mergeBackends');
+    expect(messageOf(resolved)).toEqual(naming('preset-cannot-separate', 'mergeBackends'));
   });
 });
 
@@ -237,8 +235,8 @@ describe('`auto`', () => {
     const resolved = await resolve(auto, routed(), TRAEFIK, /^http_/);
 
     expect(resolved.metrics.map(textOf)[0]).toMatch(TRAEFIK);
-    expect(messageOf(resolved)).toContain(
-      'warning: `preset: auto` found `traefik_service_requests_total` and judges by the preset `traefik`',
+    expect(messageOf(resolved)).toEqual(
+      naming('warning preset-auto-selected', '`traefik_service_requests_total`', '`traefik`'),
     );
   });
 
@@ -265,9 +263,9 @@ describe('`auto`', () => {
 
     expect(resolved.metrics).toEqual([]);
     expect(resolved.findings).toHaveLength(1);
-    expect(messageOf(resolved)).toContain('looked for `istio_requests_total`, `response_total`, `http_server_');
-    expect(messageOf(resolved)).toContain(
-      '`traefik`, `envoy-gateway`, `contour`, `nginx`, `consul`: requests are counted by Service',
+    expect(messageOf(resolved)).toContain('`istio_requests_total`, `response_total`, `http_server_');
+    expect(messageOf(resolved)).toEqual(
+      naming('preset-no-data', '`traefik`, `envoy-gateway`, `contour`, `nginx`, `consul`'),
     );
   });
 
@@ -289,7 +287,7 @@ describe('several metrics', () => {
     const resolved = await resolvePresets([clash, asked()], PRESETS, routed(), storeWith(TRAEFIK).probe);
 
     expect(resolved.findings).toMatchObject([
-      { severity: 'error', code: 'invalid-config', where: 'metric "users: failures"' },
+      { rule: 'metrics-duplicate-name', code: 'invalid-config', where: 'metric "users: failures"' },
     ]);
   });
 
@@ -300,13 +298,8 @@ describe('several metrics', () => {
   });
 
   test('take a finding that there is no such metric for a no', async () => {
-    const missing = (metric: MetricSpec): Finding => ({
-      severity: 'error',
-      code: 'metric-not-found',
-      where: `metric "${metric.name}"`,
-      message: 'There is no metric.',
-      advice: null,
-    });
+    const missing = (metric: MetricSpec): Finding =>
+      finding('query-no-data', `metric "${metric.name}"`, 'There is no metric.');
     const probe: Probe = async (metric) => textOf(metric).startsWith('http_server_request') || missing(metric);
     const { metrics } = await resolvePresets([asked({ preset: 'auto' })], PRESETS, routed(), probe);
 
@@ -314,13 +307,7 @@ describe('several metrics', () => {
   });
 
   test('are not asked for any more once the store does not answer', async () => {
-    const down: Finding = {
-      severity: 'error',
-      code: 'metrics-unreachable',
-      where: 'prometheus',
-      message: 'no answer',
-      advice: null,
-    };
+    const down = finding('metrics-provider-unreachable', 'prometheus', 'no answer');
     let questions = 0;
     const probe: Probe = async () => {
       questions += 1;
@@ -332,14 +319,10 @@ describe('several metrics', () => {
     expect(questions).toBe(1);
   });
 
-  const blind = (metric: MetricSpec): Finding => ({
-    severity: 'error',
-    code: 'metric-not-found',
-    where: `metric "${metric.name}"`,
-    message: '`failures` can match nothing: no series has the label.',
-    advice: null,
-    allow: 'unseen-series',
-  });
+  const blind = (metric: MetricSpec): Finding =>
+    finding('selector-unknown-label', `metric "${metric.name}"`, 'no series has the label', null, {
+      allow: 'unseen-series',
+    });
   const blindTo =
     (counter: RegExp, others: RegExp): Probe =>
     async (metric) =>
@@ -356,6 +339,6 @@ describe('several metrics', () => {
     const resolved = await resolvePresets([asked({ preset })], PRESETS, routed(), blindTo(/^traefik/, /^nothing/));
 
     expect(resolved.metrics).toEqual([]);
-    expect(messageOf(resolved)).toMatch(/^error: .*`failures` can match nothing: no series has the label/);
+    expect(messageOf(resolved)).toEqual(naming('error preset-no-status', 'no series has the label'));
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Finding } from '../../src/findings/finding.ts';
+import { type Finding, finding } from '../../src/findings/finding.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import { HISTORY_MS } from '../../src/preflight/stable-history.ts';
 import { checkMetrics } from '../../src/preflight/validate-metrics.ts';
@@ -7,6 +7,7 @@ import type { BoundQuery, BucketSeries, Sample } from '../../src/rollout/model/s
 import type { MetricSpec, Spec } from '../../src/rollout/model/spec.ts';
 import { formatCount } from '../../src/util/format.ts';
 import { aSpec } from '../fakes/spec.ts';
+import { naming } from '../providers/findings.ts';
 import { SLOW as LATENCY } from '../rollout/bench.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 import { signal, workload } from '../rollout/reconciler/adapters.ts';
@@ -92,31 +93,33 @@ describe('the checks of metrics', () => {
   test('refuse a histogram without a bound', async () => {
     const { findings } = await checked([SLOW], { now: buckets({ Infinity: 1_000 }) });
 
-    expect(findings.filter(({ severity }) => severity === 'error').map(({ message }) => message)).toEqual([
-      'The histogram has no finite bound of stable to judge by.',
+    expect(findings.filter(({ severity }) => severity === 'error').map(({ rule }) => rule)).toEqual([
+      'histogram-missing-buckets',
     ]);
   });
 
   const allowing = (...allow: string[]): Partial<Spec> => ({ surroundings: { ...aSpec().surroundings, allow } });
   const told = async (store: StateStore, change: Partial<Spec> = {}) =>
-    (await checked([ERRORS], store, change)).findings.map(({ severity, message }) => `${severity}: ${message}`);
+    (await checked([ERRORS], store, change)).findings.map(
+      ({ severity, rule, message }) => `${severity} ${rule}: ${message}`,
+    );
   const ALL_FAIL = past([1_000, 1_500, 2_000], [900, 1_395, 1_890]);
 
   test('refuse selectors by which nearly all of stable fails, with the numbers', async () => {
     expect(await told({ history: [ALL_FAIL] })).toEqual([
-      `error: By these selectors stable counted 990 of ${formatCount(1_000)} requests as failed (99 %) lately: a new version could not be worse, whatever it does.`,
+      naming('error counter-all-failures', '990', formatCount(1_000), '99 %'),
     ]);
   });
 
   test('refuse more failures than requests', async () => {
     expect(await told({ history: [past([10, 12, 15], [1_000, 1_500, 2_000])] })).toEqual([
-      expect.stringMatching(/^error: By these selectors stable counted 1.000 failures of 5 requests lately/),
+      naming('error counter-all-failures', formatCount(1_000), ' 5 '),
     ]);
   });
 
   test('refuse the same by what pods without a memory show', async () => {
     expect(await told({ now: past([5_000], [4_990]) })).toContainEqual(
-      expect.stringMatching(/^error: By these selectors stable counted 4.990 of 5.000 requests/),
+      naming('error counter-all-failures', formatCount(4_990), formatCount(5_000)),
     );
   });
 
@@ -130,9 +133,11 @@ describe('the checks of metrics', () => {
 
   test('only warn of a failing stable that is allowed, or that the version before is to cure', async () => {
     expect(await told({ history: [ALL_FAIL] }, allowing('failing-stable'))).toEqual([
-      expect.stringMatching(/^warning: .*\(allowed by `allow: failing-stable`\)$/),
+      naming('warning counter-all-failures', '`allow: failing-stable`'),
     ]);
-    expect(await told({ history: [ALL_FAIL] }, { command: 'rollback' })).toEqual([expect.stringMatching(/^warning: /)]);
+    expect(await told({ history: [ALL_FAIL] }, { command: 'rollback' })).toEqual([
+      naming('warning counter-all-failures'),
+    ]);
   });
 
   test('only warn of selectors that mislead a metric which never decides', async () => {
@@ -158,32 +163,30 @@ describe('the checks of metrics', () => {
 
     expect((await checked([ERRORS], { history })).findings).toMatchObject([
       {
+        rule: 'counter-is-gauge',
         severity: 'error',
-        code: 'metric-invalid',
-        message: expect.stringMatching(/^`requests` selects no counters/),
-        advice: expect.stringMatching(/many processes of a pod.*`allow: not-a-counter` goes on/),
+        message: naming('`requests`'),
+        advice: naming('`allow: not-a-counter`'),
       },
     ]);
     expect(await told({ history }, allowing('not-a-counter'))).toEqual([
-      expect.stringMatching(/^warning: `requests` selects no counters.*allow: not-a-counter/),
+      naming('warning counter-is-gauge', '`requests`', 'allow: not-a-counter'),
     ]);
   });
 
   const about = (change: Partial<Finding>): Finding => ({
-    severity: 'error',
-    code: 'metric-not-found',
-    message: 'Nothing has the label.',
-    where: 'metric "errors"',
-    advice: null,
+    ...finding('selector-unknown-label', 'metric "errors"', 'Nothing has the label.'),
     ...change,
   });
 
   test('go on with a warning where series that are not seen are allowed', async () => {
     const found = [about({ allow: 'unseen-series' })];
 
-    expect(await told({ found, history: [past([1, 2, 3], [])] })).toEqual(['error: Nothing has the label.']);
+    expect(await told({ found, history: [past([1, 2, 3], [])] })).toEqual([
+      'error selector-unknown-label: Nothing has the label.',
+    ]);
     expect(await told({ found, history: [past([1, 2, 3], [])] }, allowing('unseen-series'))).toEqual([
-      'warning: Nothing has the label. (allowed by `allow: unseen-series`)',
+      naming('warning selector-unknown-label: Nothing has the label.', '`allow: unseen-series`'),
     ]);
   });
 
@@ -195,6 +198,8 @@ describe('the checks of metrics', () => {
     const history = [past([1, 2, 3], [])];
 
     expect(await told({ notices, history })).toEqual([]);
-    expect(await told({ notices, history }, { command: 'plan' })).toEqual(['warning: None yet.']);
+    expect(await told({ notices, history }, { command: 'plan' })).toEqual([
+      'warning selector-unknown-label: None yet.',
+    ]);
   });
 });

@@ -5,6 +5,7 @@ import { createPrometheus } from '../../../src/providers/prometheus/index.ts';
 import { createHttp } from '../../../src/util/http/http.ts';
 import { metricSourceConformance } from '../../conformance/metric-source.ts';
 import { startServer } from '../../util/http/server.ts';
+import { naming } from '../findings.ts';
 import { answerByScript, matrix, noProxy, QUERIES, vector } from './server.ts';
 
 const SECRET = 's3cr3t-t0k3n';
@@ -259,10 +260,7 @@ describe('a check that finds no data', () => {
   };
 
   test('says that there is no such metric', async () => {
-    expect(await findingFor({})).toMatchObject({
-      code: 'metric-not-found',
-      message: expect.stringContaining('There is no metric "x".'),
-    });
+    expect(await findingFor({})).toMatchObject({ rule: 'query-no-data', message: naming('"x"') });
   });
 
   test('says which labels the metric has, and which it does not', async () => {
@@ -270,10 +268,7 @@ describe('a check that finds no data', () => {
       'topk(3, {__name__="x"})': vector({ metric: { __name__: 'x', job: 'shop' }, value: [1, '1'] }),
     });
 
-    expect(found?.message).toBe(
-      'The query has no data for stable. x{a="b"} matches nothing, but the metric exists. ' +
-        'Labels it does not have: a. It has, for example: {job="shop"}.',
-    );
+    expect(found).toMatchObject({ rule: 'query-no-data', message: naming('x{a="b"}', ': a.', '{job="shop"}') });
   });
 
   test('says that the expression leaves nothing of what matches', async () => {
@@ -283,17 +278,13 @@ describe('a check that finds no data', () => {
     ] as const;
     const found = await findingFor({ 'x{a="b"}[5m]': matrix({ metric: { a: 'b' }, values }) });
 
-    expect(found?.message).toContain('the expression leaves none of them');
+    expect(found?.rule).toBe('query-empty-result');
   });
 
   test('says that one sample is too few for a rate', async () => {
     const found = await findingFor({ 'x{a="b"}[5m]': matrix({ metric: { a: 'b' }, values: [[1, '1']] }) });
 
-    expect(found).toMatchObject({
-      code: 'metric-not-found',
-      message: expect.stringContaining('a rate needs two samples'),
-      advice: 'Run again when stable has been scraped a few times.',
-    });
+    expect(found).toMatchObject({ rule: 'query-too-few-samples', code: 'metric-not-found', passes: 'soon' });
   });
 
   test('names the labels in which several series differ', async () => {
@@ -304,7 +295,7 @@ describe('a check that finds no data', () => {
       ),
     });
 
-    expect(found).toMatchObject({ code: 'metric-invalid', advice: expect.stringContaining('They differ in: pod.') });
+    expect(found).toMatchObject({ rule: 'query-several-series', advice: naming(': pod.') });
   });
 });
 

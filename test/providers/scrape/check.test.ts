@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createRouterScrape, createScrape } from '../../../src/providers/scrape/index.ts';
+import { naming } from '../findings.ts';
 import { counted, latency, measured, NOW, type Page, podNamed, podWorld, requestsTotal, signal } from '../pods.ts';
 
 const SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
@@ -29,50 +30,31 @@ describe('a check', () => {
     expect(await checkOf(pages)).toMatchObject({ findings: [], scrapeIntervalMs: 3_000 });
   });
 
-  test.each<[string, ReturnType<typeof counted>, string, string | null]>([
-    [
-      'no such metric',
-      counted({ requests: 'http_request_total{pod=~"s-.*"}' }),
-      '`requests` has no data for stable. No pod that answered has a metric "http_request_total".',
-      'Did you mean "http_requests_total"?',
-    ],
-    [
-      'labels that it does not have',
-      counted({ requests: 'http_requests_total{job="shop", status="200"}' }),
-      '`requests` has no data for stable. http_requests_total{job="shop", status="200"} matches nothing. Labels it does not have: job, status. There is: {code="200", namespace="shop", pod="s-1", container="app"}.',
-      "job and instance are labels that Prometheus adds; a pod's own series have namespace, pod and container.",
-    ],
-    [
-      'other values',
-      counted({ requests: 'http_requests_total{code="204"}' }),
-      '`requests` has no data for stable. http_requests_total{code="204"} matches nothing. There is: {code="200", namespace="shop", pod="s-1", container="app"}.',
-      'See that the values are right and that stable gets traffic.',
-    ],
-    [
-      'a name that is open',
-      counted({ requests: '{__name__=~"x.*"}' }),
-      '`requests` has no data for stable. {__name__=~"x.*"} matches nothing.',
-      'See that the name is right.',
-    ],
-  ])('tells %s', async (_name, query, message, advice) => {
-    const { findings } = await checkOf({ 's-1': requestsTotal(1) }, [query]);
+  const EXAMPLE = '{code="200", namespace="shop", pod="s-1", container="app"}';
 
-    expect(findings).toEqual([
-      { severity: 'error', code: 'metric-not-found', message, where: 'metric "errors"', advice },
-    ]);
+  test.each<[string, string, string[], string[]]>([
+    ['no such metric', 'http_request_total{pod=~"s-.*"}', ['"http_request_total"'], ['"http_requests_total"']],
+    ['missing labels', 'http_requests_total{job="shop", status="200"}', ['job, status', EXAMPLE], ['job', 'instance']],
+    ['other values', 'http_requests_total{code="204"}', ['{code="204"}', EXAMPLE], []],
+    ['a name that is open', '{__name__=~"x.*"}', ['{__name__=~"x.*"}'], []],
+  ])('tells %s', async (_name, requests, data, advice) => {
+    const { findings } = await checkOf({ 's-1': requestsTotal(1) }, [counted({ requests })]);
+
+    const found = { rule: 'query-no-data', severity: 'error', code: 'metric-not-found', where: 'metric "errors"' };
+    expect(findings).toEqual([{ ...found, message: naming('`requests`', ...data), advice: naming(...advice) }]);
   });
 
   test('of pods that show nothing at all advises to look at port and path', async () => {
     const { findings } = await checkOf({ 's-1': '' });
 
-    expect(findings).toMatchObject([{ advice: 'See that the name, the port and the path are right.' }]);
+    expect(findings).toMatchObject([{ advice: naming('port', 'path') }]);
   });
 
   test('of a histogram looks for its series', async () => {
     const source = createScrape({ ...worldOf({ 's-1': requestsTotal(1) }), spec: SPEC });
 
     expect((await source.check([latency()], signal)).findings).toMatchObject([
-      { code: 'metric-not-found', message: expect.stringMatching(/^`histogram` has no data/), where: 'metric "slow"' },
+      { rule: 'query-no-data', message: naming('`histogram`'), where: 'metric "slow"' },
     ]);
   });
 
@@ -81,8 +63,8 @@ describe('a check', () => {
     const { findings } = await source.check([counted({ failures: 'rate(r[1m])' }), measured], signal);
 
     expect(findings).toMatchObject([
-      { code: 'metric-invalid', message: expect.stringContaining('is no plain selector'), where: 'metric "errors"' },
-      { code: 'metric-invalid', message: expect.stringContaining('needs `prometheus`'), where: 'metric "p99"' },
+      { rule: 'query-rejected', where: 'metric "errors"' },
+      { rule: 'query-needs-prometheus', where: 'metric "p99"' },
     ]);
   });
 
@@ -95,9 +77,10 @@ describe('a check', () => {
       {
         severity: 'error',
         code: 'metrics-unreachable',
-        message: 'There are no metrics from the only pod that was asked: s-1: connection refused.',
+        message: naming('s-1: connection refused'),
+        rule: 'scrape-unreachable',
         where: 'scrape',
-        advice: 'See that port and path are those of the metrics.',
+        advice: naming('port', 'path'),
       },
     ]);
   });
@@ -109,10 +92,10 @@ describe('a check', () => {
       {
         severity: 'error',
         code: 'forbidden',
-        message:
-          'Pod s-1 does not answer at its own address, and may not be asked through the API server: User "ci" cannot get "pods/proxy".',
+        message: naming('s-1', 'User "ci" cannot get "pods/proxy"'),
         where: 'scrape',
-        advice: 'Give the right to `get` `pods/proxy`, or run where the addresses of pods can be reached.',
+        advice: naming('`get` `pods/proxy`'),
+        rule: 'scrape-forbidden',
       },
     ]);
   });
@@ -122,11 +105,7 @@ describe('a check', () => {
     world.cluster.interfere(() => ({ kind: 'forbidden', message: 'pods: no' }));
 
     expect((await createScrape({ ...world, spec: SPEC }).check([counted()], signal)).findings).toMatchObject([
-      {
-        code: 'forbidden',
-        message: "Could not find stable's pods: pods: no.",
-        advice: expect.stringContaining('`list` `pods`'),
-      },
+      { rule: 'scrape-forbidden', message: naming('pods: no'), advice: naming('`list` `pods`') },
     ]);
   });
 
@@ -141,27 +120,20 @@ describe('a check', () => {
   test('warns of pods that do not answer while others do', async () => {
     const { findings } = await checkOf({ 's-1': requestsTotal(1), 's-2': { status: 404, body: '' } });
 
-    expect(findings).toMatchObject([
-      { severity: 'warning', message: 'Of 2 pods that were asked 1 did not answer: s-2: it answered 404.' },
-    ]);
+    expect(findings).toMatchObject([{ rule: 'scrape-partial', message: naming('2', '1', 's-2', '404') }]);
   });
 
   test('warns of pods that send so much that they are read in turn', async () => {
     const page = `${requestsTotal(1)}${'# a long comment\n'.repeat(30_000)}`;
     const { findings } = await checkOf({ 's-1': page, 's-2': page, 's-3': page, 's-4': page });
 
-    expect(findings).toMatchObject([
-      {
-        severity: 'warning',
-        message: 'Each pod sends about 498 KiB of metrics: 2 of 4 are read in a second, in turn.',
-      },
-    ]);
+    expect(findings).toMatchObject([{ rule: 'scrape-large-response', message: naming('498 KiB', '2', '4') }]);
   });
 
   test('does not quote what a pod sent that is no exposition', async () => {
     const { findings } = await checkOf({ 's-1': 'secret: hunter2' });
 
-    expect(JSON.stringify(findings)).toContain('its answer is no metrics');
+    expect(findings).toMatchObject([{ rule: 'scrape-unreachable', message: naming('s-1') }]);
     expect(JSON.stringify(findings)).not.toContain('hunter2');
   });
 });
@@ -229,11 +201,7 @@ describe("the router's pods", () => {
     const { findings } = await createRouterScrape({ ...worldWith(selector), spec: ROUTER }).check([counted()], signal);
 
     expect(findings).toMatchObject([
-      {
-        code: 'metrics-unreachable',
-        message: 'Could not find the pods behind Service ingress/nginx: Service ingress/nginx has no selector.',
-        where: 'scrape-router',
-      },
+      { rule: 'scrape-unreachable', message: naming('ingress/nginx', 'selector'), where: 'scrape-router' },
     ]);
   });
 

@@ -1,10 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import { finding } from '../../../src/findings/finding.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { sourceOfSeveral } from '../../../src/providers/combined.ts';
 import { createSources, METRICS_PROVIDERS, sourceNotices, sourcePermissions } from '../../../src/providers/index.ts';
 import { createScrape } from '../../../src/providers/scrape/index.ts';
 import type { SourcesSpec } from '../../../src/rollout/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../../src/rollout/model/sample.ts';
+import { naming } from '../findings.ts';
 import { counted, measured, NOW, type PodWorld, podNamed, podsOf, podWorld, requestsTotal, signal } from '../pods.ts';
 
 const APP = { kind: 'port', port: '9102', path: '/metrics' } as const;
@@ -35,13 +37,9 @@ const storeOf = (has: readonly string[]): MetricsProvider & { readonly asked: As
     check: async (queries) => {
       note('check', queries);
       const missing = queries.filter(({ metric, kind }) => kind !== 'measured' && !has.includes(metric));
-      const findings = missing.map(({ metric }) => ({
-        severity: 'error' as const,
-        code: 'metric-not-found' as const,
-        message: 'The store has none.',
-        where: `metric "${metric}"`,
-        advice: null,
-      }));
+      const findings = missing.map(({ metric }) =>
+        finding('query-no-data', `metric "${metric}"`, 'The store has none.'),
+      );
       return { findings, scrapeIntervalMs: 15_000, paceMs: 5_000 };
     },
     sample: async (queries, _from, to) => {
@@ -105,7 +103,7 @@ describe('several sources', () => {
 
     expect(findings.map(({ severity, message }) => [severity, message])).toEqual([
       ['error', 'The store has none.'],
-      ['error', expect.stringContaining('No pod that answered has a metric "istio_requests_total".')],
+      ['error', naming('"istio_requests_total"')],
     ]);
   });
 
@@ -204,7 +202,7 @@ describe('several sources', () => {
     expect(await source.history([ofPods, measured], NOW - 900_000, NOW, signal)).toMatchObject([{ kind: 'no-data' }]);
     expect(await source.sample([measured], NOW, NOW, signal)).toMatchObject([{ code: 'metric-invalid' }]);
     expect((await source.check([ofPods, measured], signal)).findings).toMatchObject([
-      { code: 'metric-invalid', where: 'metric "p99"', message: expect.stringContaining('needs `prometheus`') },
+      { rule: 'query-needs-prometheus', where: 'metric "p99"' },
     ]);
   });
 
@@ -274,12 +272,10 @@ describe('sources by their inputs', () => {
   test('that read pods have the plan say how far their right reaches', () => {
     const notices = sourceNotices(sources({ scrape: APP, scrapeRouter: ROUTER }), 'shop');
 
-    expect(notices.map(({ severity, where }) => [severity, where])).toEqual([
-      ['warning', 'scrape'],
-      ['warning', 'scrape-router'],
+    expect(notices).toMatchObject([
+      { rule: 'scrape-proxy-permission', severity: 'warning', where: 'scrape', message: naming('shop') },
+      { rule: 'scrape-proxy-permission', severity: 'warning', where: 'scrape-router', message: naming('ingress') },
     ]);
-    expect(notices[0]?.message).toContain('every GET on every port of every pod in the namespace shop');
-    expect(notices[1]?.message).toContain('namespace ingress');
   });
 
   test('have a line each', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Behind, openStore, standIn } from '../../conformance/count-store-subject.ts';
+import { naming } from '../findings.ts';
 
 /** Datadog, which tells these requests of stable, bucket by bucket: one list for each look. */
 const telling = (...looks: (readonly number[])[]) => {
@@ -32,13 +33,14 @@ describe('a store of buckets', () => {
   });
 
   test.each([
-    ['every release passes', [30, 30], 2],
-    ['as a running total does', [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 10],
-    ['as a rate or an average does', [2.5, 1.3], 2],
-    ['2 min older than `delay` allows', [30, 30], 4],
-    ['what is no count', [30, -1], 2],
+    ['counter-no-failures', [30, 30], 2],
+    ['counter-running-total', [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 10],
+    ['counter-fractions', [2.5, 1.3], 2],
+    ['metrics-provider-delay 2 min', [30, 30], 4],
+    ['query-rejected', [30, -1], 2],
   ])('is doubted before the start: %s', async (words, counts, buckets) => {
-    expect((await telling(counts).check(buckets)).map(({ message }) => message).join()).toContain(words);
+    const found = (await telling(counts).check(buckets)).map(({ rule, message }) => `${rule} ${message}`);
+    expect(found).toContainEqual(naming(...words.split(' ')));
   });
 
   test('gives no requests when the request for their failures failed', async () => {

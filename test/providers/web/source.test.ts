@@ -124,15 +124,13 @@ describe('a web endpoint', () => {
   test('is told the key that was meant', async () => {
     const { check } = await answering({ all: 9, faild: 0 });
 
-    expect((await check(counted())).findings).toMatchObject([{ advice: 'Did you mean `faild`?' }]);
+    expect((await check(counted())).findings).toMatchObject([{ advice: expect.stringContaining('`faild`') }]);
   });
 
   test('behind which pods take turns is refused', async () => {
     const { check } = await answering({ all: 10, failed: 0 }, { all: 12, failed: 0 });
 
-    expect((await check(counted())).findings).toMatchObject([
-      { code: 'metric-invalid', message: expect.stringContaining('fell') },
-    ]);
+    expect((await check(counted())).findings).toMatchObject([{ rule: 'counter-decreases' }]);
   });
 
   test('gets the headers below `web` only, and no path leads out of `web` or a Service', async () => {

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import { createScrape } from '../../../src/providers/scrape/index.ts';
 import type { BoundQuery } from '../../../src/rollout/model/sample.ts';
+import { naming } from '../../providers/findings.ts';
 import { counted, measured, podNamed, podWorld, signal } from '../../providers/pods.ts';
 import { samplesOf, storeWith } from '../../providers/stores.ts';
 
@@ -21,10 +22,17 @@ const REQUESTS = `${series('http_requests_total', 'code="200"')}${series('http_r
 const failing = (failures: string): BoundQuery => counted({ failures });
 const of = (matcher: string): BoundQuery => failing(`http_requests_total{pod=~"s-.*", ${matcher}}`);
 
+const NO_LABEL = 'error selector-unknown-label unseen-series:';
+const NO_VALUE = 'error selector-unknown-value unseen-series:';
+const warned = (kind: string): string => `warning selector-unknown-${kind} -:`;
+const NOTICE = 'notice selector-unknown-value:';
+
 const told = async (source: MetricsProvider, query: BoundQuery) => {
   const { findings, notices = [] } = await source.check([query], signal);
-  const lines = findings.map(({ severity, message, advice, allow }) => `${severity} ${allow}: ${message} → ${advice}`);
-  return [...lines, ...notices.map(({ message }) => `notice: ${message}`)];
+  const lines = findings.map(
+    (one) => `${one.severity} ${one.rule} ${one.allow ?? '-'}: ${one.message} → ${one.advice}`,
+  );
+  return [...lines, ...notices.map(({ rule, message }) => `notice ${rule}: ${message}`)];
 };
 
 describe.each([
@@ -32,23 +40,18 @@ describe.each([
   ['the pods themselves', onPods],
 ])('failures that %s has no series of', (_, sourceOf) => {
   test('are refused where no series has the label, with those that there are', async () => {
-    const [line, ...more] = await told(sourceOf(REQUESTS), of('status_code=~"5.."'));
-
-    expect(more).toEqual([]);
-    expect(line).toContain(
-      'error unseen-series: `failures` can match nothing: no series of http_requests_total has the label status_code. They have:',
-    );
-    expect(line).toContain('code (200, 404)');
-    expect(line).toContain('→ Ask for a label that they have');
+    expect(await told(sourceOf(REQUESTS), of('status_code=~"5.."'))).toEqual([
+      naming(NO_LABEL, '`failures`', 'http_requests_total', 'status_code', 'code (200, 404)'),
+    ]);
   });
 
   test.each([
-    ['code="5xx"', 'Write `code=~"5.."`'],
-    ['code=~"4xx|5xx"', 'Write `code=~"4..|5.."`'],
-    ['code="5"', 'Ask for a value that it can have'],
+    ['code="5xx"', '`code=~"5.."`'],
+    ['code=~"4xx|5xx"', '`code=~"4..|5.."`'],
+    ['code="5"', ''],
   ])('are refused where %s asks a label of statuses for what is none', async (matcher, advice) => {
     expect(await told(sourceOf(REQUESTS), of(matcher))).toEqual([
-      `error unseen-series: \`failures\` can match nothing: in http_requests_total code is 200, 404, and never \`${matcher}\`. → ${advice}`,
+      naming(NO_VALUE, 'http_requests_total', '200, 404', `\`${matcher}\``, '→', advice),
     ]);
   });
 
@@ -56,16 +59,14 @@ describe.each([
     const classes = series('http_requests_total', 'code="2xx"');
     const words = series('http_requests_total', 'code="success"');
 
-    expect(await told(sourceOf(classes), of('code=~"500|503"'))).toEqual([
-      expect.stringMatching(/^error unseen-series: .* → Write `code=~"5xx"`$/),
-    ]);
-    expect(await told(sourceOf(words), of('code=~"5.."'))).toEqual([expect.stringMatching(/^error unseen-series: /)]);
-    expect(await told(sourceOf(classes), of('code=~"5.."'))).toEqual([expect.stringMatching(/^notice: /)]);
+    expect(await told(sourceOf(classes), of('code=~"500|503"'))).toEqual([naming(NO_VALUE, '→', '`code=~"5xx"`')]);
+    expect(await told(sourceOf(words), of('code=~"5.."'))).toEqual([naming(NO_VALUE)]);
+    expect(await told(sourceOf(classes), of('code=~"5.."'))).toEqual([naming(NOTICE)]);
   });
 
   test('are no trouble where they would come: a plan says so', async () => {
     expect(await told(sourceOf(REQUESTS), of('code=~"5.."'))).toEqual([
-      'notice: `failures` matches nothing yet: no series of http_requests_total has `code=~"5.."`; code is 200, 404. Until one does, nothing counts as a failure.',
+      naming(NOTICE, 'http_requests_total', '`code=~"5.."`', '200, 404'),
     ]);
   });
 
@@ -75,9 +76,7 @@ describe.each([
     ['outcome="SERVER_ERROR"', 'outcome="SUCCESS"'],
     ['code=~"5.."', 'code="0"} 1\nhttp_requests_total{code="200"'],
   ])('are no trouble where %s belongs to the same list as %s', async (matcher, labels) => {
-    expect(await told(sourceOf(series('http_requests_total', labels)), of(matcher))).toEqual([
-      expect.stringMatching(/^notice: /),
-    ]);
+    expect(await told(sourceOf(series('http_requests_total', labels)), of(matcher))).toEqual([naming(NOTICE)]);
   });
 
   test.each([
@@ -88,9 +87,7 @@ describe.each([
     ['code=~"5.."', 'code="0"'],
     ['code=~"5.."', 'code="served"'],
   ])('are only warned of where %s may come beside %s, in words of the app', async (matcher, labels) => {
-    expect(await told(sourceOf(series('http_requests_total', labels)), of(matcher))).toEqual([
-      expect.stringMatching(/^warning undefined: `failures` matches nothing yet: /),
-    ]);
+    expect(await told(sourceOf(series('http_requests_total', labels)), of(matcher))).toEqual([naming(warned('value'))]);
   });
 
   test('are only warned of where a convention gives the label to failures alone', async () => {
@@ -98,32 +95,22 @@ describe.each([
     const page = series(name, 'http_response_status_code="200"');
     const query = counted({ requests: `${name}{pod=~"s-.*"}`, failures: `${name}{pod=~"s-.*", error_type!=""}` });
 
-    expect(await told(sourceOf(page), query)).toEqual([
-      expect.stringMatching(
-        /^warning undefined: `failures` matches nothing yet: no series of \w+ has the label error_type, which comes with the first failure\. Until/,
-      ),
-    ]);
+    expect(await told(sourceOf(page), query)).toEqual([naming(warned('label'), 'error_type', '→ null')]);
   });
 
   test.each(['error!=""', 'error=~".+"'])(
     'are only warned of where %s asks for the label alone, which nothing that went well can have',
     async (matcher) => {
-      expect(await told(sourceOf(REQUESTS), of(matcher))).toEqual([
-        expect.stringMatching(/^warning undefined: .* the label error, which comes with the first failure\. Until/),
-      ]);
+      expect(await told(sourceOf(REQUESTS), of(matcher))).toEqual([naming(warned('label'), 'error', '→ null')]);
     },
   );
 
   test('are warned of where it is not known whether they can come', async () => {
     const page = series('http_requests_total', 'result="good"');
 
-    expect(await told(sourceOf(page), of('result="bda"'))).toEqual([
-      'warning undefined: `failures` matches nothing yet: no series of http_requests_total has `result="bda"`; result is good. Until one does, nothing counts as a failure. → See that the value is right.',
-    ]);
+    expect(await told(sourceOf(page), of('result="bda"'))).toEqual([naming(warned('value'), '`result="bda"`', 'good')]);
     expect(await told(sourceOf(REQUESTS), failing('http_errors_total{pod=~"s-.*"}'))).toEqual([
-      expect.stringContaining(
-        'warning undefined: `failures` matches nothing yet: there is no metric http_errors_total.',
-      ),
+      naming(warned('metric'), 'http_errors_total'),
     ]);
   });
 
@@ -131,7 +118,7 @@ describe.each([
     const page = `${REQUESTS}${series('http_errors_total', 'pod="other"')}`;
 
     expect(await told(sourceOf(page), failing('http_errors{pod=~"s-.*"}'))).toEqual([
-      expect.stringContaining('→ There is http_errors_total: see which of them is right.'),
+      naming(warned('metric'), '→', 'http_errors_total'),
     ]);
   });
 
@@ -139,7 +126,7 @@ describe.each([
     const many = Array.from({ length: 12 }, (_unused, index) => `l${index}="${'`x'.repeat(500)}"`).join(',');
     const [line = ''] = await told(sourceOf(series('http_requests_total', many)), of('status_code=~"5.."'));
 
-    expect(line).toContain('no series of http_requests_total has the label status_code');
+    expect(line).toEqual(naming(NO_LABEL, 'status_code'));
     expect(line.length).toBeLessThan(1_000);
     expect(line.match(/`/g)?.length).toBe(2);
   });
@@ -166,9 +153,7 @@ describe('failures in a store', () => {
     const [others, past] = [ofOther(now), ofOther(before)];
 
     expect(await told(store(own + others, past), of('code=~"5.."'))).toEqual([
-      expect.stringMatching(
-        /^error unseen-series: `failures` can match nothing: of http_requests_total only other apps have the label code, not stable's series\. They have: status \(200\), /,
-      ),
+      naming(NO_LABEL, 'http_requests_total', 'code', 'status (200)'),
     ]);
   });
 
@@ -176,7 +161,7 @@ describe('failures in a store', () => {
     const others = series('http_requests_total', ofPod('other', 'code="5xx"'));
 
     expect(await told(store(page + others), of('code="5xx"'))).toEqual([
-      'error unseen-series: `failures` can match nothing: in http_requests_total code is 200, and never `code="5xx"`. → Write `code=~"5.."`',
+      naming(NO_VALUE, '200', '`code="5xx"`', '→', '`code=~"5.."`'),
     ]);
     expect(await told(store(page + others.replace('5xx', 'E42')), of('code="E42"'))).toEqual([]);
   });
@@ -195,7 +180,7 @@ describe('failures in a store', () => {
     const past = ['200', '500'].map((code) => series('http_requests_total', ofPod('s-0', `status_code="${code}"`)));
 
     expect(await told(store(page, past.join('')), of('status_code=~"5.."'))).toEqual([
-      expect.stringMatching(/^warning undefined: .* has the label status_code any more\. They have: .*code \(200\)/),
+      naming(warned('label'), 'status_code', 'code (200)'),
     ]);
   });
 
@@ -212,10 +197,10 @@ describe('failures in a store', () => {
     const query = failing(`errors_total{pod=~"s-.*", ${matcher}}`);
 
     expect(await told(store(page + series('errors_total', ofPod('other', labels))), query)).toEqual([
-      expect.stringMatching(/^warning undefined: `failures` matches nothing yet: no series of errors_total has /),
+      naming('warning selector-unknown-', 'errors_total'),
     ]);
     expect(await told(store(page + series('errors_total', ofPod('s-1', labels))), query)).toEqual([
-      expect.stringMatching(/^error unseen-series: /),
+      naming('error selector-unknown-', 'unseen-series'),
     ]);
   });
 
@@ -223,7 +208,7 @@ describe('failures in a store', () => {
     const buckets = series('slow_bucket', ofPod('s-1', 'le="0.5"')) + series('slow_bucket', ofPod('s-1', 'le="+Inf"'));
 
     expect(await told(store(page + buckets), failing('slow_bucket{pod=~"s-.*", le="0.50"}'))).toEqual([
-      expect.stringContaining('error unseen-series: `failures` can match nothing: in slow_bucket le is 0.5, "+Inf"'),
+      naming(NO_VALUE, 'slow_bucket', '0.5, "+Inf"'),
     ]);
   });
 
@@ -232,9 +217,7 @@ describe('failures in a store', () => {
       query.includes('last_over_time') ? Promise.resolve({ kind: 'unreachable', message: 'too slow' }) : null,
     );
 
-    expect(await told(source, of('status_code=~"5.."'))).toEqual([
-      expect.stringMatching(/^warning undefined: .*status_code/),
-    ]);
+    expect(await told(source, of('status_code=~"5.."'))).toEqual([naming(warned('label'), 'status_code')]);
   });
 
   test.each(['count(', 'last_over_time'])('are not refused where %s is more than the store answers', async (part) => {
@@ -279,7 +262,7 @@ describe('a query that has a value although a selector of it finds nothing', () 
     '(sum(r{status=~"5.."}) or 0 * sum(r)) / sum(r)',
     '(sum(r{status=~"5.."}) or (sum(r) * 0)) / sum(r)',
   ])('is refused where nothing has the label: %s', async (query) => {
-    expect((await findingsOf(query))[0]).toContain('error unseen-series: `r{…}` of the query can match nothing');
+    expect((await findingsOf(query))[0]).toEqual(naming(NO_LABEL, '`r{…}`'));
   });
 
   test.each([
@@ -310,11 +293,7 @@ describe('a query that has a value although a selector of it finds nothing', () 
   });
 
   test('is warned of where the metric is not there', async () => {
-    expect(await findingsOf('sum(errors) / sum(r) or vector(0)')).toEqual([
-      expect.stringContaining(
-        'warning undefined: `errors{…}` of the query matches nothing yet: there is no metric errors.',
-      ),
-    ]);
+    expect(await findingsOf('sum(errors) / sum(r) or vector(0)')).toEqual([naming(warned('metric'), '`errors{…}`')]);
   });
 });
 
@@ -326,7 +305,7 @@ describe('a query of failures that stable has had', () => {
 
   test('is warned of where a version that never fails would give no value', async () => {
     expect(await findingsOf('sum(r{code=~"5.."}) >= 0')).toEqual([
-      expect.stringMatching(/^warning undefined: `r\{…\}` of the query selects failures only\..* → Fill it in: /),
+      naming('warning query-failures-only', '`r{…}`', 'or vector(0)'),
     ]);
   });
 

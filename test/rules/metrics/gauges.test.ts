@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createScrape } from '../../../src/providers/scrape/index.ts';
 import { isRecordedRate } from '../../../src/rules/metrics/gauges.ts';
+import { naming } from '../../providers/findings.ts';
 import { counted, latency, podNamed, podWorld, signal } from '../../providers/pods.ts';
 import { samplesOf, storeWith } from '../../providers/stores.ts';
 
@@ -41,12 +42,13 @@ describe('a check', () => {
 
     const { findings } = await source.check(queries, signal);
 
-    expect(findings.map(({ severity }) => severity)).toEqual(['warning', 'warning', 'warning']);
-    expect(findings.map(({ message, allow }) => `${allow} ${message}`)).toEqual([
-      'not-a-counter `requests` needs counters, whose increase is taken here, and a:r:rate5m is a recorded rate by its name.',
-      'not-a-counter `failures` needs counters, whose increase is taken here, and a:r:rate5m is a recorded rate by its name.',
-      'not-a-counter `histogram` needs counters, whose increase is taken here, and a:b:rate5m is a recorded rate by its name.',
-    ]);
+    const found = { rule: 'counter-is-gauge', severity: 'warning', allow: 'not-a-counter' };
+    const data = [
+      naming('`requests`', 'a:r:rate5m'),
+      naming('`failures`', 'a:r:rate5m'),
+      naming('`histogram`', 'a:b:rate5m'),
+    ];
+    expect(findings).toMatchObject(data.map((message) => ({ ...found, message })));
   });
 
   const onPod = async (page: string, name: string) => {
@@ -54,13 +56,13 @@ describe('a check', () => {
     world.pages.set('s-1', page);
     const source = createScrape({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
     const { findings } = await source.check([counted({ requests: name, failures: name })], signal);
-    return findings.map(({ message }) => message);
+    return findings.map(({ severity, rule, message }) => `${severity} ${rule} ${message}`);
   };
 
   test("refuses what the pods' own pages call a gauge", async () => {
     expect(await onPod('# TYPE in_flight gauge\nin_flight 3\n', 'in_flight')).toEqual([
-      "`requests` needs counters, whose increase is taken here, and in_flight is a gauge by the pods' own `# TYPE`.",
-      "`failures` needs counters, whose increase is taken here, and in_flight is a gauge by the pods' own `# TYPE`.",
+      naming('error counter-is-gauge', '`requests`', 'in_flight', '# TYPE'),
+      naming('error counter-is-gauge', '`failures`', 'in_flight', '# TYPE'),
     ]);
   });
 
