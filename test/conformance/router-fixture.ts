@@ -1,4 +1,7 @@
 import type fc from 'fast-check';
+import { expect } from 'vitest';
+import type { RuleId } from '../../src/findings/catalog/index.ts';
+import type { Finding } from '../../src/findings/finding.ts';
 import { type Guard, MARK_PREFIX, markField } from '../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, type Request, refKey } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
@@ -44,12 +47,7 @@ export interface RouterFixture {
   /** Somebody removes our entries, or sets our fields back. */
   readonly revert: (object: KubeObject, start: KubeObject) => KubeObject;
   /** Worlds that must be refused before the first write. */
-  readonly broken: readonly {
-    readonly name: string;
-    readonly world: World;
-    readonly code: ReasonCode;
-    readonly message: RegExp;
-  }[];
+  readonly broken: readonly Broken[];
   /** Whether `restore` puts the written fields back; false where the object is created and removed by the workload. */
   readonly restores: boolean;
   /** Whether forward patches test the generation. */
@@ -131,3 +129,19 @@ export const specs = (world: World, refs: readonly ObjectRef[]): unknown =>
     const annotations = Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith(MARK_PREFIX));
     return { ...content, labels: metadata.labels ?? {}, annotations: Object.fromEntries(annotations) };
   });
+
+/** The rule of a finding, and what its message names: objects, fields, numbers. */
+export interface Expected {
+  readonly rule: RuleId;
+  readonly data?: RegExp | undefined;
+}
+
+type Broken = Expected & { readonly name: string; readonly world: World };
+
+export const wrong = (name: string, world: World, rule: RuleId, data?: RegExp): Broken => ({ name, world, rule, data });
+
+export const findingOf = ({ rule, data }: Expected): unknown =>
+  expect.objectContaining({ rule, message: expect.stringMatching(data ?? /./) });
+
+/** `warning rule-id message`, to match the rule and the data by one pattern. */
+export const lineOf = (found?: Finding): string => `${found?.severity} ${found?.rule} ${found?.message}`;

@@ -22,7 +22,7 @@ export const mirrorConformance = (fixture: RouterFixture): void => {
   if (!router.abilities.mirror) return;
   if (errors.length > 0) {
     test('copies of requests are refused with the reason', () => {
-      expect(errors.map(({ message }) => message).join()).toMatch(/cannot send copies of requests to the canary/);
+      expect(errors.map(({ rule }) => rule)).toContain('mirror-route-unsupported');
     });
     return;
   }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { driverOf, type RouterFixture } from './router-fixture.ts';
+import { driverOf, type Expected, findingOf, type RouterFixture } from './router-fixture.ts';
 import type { World } from './world.ts';
 
 /** What users may have set while their Service was the only backend, and what a second one must not change for them. */
@@ -27,9 +27,9 @@ export type Fares =
       readonly read: (world: World, service: string) => unknown;
     }
   /** It would change for users on stable, or be missing for the canary: refused before the first write. */
-  | { readonly how: 'refused'; readonly source: string; readonly world: World; readonly message: RegExp }
+  | ({ readonly how: 'refused'; readonly source: string; readonly world: World } & Expected)
   /** Users notice something that cannot be avoided, and are told before. */
-  | { readonly how: 'warned of'; readonly source: string; readonly world: World; readonly message: RegExp };
+  | ({ readonly how: 'warned of'; readonly source: string; readonly world: World } & Expected);
 
 export type OneBackend = Readonly<Record<Setting, Fares>>;
 
@@ -46,29 +46,25 @@ const settle = (fixture: RouterFixture, settings: OneBackend): void => {
   const { service, canaryService } = target;
   const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
-  const found = (world: World, severity: 'error' | 'warning'): string =>
-    router
-      .check(driver.read(world), target)
-      .filter((finding) => finding.severity === severity)
-      .map(({ message }) => message)
-      .join('\n');
+  const found = (world: World, severity: 'error' | 'warning') =>
+    router.check(driver.read(world), target).filter((finding) => finding.severity === severity);
 
   for (const [setting, fares] of Object.entries(settings)) {
     if (fares.how === 'refused')
       test(`${setting} that a second backend would change are refused`, () => {
-        expect(found(fares.world, 'error')).toMatch(fares.message);
+        expect(found(fares.world, 'error')).toContainEqual(findingOf(fares));
       });
     if (fares.how === 'warned of')
       test(`${setting} that a second backend changes are told before`, () => {
-        expect(found(fares.world, 'error')).toBe('');
-        expect(found(fares.world, 'warning')).toMatch(fares.message);
+        expect(found(fares.world, 'error')).toEqual([]);
+        expect(found(fares.world, 'warning')).toContainEqual(findingOf(fares));
       });
     if (fares.how === 'with each backend')
       test(`${setting} of stable are the canary's too, at every weight, and stay as they were`, () => {
         const { world: started, original } = driver.start(fares.world);
         const before = fares.read(started, service ?? '');
 
-        expect(found(fares.world, 'error')).toBe('');
+        expect(found(fares.world, 'error')).toEqual([]);
         expect(before ?? null).not.toBeNull();
         for (const weight of weights) {
           const now = driver.set(started, weight, original);

@@ -190,7 +190,7 @@ export const previewConformance = (fixture: RouterFixture): void => {
     else
       test(`a preview by ${cohort.kind} is refused with the reason`, () => {
         const refused = router.check(seen, asked).filter(({ severity }) => severity === 'error');
-        expect(refused.map(({ message }) => message).join()).toMatch(/cannot lead requests with the (header|cookie)/);
+        expect(refused.map(({ rule }) => rule)).toContain('preview-route-unsupported');
         expect(
           router.check(driverOf(fixture, guard).read(world), target).filter(({ severity }) => severity === 'error'),
         ).toEqual([]);

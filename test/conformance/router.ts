@@ -1,15 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import type { RuleId } from '../../src/findings/catalog/index.ts';
 import { guardOf, markOn } from '../../src/kube/objects/fencing-tokens.ts';
 import { MANAGED_BY, MANAGER } from '../../src/kube/objects/managed.ts';
 import { type ObjectRef, type Request, refKey } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
+import type { ReasonCode } from '../../src/rollout/model/reason.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import type { BasisPoints, Json } from '../../src/util/units.ts';
 import { patched } from '../fakes/json-patch.ts';
 import { cases } from '../many.ts';
-import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
+import { checkedWrite, driverOf, findingOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
 import { mirrorConformance } from './router-mirror.ts';
 import { oneBackendConformance } from './router-one-backend.ts';
 import { previewConformance } from './router-preview.ts';
@@ -116,6 +118,17 @@ const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): 
   });
 };
 
+/** Reason codes are public: the catalog must not change them. */
+const CODES: Partial<Record<RuleId, ReasonCode>> = {
+  'route-missing': 'route-not-found',
+  'route-no-stable-backend': 'route-not-found',
+  'route-delegates': 'route-not-found',
+  'route-not-accepted': 'route-not-accepted',
+  'route-owned-by-controller': 'owned-by-controller',
+  'replicas-stable-missing': 'deployment-not-found',
+  'replicas-stable-empty': 'stable-not-healthy',
+};
+
 /** What a router has to refuse before the first write, and what it says that it cannot do. */
 const refusingConformance = (fixture: RouterFixture): void => {
   const { router, target, world, weights } = fixture;
@@ -124,11 +137,11 @@ const refusingConformance = (fixture: RouterFixture): void => {
   const [first = 0] = weights;
 
   describe('refusing', () => {
-    test.each(fixture.broken)('$name is $code', ({ world: broken, code, message }) => {
+    test.each(fixture.broken)('$name is refused by $rule', ({ world: broken, ...expected }) => {
       const errors = router.check(driver.read(broken), target).filter(({ severity }) => severity === 'error');
 
-      expect(errors.map((finding) => finding.code)).toContain(code);
-      expect(errors.map((finding) => finding.message).join('\n')).toMatch(message);
+      expect(errors).toContainEqual(findingOf(expected));
+      expect(errors.find(({ rule }) => rule === expected.rule)?.code).toBe(CODES[expected.rule] ?? 'route-unsupported');
     });
 
     test.each(fixture.broken)('$name never makes a method throw', ({ world: broken }) => {

@@ -3,7 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { alb } from '../../src/routers/alb/alb.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World, write } from '../conformance/world.ts';
 import { ACTION, ALONE, forward, withAction, worldWith } from './alb-ingresses.ts';
 import { annotated, ingressOf, ingressRef, pathTo } from './ingresses.ts';
@@ -125,26 +125,21 @@ describe('what holds for one target group only, and the canary is the second', (
         severity: 'error',
         code: 'route-unsupported',
         where: 'Ingress shop/checkout',
-        message: expect.stringMatching(
-          /actions\.checkout is set by .*auth-… of Service checkout.*nobody would have to log in.*other paths of the Ingress/,
-        ),
-        advice: expect.stringMatching(/on the Ingress.*route: replicas/),
+        message: expect.stringMatching(/actions\.checkout.*Service checkout.*nobody/),
+        advice: expect.stringMatching(/Ingress.*replicas/),
       },
     ]);
   });
 
   test.each([
-    [
-      'the Service has another than the Ingress',
-      login(),
-      login({ [`${PREFIX}auth-type`]: 'cognito' }),
-      /log in otherwise/,
-    ],
-    ['the Service is without that of the Ingress', login(), NONE, /everybody would have to log in/],
+    ['the Service has another than the Ingress', login(), login({ [`${PREFIX}auth-type`]: 'cognito' }), /otherwise/],
+    ['the Service is without that of the Ingress', login(), NONE, /everybody/],
   ])('so is one that the Ingress cannot have: %s', (_name, ofIngress, ofService, message) => {
     // On this Ingress, the annotations of the Service would change the login of all other paths.
-    const advice = expect.stringMatching(/^Use `route: replicas`\. .*an Ingress of its own/);
-    expect(errors(ALONE, ofIngress, ofService)).toMatchObject([{ message: expect.stringMatching(message), advice }]);
+    const advice = expect.stringMatching(/`route.*replicas`.*Ingress/);
+    expect(errors(ALONE, ofIngress, ofService)).toMatchObject([
+      { rule: 'alb-service-auth', message: expect.stringMatching(message), advice },
+    ]);
   });
 
   test('no weight is written where the Service got such a login after the check', () => {
@@ -185,7 +180,9 @@ describe('what holds for one target group only, and the canary is the second', (
     const [found, ...others] = errors(ALONE, ofIngress, ofService);
 
     expect(others).toEqual([]);
-    expect(found?.message).toContain(`target-group-attributes of ${where} has stickiness.enabled=true`);
+    expect(lineOf(found)).toMatch(
+      new RegExp(`alb-sticky-targets .*target-group-attributes.*${where}.*stickiness.enabled=true`),
+    );
     const pasted = /`"targetGroupStickinessConfig":(.*?)`/.exec(found?.advice ?? '')?.[1] ?? '';
     const groups = [{ serviceName: 'checkout', servicePort: 80 }];
     const mended = forward(groups, { targetGroupStickinessConfig: JSON.parse(pasted) });
@@ -209,15 +206,15 @@ describe('what holds for one target group only, and the canary is the second', (
 
     for (const text of [ALONE, sticky])
       expect(errors(text, byCookie, {})).toMatchObject([
-        { message: expect.stringMatching(/app_cookie, which AWS does not follow/), allow: 'app_cookie' },
+        { rule: 'alb-app-cookie', message: expect.stringMatching(/app_cookie.*AWS/), allow: 'app_cookie' },
       ]);
   });
 
   test('they are told with the action that a path has yet to get, once for all paths', () => {
     const direct = ingressOf([{ paths: [pathTo('checkout', '/'), pathTo('checkout', '/api')] }]);
-    const messages = findings(worldWith(annotated(direct, STICKY))).map(({ message }) => message);
+    const messages = findings(worldWith(annotated(direct, STICKY))).map(lineOf);
 
-    expect(messages.filter((message) => message.includes('stickiness.enabled=true'))).toHaveLength(1);
+    expect(messages.filter((message) => message.includes('alb-sticky-targets'))).toHaveLength(1);
   });
 
   test('those that the Service switches off are none', () => {

@@ -4,6 +4,7 @@ import { alb } from '../../src/routers/alb/alb.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import { worldOf } from '../conformance/world.ts';
 import { albOneBackend } from './alb-one-backend.ts';
 import { weightFaults } from './faults.ts';
@@ -75,87 +76,87 @@ const place = (object: KubeObject) =>
   bare(object, objectFor({ ...ingressRef(), apiVersion: 'v1', kind: 'Service' }, {}));
 
 const broken: RouterFixture['broken'] = [
-  { name: 'an Ingress that does not exist', world: worldOf([]), code: 'route-not-found', message: /does not exist/ },
-  {
-    name: 'an Ingress that leads elsewhere',
-    world: bare(withActions({ search: text(forward([group('search')])) })),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'a path without an action',
-    world: bare(ingressOf([{ paths: [pathTo('search', '/s'), pathTo('checkout')] }])),
-    code: 'route-unsupported',
-    message: /spec\.rules\[0\]\.http\.paths\[1\] leads to Service checkout without an action/,
-  },
-  {
-    name: 'an action beside a path without one',
-    world: bare({
+  wrong('an Ingress that does not exist', worldOf([]), 'route-missing'),
+  wrong(
+    'an Ingress that leads elsewhere',
+    bare(withActions({ search: text(forward([group('search')])) })),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong(
+    'a path without an action',
+    bare(ingressOf([{ paths: [pathTo('search', '/s'), pathTo('checkout')] }])),
+    'alb-no-action',
+    /spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/,
+  ),
+  wrong(
+    'an action beside a path without one',
+    bare({
       ...withActions({ main: text(forward([group('checkout')])) }),
       spec: {
         defaultBackend: { service: { name: 'checkout', port: { name: 'http' } } },
         rules: [{ http: { paths: [pathTo('main', '/', 'use-annotation')] } }],
       },
     }),
-    code: 'route-unsupported',
-    message: /spec\.defaultBackend leads to Service checkout without an action/,
-  },
-  {
-    name: 'an annotation that is no JSON',
-    world: bare(withActions({ main: '{"type":"forward",' })),
-    code: 'route-unsupported',
-    message: /annotation actions\.main is not a JSON object/,
-  },
-  {
-    name: 'an action whose target groups are no list',
-    world: bare(withActions({ main: text({ type: 'forward', forwardConfig: { targetGroups: group('checkout') } }) })),
-    code: 'route-unsupported',
-    message: /forwardConfig\.targetGroups is not a list of target groups with whole weights/,
-  },
-  {
-    name: 'an annotation of a monstrous length',
-    world: bare(withActions({ main: `${text(forward([group('checkout')]))}${' '.repeat(10_000)}` })),
-    code: 'route-unsupported',
-    message: /annotation actions\.main is longer than 10000 characters/,
-  },
-  {
-    name: 'a weight that is a text',
-    world: bare(withActions({ main: text(forward([{ ...group('checkout'), weight: '100' }])) })),
-    code: 'route-unsupported',
-    message: /whole weights/,
-  },
-  {
-    name: 'a member in two spellings',
-    world: bare(withActions({ main: text(forward([{ ...group('checkout', 1), Weight: 2 }])) })),
-    code: 'route-unsupported',
-    message: /has a member twice, in different spellings/,
-  },
-  {
-    name: 'an action whose stable Service has weight 0',
-    world: bare(withActions({ main: text(forward([group('checkout', 0), group('search', 1)])) })),
-    code: 'route-unsupported',
-    message: /annotation actions\.main has its weights already split: Service checkout has weight 0/,
-  },
-  {
-    name: 'an action that names the canary already',
-    world: bare(withActions({ main: text(forward([group('checkout', 90), group('checkout-canary', 10)])) })),
-    code: 'route-unsupported',
-    message: /already split: it names Service checkout-canary/,
-  },
-  {
-    name: 'an action without a place for one more target group',
-    world: bare(
+    'alb-no-action',
+    /spec\.defaultBackend.*Service checkout/,
+  ),
+  wrong(
+    'an annotation that is no JSON',
+    bare(withActions({ main: '{"type":"forward",' })),
+    'route-unreadable',
+    /actions\.main.*JSON/,
+  ),
+  wrong(
+    'an action whose target groups are no list',
+    bare(withActions({ main: text({ type: 'forward', forwardConfig: { targetGroups: group('checkout') } }) })),
+    'route-unreadable',
+    /forwardConfig\.targetGroups/,
+  ),
+  wrong(
+    'an annotation of a monstrous length',
+    bare(withActions({ main: `${text(forward([group('checkout')]))}${' '.repeat(10_000)}` })),
+    'route-unreadable',
+    /actions\.main.*10000/,
+  ),
+  wrong(
+    'a weight that is a text',
+    bare(withActions({ main: text(forward([{ ...group('checkout'), weight: '100' }])) })),
+    'route-unreadable',
+    /weights/,
+  ),
+  wrong(
+    'a member in two spellings',
+    bare(withActions({ main: text(forward([{ ...group('checkout', 1), Weight: 2 }])) })),
+    'route-unreadable',
+    /different/,
+  ),
+  wrong(
+    'an action whose stable Service has weight 0',
+    bare(withActions({ main: text(forward([group('checkout', 0), group('search', 1)])) })),
+    'route-already-split',
+    /actions\.main.*Service checkout.*0/,
+  ),
+  wrong(
+    'an action that names the canary already',
+    bare(withActions({ main: text(forward([group('checkout', 90), group('checkout-canary', 10)])) })),
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
+  ),
+  wrong(
+    'an action without a place for one more target group',
+    bare(
       withActions({ main: text(forward([group('checkout', 1), ...['a', 'b', 'c', 'd'].map((name) => arn(name, 0))])) }),
     ),
-    code: 'route-unsupported',
-    message: /5 backends: there is no place for the canary, the limit is 5/,
-  },
-  {
-    name: 'an action whose weights would exceed the limit',
-    world: bare(withActions({ main: text(forward([group('checkout', 11), group('search', 3)])) })),
-    code: 'route-unsupported',
-    message: /multiplied by 100 they exceed 999/,
-  },
+    'route-too-many-backends',
+    /5.*5/,
+  ),
+  wrong(
+    'an action whose weights would exceed the limit',
+    bare(withActions({ main: text(forward([group('checkout', 11), group('search', 3)])) })),
+    'route-weights-inexact',
+    /100.*999/,
+  ),
 ];
 
 const groupsArbitrary = fc

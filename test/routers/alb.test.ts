@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { alb } from '../../src/routers/alb/alb.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, write } from '../conformance/world.ts';
 import { ACTION, ALONE, forward, withAction, worldWith } from './alb-ingresses.ts';
 import { annotated, backendOf, ingressOf, ingressRef, pathTo } from './ingresses.ts';
@@ -36,7 +36,7 @@ describe('a path without an action', () => {
     const [first, second, ...others] = findings(worldWith(ingressOf([{ paths }])));
 
     expect(others).toEqual([]);
-    expect(first?.message).toContain('paths[0], spec.rules[0].http.paths[1] lead to Service checkout');
+    expect(lineOf(first)).toMatch(/alb-no-action .*paths\[0\].*spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/);
     expect(first?.advice).toContain('actions.checkout: ');
     expect(second?.advice).toContain('actions.checkout-9000: ');
   });
@@ -84,7 +84,7 @@ describe('a path without an action', () => {
     const found = alb.check(driver.read(added), target, original);
 
     expect(found.map(({ severity, code }) => [severity, code])).toEqual([['warning', 'route-changed']]);
-    expect(found[0]?.message).toMatch(/paths\[0\] was added during the rollout; its traffic stays with stable/);
+    expect(lineOf(found[0])).toMatch(/route-changed .*paths\[0\]/);
     expect(driver.share(driver.set(added, 2000, original), original)).toBe(2000);
   });
 });
@@ -165,11 +165,11 @@ describe('what surprises', () => {
     const groups = [{ serviceName: 'checkout', servicePort: 80 }];
     const messages = (stickiness: unknown): string =>
       findings(worldWith(withAction(forward(groups, { targetGroupStickinessConfig: stickiness }))))
-        .map(({ message }) => message)
+        .map(lineOf)
         .join('\n');
 
     expect(messages({ enabled: true, durationSeconds: 604_800 })).toMatch(
-      /actions\.checkout has target group stickiness of 604800 s/,
+      /route-version-affinity .*actions\.checkout.*604800/,
     );
     expect(messages({ enabled: false, durationSeconds: 60 })).toBe('');
   });
@@ -178,7 +178,7 @@ describe('what surprises', () => {
     const found = findings(worldWith(withAction(ALONE, { 'alb.ingress.kubernetes.io/group.name': 'shop' })));
 
     expect(found.map(({ severity }) => severity)).toEqual(['warning']);
-    expect(found[0]?.message).toMatch(/is in IngressGroup shop/);
+    expect(lineOf(found[0])).toMatch(/alb-ingress-group .*IngressGroup shop/);
   });
 
   test.each([

@@ -4,6 +4,7 @@ import { apisix } from '../../src/routers/apisix/apisix.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -90,58 +91,37 @@ const httpArbitrary = fc
     ...rules.map(({ backends, ...changes }, index) => rule(index, backends, changes)),
   ]);
 
-const wrong = (
-  name: string,
-  world: World,
-  code: RouterFixture['broken'][number]['code'],
-  message: RegExp,
-): RouterFixture['broken'][number] => ({ name, world, code, message });
 const broken: RouterFixture['broken'] = [
-  wrong('a route that does not exist', worldOf([]), 'route-not-found', /does not exist/),
-  wrong('a route that leads elsewhere', valid([rule(0, [entry('search')])]), 'route-not-found', /no rule that leads/),
-  wrong('a route whose rules are no list', valid('x'), 'route-unsupported', /spec\.http is not a list/),
-  wrong('a rule that is none', valid([7]), 'route-unsupported', /spec\.http\[0\] is not a rule/),
-  wrong(
-    'a rule whose backends are no list',
-    valid([rule(0, {})]),
-    'route-unsupported',
-    /spec\.http\[0\]\.backends is not/,
-  ),
+  wrong('a route that does not exist', worldOf([]), 'route-missing'),
+  wrong('a route that leads elsewhere', valid([rule(0, [entry('search')])]), 'route-no-stable-backend'),
+  wrong('a route whose rules are no list', valid('x'), 'route-unreadable', /spec\.http is/),
+  wrong('a rule that is none', valid([7]), 'route-unreadable', /spec\.http\[0\].*rule/),
+  wrong('a rule whose backends are no list', valid([rule(0, {})]), 'route-unreadable', /spec\.http\[0\]\.backends/),
   wrong(
     'a rule whose upstreams are no list',
     valid([rule(0, [], { upstreams: [{}] })]),
-    'route-unsupported',
-    /spec\.http\[0\]\.upstreams is not/,
+    'route-unreadable',
+    /spec\.http\[0\]\.upstreams/,
   ),
   wrong(
     'a rule with one backend in the old form',
     valid([{ name: 'a', backend: entry('checkout') }]),
-    'route-unsupported',
-    /spec\.http\[0\]\.backend is an old form .* write it as a list/,
+    'route-unreadable',
+    /spec\.http\[0\]\.backend.*write/,
   ),
-  wrong(
-    'a weight that is no whole number',
-    valid([rule(0, [entry('checkout', 0.5)])]),
-    'route-unsupported',
-    /whole weights/,
-  ),
-  wrong(
-    'a backend with a subset',
-    valid([rule(0, [{ ...entry('checkout'), subset: 'v1' }])]),
-    'route-unsupported',
-    /names a subset of the Service/,
-  ),
+  wrong('a weight that is no whole number', valid([rule(0, [entry('checkout', 0.5)])]), 'route-unreadable', /whole/),
+  wrong('a backend with a subset', valid([rule(0, [{ ...entry('checkout'), subset: 'v1' }])]), 'apisix-subset'),
   wrong(
     'a route whose stable Service has weight 0',
     valid([rule(0, [entry('checkout', 0), entry('b')])]),
-    'route-unsupported',
-    /already split: Service checkout has weight 0/,
+    'route-already-split',
+    /Service checkout.*0/,
   ),
   wrong(
     'a route that names the canary already',
     valid([rule(0, [entry('checkout'), entry('checkout-canary')])]),
-    'route-unsupported',
-    /already split: it names Service checkout-canary/,
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
   ),
   wrong(
     'a route that the controller refuses',
@@ -149,7 +129,7 @@ const broken: RouterFixture['broken'] = [
       stated(route([rule(0, [entry('checkout')])]), { status: 'False', reason: 'InvalidSpec', message: 'no' }),
     ),
     'route-not-accepted',
-    /is not accepted: InvalidSpec: no/,
+    /InvalidSpec/,
   ),
 ];
 
@@ -175,7 +155,7 @@ const ofUpstream = (spec: object): Fares => ({
   how: 'refused',
   source: `${CONTROLLER}/apisixupstream.go (translateApisixUpstreamConfig): by the name of the Service`,
   world: upstreamWorld(spec, 'checkout'),
-  message: /says how the Service is spoken to, and the canary's Service has none/,
+  rule: 'apisix-upstream-mismatch',
 });
 const oneBackend: OneBackend = {
   authentication: ofRoute,
@@ -185,7 +165,7 @@ const oneBackend: OneBackend = {
     source:
       'github.com/apache/apisix at f519a0f, apisix/plugins/traffic-split.lua: an upstream is drawn for each request',
     world: upstreamWorld({ loadbalancer: { type: 'chash', key: 'remote_addr' } }, 'checkout', 'checkout-canary'),
-    message: /loadbalancer chash holds a user on a pod/,
+    rule: 'route-pod-affinity',
   },
   'health checks': ofUpstream({ healthCheck: { active: { type: 'http' } } }),
   'TLS to the pods': ofUpstream({ scheme: 'https' }),

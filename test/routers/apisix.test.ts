@@ -3,7 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { apisix } from '../../src/routers/apisix/apisix.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { mapWorld, objectFor } from './lists.ts';
 import { targetOf } from './routes.ts';
@@ -58,7 +58,7 @@ describe('what the controller says', () => {
 describe('what is refused or warned of', () => {
   const told = (world: World, to = target) => apisix.check(driver.read(world), to);
   const findings = (world: World, to = target) =>
-    told(world, to).filter(({ message }) => !message.includes('with 500 for some milliseconds'));
+    told(world, to).filter(({ rule }) => rule !== 'apisix-transient-errors');
 
   test('that the entry of the canary can disturb stable is told before it is there, and not after', () => {
     const world = worldWith(route());
@@ -79,7 +79,7 @@ describe('what is refused or warned of', () => {
   ])('%s', (_name, plugin, count) => {
     const found = findings(worldWith(route({ http: [{ ...http[0], plugins: [plugin] }] })));
 
-    expect(found.filter(({ message }) => /spec\.http\[0\]\.plugins has traffic-split/.test(message))).toHaveLength(
+    expect(found.filter((one) => /apisix-traffic-split-plugin .*spec\.http\[0\]/.test(lineOf(one)))).toHaveLength(
       count,
     );
     expect(found).toHaveLength(count);
@@ -99,8 +99,7 @@ describe('what is refused or warned of', () => {
         severity: 'error',
         code: 'policy-mismatch',
         allow: 'ApisixUpstream/checkout',
-        advice:
-          '`copy: ApisixUpstream` makes one for the canary for the time of the rollout; or make ApisixUpstream shop/checkout-canary with the same spec, which can stay.',
+        advice: expect.stringMatching(/`copy.*ApisixUpstream`.*ApisixUpstream shop\/checkout-canary/),
       }),
     ]);
     expect(findings(worldWith(route(), 'checkout', 'checkout-canary'))).toEqual([]);
@@ -125,8 +124,10 @@ describe('what is refused or warned of', () => {
     expect(findings(worldOf([{ ref, object: route() }, ...upstreams]))).toEqual([
       expect.objectContaining({
         severity: 'warning',
-        message:
-          'ApisixUpstream shop/checkout-canary has other settings than ApisixUpstream shop/checkout: scheme, passHost',
+        rule: 'apisix-upstream-mismatch',
+        message: expect.stringMatching(
+          /ApisixUpstream shop\/checkout-canary.*ApisixUpstream shop\/checkout.*scheme.*passHost/,
+        ),
       }),
     ]);
   });
@@ -139,7 +140,7 @@ describe('what is refused or warned of', () => {
     const upstreams = ['checkout', 'checkout-canary'].map((name) => upstream(name, spec));
     const found = findings(worldOf([{ ref, object: route() }, ...upstreams]));
 
-    expect(found.filter(({ message }) => /loadbalancer chash holds a user on a pod/.test(message))).toHaveLength(count);
+    expect(found.filter((one) => /route-pod-affinity .*chash/.test(lineOf(one)))).toHaveLength(count);
     expect(found).toHaveLength(count);
   });
 
@@ -149,7 +150,8 @@ describe('what is refused or warned of', () => {
     expect(findings(worldWith(route({ stream })))).toEqual([
       expect.objectContaining({
         severity: 'warning',
-        message: expect.stringContaining('spec.stream leads to the Service'),
+        rule: 'route-partial-split',
+        message: expect.stringMatching(/spec\.stream/),
       }),
     ]);
     expect(findings(driver.start(worldWith(route({ stream }))).world)).toEqual([]);

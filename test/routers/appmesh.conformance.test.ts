@@ -5,6 +5,7 @@ import { appmesh } from '../../src/routers/appmesh.ts';
 import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { schemaFaults } from './faults.ts';
@@ -131,7 +132,8 @@ const ofNode = (field: string): Fares => {
         },
       ]),
     ]),
-    message: /VirtualNode shop\/checkout-canary has other settings than VirtualNode checkout: listeners/,
+    rule: 'appmesh-node-mismatch',
+    data: /VirtualNode shop\/checkout-canary.*VirtualNode checkout.*listeners/,
   };
 };
 const oneBackend: OneBackend = {
@@ -179,36 +181,31 @@ const fixture: RouterFixture = {
   ],
   revert: (_object, start) => start,
   broken: [
-    {
-      name: 'a router that leads elsewhere',
-      world: worldWith([route('a', [entry('search', 1)])]),
-      code: 'route-not-found',
-      message: /no rule that leads to Service checkout/,
-    },
-    {
-      name: 'targets that are no list',
-      world: worldWith([{ name: 'a', httpRoute: { action: { weightedTargets: {} } } }]),
-      code: 'route-unsupported',
-      message: /spec\.routes\[0\]\.httpRoute\.action\.weightedTargets is not a list/,
-    },
-    {
-      name: 'routes that are no list',
-      world: worldWith('x'),
-      code: 'route-unsupported',
-      message: /spec\.routes is not a list/,
-    },
-    {
-      name: 'weights that cannot be multiplied',
-      world: worldWith([route('a', [entry('checkout', 50), entry('search', 51)])]),
-      code: 'route-unsupported',
-      message: /multiplied by 2 they exceed 100/,
-    },
-    {
-      name: 'a canary without a node',
-      world: worldOf([{ ref, object: taken(routerOf([route('a', [entry('checkout', 1)])])) }]),
-      code: 'route-unsupported',
-      message: /VirtualNode shop\/checkout-canary does not exist/,
-    },
+    wrong(
+      'a router that leads elsewhere',
+      worldWith([route('a', [entry('search', 1)])]),
+      'route-no-stable-backend',
+      /Service checkout/,
+    ),
+    wrong(
+      'targets that are no list',
+      worldWith([{ name: 'a', httpRoute: { action: { weightedTargets: {} } } }]),
+      'route-unreadable',
+      /spec\.routes\[0\]\.httpRoute\.action\.weightedTargets/,
+    ),
+    wrong('routes that are no list', worldWith('x'), 'route-unreadable', /spec\.routes is/),
+    wrong(
+      'weights that cannot be multiplied',
+      worldWith([route('a', [entry('checkout', 50), entry('search', 51)])]),
+      'route-weights-inexact',
+      /2.*100/,
+    ),
+    wrong(
+      'a canary without a node',
+      worldOf([{ ref, object: taken(routerOf([route('a', [entry('checkout', 1)])])) }]),
+      'appmesh-node-missing',
+      /VirtualNode shop\/checkout-canary/,
+    ),
   ],
   restores: true,
   testsGeneration: true,

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, objectRef } from '../../src/kube/objects/objects.ts';
 import { appmesh } from '../../src/routers/appmesh.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { seenOf, worldOf } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';
 
@@ -28,7 +29,7 @@ describe('App Mesh', () => {
       ({ severity }) => severity === 'warning',
     );
 
-    expect(warning?.message).toMatch(/AWS ended App Mesh on 2026-09-30/);
+    expect(lineOf(warning)).toMatch(/AWS ended App Mesh on 2026-09-30/);
     expect(warning?.advice).toMatch(/Gateway API/);
   });
 
@@ -50,7 +51,7 @@ describe('App Mesh', () => {
   ])('says of a %s whether open connections stay', (protocol, isSaid) => {
     const seen = seenWith([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }], ACTIVE, protocol);
 
-    expect(appmesh.check(seen, target).some(({ message }) => message.includes('splits connections'))).toBe(isSaid);
+    expect(appmesh.check(seen, target).some(({ rule }) => rule === 'route-splits-connections')).toBe(isSaid);
   });
 
   test('tells what the node of the canary has otherwise than that of stable', () => {
@@ -63,13 +64,13 @@ describe('App Mesh', () => {
       const nodes = worldOf([node('checkout', { ...tls, podSelector: {} }), node('checkout-canary', canary)]);
       const seen = seenWith([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
       const findings = appmesh.check({ ...seen, objects: new Map([...seen.objects, ...nodes]) }, target);
-      return findings
-        .filter(({ code }) => code === 'policy-mismatch')
-        .map(({ severity, message }) => [severity, message]);
+      return findings.filter(({ code }) => code === 'policy-mismatch').map(lineOf);
     };
 
     expect(found({ backends: [] })).toEqual([
-      ['warning', 'VirtualNode shop/checkout-canary has other settings than VirtualNode checkout: listeners, backends'],
+      expect.stringMatching(
+        /warning appmesh-node-mismatch .*VirtualNode shop\/checkout-canary.*VirtualNode checkout.*listeners/,
+      ),
     ]);
     expect(found(tls)).toEqual([]);
   });

@@ -5,6 +5,7 @@ import { consul } from '../../src/routers/consul.ts';
 import type { Fields } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { entry, SPLITTER, splitsIn, splitter, synced, worldOfSplitters } from './consul-splitters.ts';
@@ -63,52 +64,50 @@ const splitsArbitrary = fc
   });
 
 const worldOfSplits = (splits: unknown): World => worldOfSplitters(splitter(splits));
-const wrong = (
-  name: string,
-  world: World,
-  message: RegExp,
-  code: 'route-unsupported' | 'route-not-accepted' | 'route-not-found' = 'route-unsupported',
-): RouterFixture['broken'][number] => ({ name, world, code, message });
 
 const broken: RouterFixture['broken'] = [
-  wrong('a splitter that does not exist', worldOf([]), /does not exist/, 'route-not-found'),
+  wrong('a splitter that does not exist', worldOf([]), 'route-missing'),
   wrong(
     'a splitter that leads elsewhere',
     worldOfSplits([entry('search', 100)]),
-    /no rule that leads to Service checkout/,
-    'route-not-found',
+    'route-no-stable-backend',
+    /Service checkout/,
   ),
-  wrong('a splitter without splits', worldOfSplits(undefined), /spec\.splits is not a list/),
-  wrong('a weight of three decimals', worldOfSplits([entry('checkout', 99.999)]), /weights of two decimals at most/),
+  wrong('a splitter without splits', worldOfSplits(undefined), 'route-unreadable', /spec\.splits/),
+  wrong('a weight of three decimals', worldOfSplits([entry('checkout', 99.999)]), 'route-unreadable'),
   wrong(
     'others that get something',
     worldOfSplits([entry('checkout', 99.5), entry('search', 0.5)]),
-    /splits its requests with search: its weights have to add up to 100/,
+    'route-weights-inexact',
+    /search.*100/,
   ),
   wrong(
     'a splitter that names the canary already',
     worldOfSplits([entry('checkout', 90), entry('checkout-canary', 10)]),
-    /already split: it names Service checkout-canary/,
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
   ),
   wrong(
     'a splitter by subsets of stable',
     worldOfSplits([entry('checkout', 100, { serviceSubset: 'v1' })]),
-    /spec\.splits\[0\] leads to the subset v1 of service checkout, and service checkout-canary has no subsets/,
+    'consul-split-scope',
+    /spec\.splits\[0\].*v1.*checkout.*checkout-canary/,
   ),
   wrong(
     'a splitter that is only being migrated',
     worldOfSplitters(
       splitter([entry('checkout', 100)], { annotations: { 'consul.hashicorp.com/migrate-entry': 'true' } }),
     ),
-    /annotation consul\.hashicorp\.com\/migrate-entry, with which Consul takes no change/,
+    'consul-migrate-entry',
+    /consul\.hashicorp\.com\/migrate-entry/,
   ),
   wrong(
     'a splitter that Consul has not taken',
     mapWorld(worldOfSplits([entry('checkout', 100)]), (object) =>
       synced(object, 'False', 'ConsulAgentError', 'uses inconsistent protocols'),
     ),
-    /is not synced with Consul: ConsulAgentError: uses inconsistent protocols/,
     'route-not-accepted',
+    /ConsulAgentError/,
   ),
 ];
 

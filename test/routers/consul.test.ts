@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { consul } from '../../src/routers/consul.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { seenOf } from '../conformance/world.ts';
 import { entry, SPLITTER, splitter, synced, worldOfSplitters } from './consul-splitters.ts';
 import { targetOf } from './routes.ts';
@@ -8,9 +9,7 @@ import { targetOf } from './routes.ts';
 const own = [entry('checkout', 100)];
 const checked = (splits: unknown, options: Parameters<typeof splitter>[1] = {}) => {
   const target = targetOf([{ ...SPLITTER, name: options.name ?? SPLITTER.name }], { router: 'consul' });
-  return consul
-    .check(seenOf(worldOfSplitters(splitter(splits, options)), consul.reads(target)), target)
-    .map(({ severity, message }) => `${severity}: ${message}`);
+  return consul.check(seenOf(worldOfSplitters(splitter(splits, options)), consul.reads(target)), target).map(lineOf);
 };
 
 describe('an entry that names a place in Consul', () => {
@@ -21,8 +20,12 @@ describe('an entry that names a place in Consul', () => {
 
   test.each([{ namespace: 'k8s-shop' }, { partition: 'default' }])('is told where it may be another: %j', (place) => {
     expect(checked([entry('checkout', 100, place)])).toEqual([
-      'error: ServiceSplitter shop/checkout: spec.splits[0] names service checkout in a namespace or partition of Consul, which may not be that of Service checkout',
-      'error: ServiceSplitter shop/checkout has no rule that leads to Service checkout: it leads to another checkout',
+      expect.stringMatching(
+        /error consul-split-scope .*ServiceSplitter shop\/checkout.*spec\.splits\[0\].*checkout.*Service checkout/,
+      ),
+      expect.stringMatching(
+        /error route-no-stable-backend .*ServiceSplitter shop\/checkout.*Service checkout.*checkout/,
+      ),
     ]);
   });
 });
@@ -30,7 +33,7 @@ describe('an entry that names a place in Consul', () => {
 test('a splitter of another service leaves those who call stable itself with it, which is said', () => {
   expect(checked(own)).toEqual([]);
   expect(checked(own, { name: 'shop' })).toEqual([
-    'warning: ServiceSplitter shop/shop: only requests to service shop of Consul are split, and those to service checkout stay with stable',
+    expect.stringMatching(/warning route-partial-split .*ServiceSplitter shop\/shop.*shop.*checkout/),
   ]);
 });
 

@@ -4,6 +4,7 @@ import { contour } from '../../src/routers/contour/contour.ts';
 import { fieldsOf, isFields, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -103,50 +104,38 @@ const routesArbitrary = fc
   .array(fc.oneof(weightedArbitrary, evenArbitrary), { minLength: 1, maxLength: 3 })
   .map((lists) => [redirect, ...lists.map((services, index) => ({ conditions: [{ prefix: `/${index}` }], services }))]);
 
-const wrong = (
-  name: string,
-  world: World,
-  code: RouterFixture['broken'][number]['code'],
-  message: RegExp,
-): RouterFixture['broken'][number] => ({ name, world, code, message });
 const broken: RouterFixture['broken'] = [
-  wrong('a proxy that does not exist', worldOf([]), 'route-not-found', /does not exist/),
-  wrong(
-    'a proxy that leads elsewhere',
-    valid([{ services: [entry('search')] }]),
-    'route-not-found',
-    /no rule that leads/,
-  ),
+  wrong('a proxy that does not exist', worldOf([]), 'route-missing'),
+  wrong('a proxy that leads elsewhere', valid([{ services: [entry('search')] }]), 'route-no-stable-backend'),
   wrong(
     'a proxy that includes the one that leads there',
     valid([], { includes: [{ name: 'checkout-routes', namespace: 'shop' }] }),
-    'route-not-found',
-    /includes others, and its own routes do not lead to the Service/,
+    'route-delegates',
   ),
-  wrong('a proxy whose routes are no list', valid('x'), 'route-unsupported', /spec\.routes is not a list/),
+  wrong('a proxy whose routes are no list', valid('x'), 'route-unreadable', /spec\.routes is/),
   wrong(
     'a route whose services are no list',
     valid([{ services: {} }]),
-    'route-unsupported',
-    /spec\.routes\[0\]\.services is not a list/,
+    'route-unreadable',
+    /spec\.routes\[0\]\.services/,
   ),
   wrong(
     'a weight that is no whole number',
     valid([{ services: [entry('checkout', 0.5)] }]),
-    'route-unsupported',
+    'route-unreadable',
     /whole/,
   ),
   wrong(
     'a proxy whose stable Service has no weight beside one that has',
     valid([{ services: [entry('checkout'), entry('b', 1)] }]),
-    'route-unsupported',
-    /already split: Service checkout has weight 0/,
+    'route-already-split',
+    /Service checkout.*0/,
   ),
   wrong(
     'a proxy that names the canary already',
     valid([{ services: [entry('checkout', 90), entry('checkout-canary', 10)] }]),
-    'route-unsupported',
-    /already split: it names Service checkout-canary/,
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
   ),
   wrong(
     'a proxy that Contour refuses',
@@ -158,13 +147,13 @@ const broken: RouterFixture['broken'] = [
       }),
     ),
     'route-not-accepted',
-    /is not valid: At least one error present: something is wrong/,
+    /something/,
   ),
   wrong(
     'a proxy that Contour has not seen',
     worldOfProxies(proxy([{ services: [entry('checkout')] }])),
     'route-not-accepted',
-    /has no status from Contour/,
+    /Contour/,
   ),
 ];
 
@@ -211,7 +200,8 @@ const oneBackend: OneBackend = {
     how: 'warned of',
     source: `${CONTOUR}, internal/envoy/v3/route.go (weightedClusters): a cluster is drawn for each request`,
     world: valid([{ services: [entry('checkout')], loadBalancerPolicy: { strategy: 'Cookie' } }]),
-    message: /loadBalancerPolicy Cookie holds a user on a pod/,
+    rule: 'route-pod-affinity',
+    data: /loadBalancerPolicy/,
   },
   'health checks': ofClusters,
   'TLS to the pods': ownField('validation', { protocol: 'tls', validation: { caSecret: 'ca', subjectName: 'shop' } }),

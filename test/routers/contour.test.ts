@@ -131,7 +131,8 @@ describe('what it says itself', () => {
     expect(warned).toEqual([
       expect.objectContaining({
         severity: 'warning',
-        message: expect.stringContaining('loadBalancerPolicy Cookie holds a user on a pod of one Service'),
+        rule: 'route-pod-affinity',
+        message: expect.stringMatching(/loadBalancerPolicy/),
       }),
     ]);
     expect(
@@ -145,7 +146,7 @@ describe('what it says itself', () => {
       tcpproxy: { include: { name: 'b' }, services: [] },
     });
 
-    expect(first?.advice).toBe('Name the HTTPProxy that does: httpproxy/a, httpproxy/b.');
+    expect(first?.advice).toMatch(/HTTPProxy.*httpproxy\/a.*httpproxy\/b/);
   });
 
   test('a proxy of another namespace leads to Services of its own', () => {

@@ -4,6 +4,7 @@ import { emissary } from '../../src/routers/emissary/emissary.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -37,54 +38,28 @@ const others = [
 ];
 
 const broken: RouterFixture['broken'] = [
-  {
-    name: 'a Mapping that does not exist',
-    world: worldOf([]),
-    code: 'route-not-found',
-    message: /Mapping shop\/checkout does not exist/,
-  },
-  {
-    name: 'a Mapping that leads elsewhere',
-    world: of({ service: 'search' }),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'a Mapping that leads to the Service of another namespace',
-    world: of({ service: 'checkout.other:80' }),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'a Mapping that only mirrors',
-    world: of({ shadow: true }),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'a Mapping whose service is no text',
-    world: of({ service: { name: 'checkout' } }),
-    code: 'route-unsupported',
-    message: /spec has no service and prefix/,
-  },
-  {
-    name: 'a Mapping with a weight',
-    world: of({ weight: 90 }),
-    code: 'route-unsupported',
-    message: /has a weight of its own/,
-  },
-  {
-    name: 'a Mapping that shares its prefix',
-    world: mappingWorld(mappingOf(mapping(), {}), mappingOf(mapping('beta'), { service: 'beta', weight: 10 })),
-    code: 'route-unsupported',
-    message: /shares shop\.example\/ with Mapping beta/,
-  },
-  {
-    name: 'a Mapping that Emissary does not take',
-    world: mappingWorld({ ...mappingOf(mapping(), {}), status: { state: 'Inactive', reason: 'bad regex' } }),
-    code: 'route-not-accepted',
-    message: /is inactive: bad regex/,
-  },
+  wrong('a Mapping that does not exist', worldOf([]), 'route-missing', /Mapping shop\/checkout/),
+  wrong('a Mapping that leads elsewhere', of({ service: 'search' }), 'route-no-stable-backend', /Service checkout/),
+  wrong(
+    'a Mapping that leads to the Service of another namespace',
+    of({ service: 'checkout.other:80' }),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong('a Mapping that only mirrors', of({ shadow: true }), 'route-no-stable-backend', /Service checkout/),
+  wrong('a Mapping whose service is no text', of({ service: { name: 'checkout' } }), 'route-unreadable'),
+  wrong('a Mapping with a weight', of({ weight: 90 }), 'emissary-mapping-group', /weight/),
+  wrong(
+    'a Mapping that shares its prefix',
+    mappingWorld(mappingOf(mapping(), {}), mappingOf(mapping('beta'), { service: 'beta', weight: 10 })),
+    'emissary-mapping-group',
+    /shop\.example\/.*Mapping beta/,
+  ),
+  wrong(
+    'a Mapping that Emissary does not take',
+    mappingWorld({ ...mappingOf(mapping(), {}), status: { state: 'Inactive', reason: 'bad regex' } }),
+    'route-not-accepted',
+  ),
 ];
 
 const EMISSARY = 'github.com/emissary-ingress/emissary at v4.1.0, python/ambassador/src/ambassador';
@@ -105,7 +80,8 @@ const oneBackend: OneBackend = {
     how: 'warned of',
     source: `${EMISSARY}/envoy/v3/v3route.py: each Mapping is a route of its own, which is drawn for each request`,
     world: of({ load_balancer: { policy: 'ring_hash', source_ip: true } }),
-    message: /load_balancer ring_hash holds a user on a pod/,
+    rule: 'route-pod-affinity',
+    data: /load_balancer ring_hash/,
   },
   'health checks': ofMapping('health_checks', [{ health_check: { http: { path: '/' } } }]),
   'TLS to the pods': ofMapping('tls', 'pods'),

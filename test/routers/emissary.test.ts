@@ -3,7 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { emissary } from '../../src/routers/emissary/emissary.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import type { Json } from '../../src/util/units.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World, write } from '../conformance/world.ts';
 import { mapping, mappingOf, mappingWorld } from './mappings.ts';
 import { targetOf } from './routes.ts';
@@ -20,12 +20,9 @@ const found = (world: World, severity: 'error' | 'warning') =>
   emissary
     .check(driver.read(world), target)
     .filter((finding) => finding.severity === severity)
-    .map(({ message }) => message);
+    .map(lineOf);
 
-const later = (world: World, original: Json) =>
-  emissary
-    .check(driver.read(world), target, original)
-    .map(({ severity, code, message }) => ({ severity, code, message }));
+const later = (world: World, original: Json) => emissary.check(driver.read(world), target, original);
 
 describe("the canary's Mapping", () => {
   test.each([
@@ -70,13 +67,10 @@ describe('the check', () => {
   const base = mappingOf(mapping(), {});
 
   test.each([
-    [{ auto_host_rewrite: true }, /get the name of its own Service as their host/],
-    [{ add_linkerd_headers: true }, /names stable in each request/],
-    [
-      { load_balancer: { policy: 'ring_hash', cookie: { name: 'a' } } },
-      /load_balancer ring_hash holds a user on a pod/,
-    ],
-    [{ load_balancer: { policy: 'maglev', header: 'x-user' } }, /load_balancer maglev holds a user/],
+    [{ auto_host_rewrite: true }, /emissary-host-rewrite/],
+    [{ add_linkerd_headers: true }, /mesh-destination-header/],
+    [{ load_balancer: { policy: 'ring_hash', cookie: { name: 'a' } } }, /route-pod-affinity .*load_balancer ring_hash/],
+    [{ load_balancer: { policy: 'maglev', header: 'x-user' } }, /route-pod-affinity .*load_balancer maglev/],
   ])('warns of what the canary gets otherwise: %j', (spec, message) => {
     const world = mappingWorld(mappingOf(mapping(), spec));
 
@@ -100,7 +94,7 @@ describe('the check', () => {
   ])('%s leads not to the Service', (_name, spec) => {
     const world = mappingWorld(mappingOf(mapping(), spec));
 
-    expect(found(world, 'error').join()).toMatch(/no rule that leads to Service checkout/);
+    expect(found(world, 'error').join()).toMatch(/route-no-stable-backend .*Service checkout/);
     expect(emissary.candidates([...world.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 
@@ -122,14 +116,16 @@ describe('the check', () => {
   ])('a Mapping of the same group, with %s, is a rival', (_name, spec) => {
     const other = mappingOf(mapping('beta'), { service: 'beta', ...spec });
 
-    expect(found(mappingWorld(base, other), 'error')).toEqual([expect.stringMatching(/with Mapping beta/)]);
+    expect(found(mappingWorld(base, other), 'error')).toEqual([
+      expect.stringMatching(/emissary-mapping-group .*Mapping beta/),
+    ]);
   });
 
   test('every host is none, where no labels choose', () => {
     const other = mappingOf(mapping('beta'), { service: 'beta', hostname: '*' });
 
     expect(found(mappingWorld(mappingOf(mapping(), { hostname: undefined }), other), 'error')).toEqual([
-      expect.stringMatching(/with Mapping beta/),
+      expect.stringMatching(/emissary-mapping-group .*Mapping beta/),
     ]);
   });
 
@@ -143,11 +139,21 @@ describe('the check', () => {
       spec: { ...fieldsOf(base['spec']), weight: 10 },
     });
 
-    expect(later(new Map([...moved, ...mappingWorld(rival)]), original)).toEqual([
-      { severity: 'warning', code: 'route-changed', message: expect.stringMatching(/shares .* with Mapping beta/) },
+    expect(later(new Map([...moved, ...mappingWorld(rival)]), original)).toMatchObject([
+      {
+        severity: 'warning',
+        code: 'route-changed',
+        rule: 'route-changed',
+        message: expect.stringMatching(/Mapping beta/),
+      },
     ]);
-    expect(later(weighed, original)).toEqual([
-      { severity: 'warning', code: 'route-changed', message: expect.stringMatching(/has a weight of its own/) },
+    expect(later(weighed, original)).toMatchObject([
+      {
+        severity: 'warning',
+        code: 'route-changed',
+        rule: 'route-changed',
+        message: expect.stringMatching(/weight/),
+      },
     ]);
     expect(later(moved, original)).toEqual([]);
   });
@@ -159,13 +165,13 @@ describe('the check', () => {
 
     expect(found(mappingWorld(stable, without('beta', 'b', 'beta')), 'error')).toEqual([]);
     expect(found(mappingWorld(stable, without('beta', 'a', 'beta')), 'error')).toEqual([
-      expect.stringMatching(/shares \*\/ with Mapping beta/),
+      expect.stringMatching(/emissary-mapping-group .*\*\/.*Mapping beta/),
     ]);
   });
 
   test('warns of a resolver, which may ask Consul', () => {
     expect(found(mappingWorld(mappingOf(mapping(), { resolver: 'consul-dc1' })), 'warning')).toEqual([
-      expect.stringMatching(/names a resolver/),
+      expect.stringMatching(/emissary-resolver/),
     ]);
   });
 

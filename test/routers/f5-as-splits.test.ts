@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { f5 } from '../../src/routers/f5/f5.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt } from '../conformance/world.ts';
 import { withSpec } from './lists.ts';
 import { targetOf } from './routes.ts';
@@ -24,10 +24,8 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
         severity: 'error',
         code: 'route-unsupported',
         where: 'VirtualServer shop/checkout',
-        message: expect.stringMatching(
-          /spec\.routes\[0\] has a rewritePath, and a path that begins with = or \^~.* 500/,
-        ),
-        advice: expect.stringMatching(/regular expression.*route: replicas/),
+        message: expect.stringMatching(/spec\.routes\[0\].*rewritePath.*=.*500/),
+        advice: expect.stringMatching(/regular.*replicas/),
       },
     ]);
   });
@@ -37,8 +35,10 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
   });
 
   test('is refused where an expression matches further on in a path, unless that is allowed', () => {
-    const message = expect.stringMatching(/without \^ at its beginning.* 500/);
-    expect(errors([{ path: '~ /pay$', action: proxy('/v2') }])).toMatchObject([{ message, allow: 'rewritePath' }]);
+    const message = expect.stringMatching(/beginning.*500/);
+    expect(errors([{ path: '~ /pay$', action: proxy('/v2') }])).toMatchObject([
+      { rule: 'f5-rewrite-path', message, allow: 'rewritePath' },
+    ]);
     expect(errors([{ path: '~ .*/pay$', action: proxy('/v2') }])).toEqual([]);
   });
 
@@ -46,13 +46,15 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
     const grpc = [upstream('main', 'checkout', { type: 'grpc' })];
     const found = f5.check(driver.read(worldWith([{ path: '/pay', action: proxy('/v2') }], grpc)), target);
 
-    expect(found).toMatchObject([{ severity: 'error', advice: 'Remove the rewritePath: it has no effect now.' }]);
+    expect(found).toMatchObject([{ severity: 'error', advice: expect.stringMatching(/Remove.*rewritePath/) }]);
   });
 
   test('is warned of where letters of another case would fail', () => {
     const found = f5.check(driver.read(worldWith([{ path: '~* ^/pay$', action: proxy('/v2') }])), target);
 
-    expect(found).toMatchObject([{ severity: 'warning', message: expect.stringMatching(/letters of any case/) }]);
+    expect(found).toMatchObject([
+      { severity: 'warning', rule: 'f5-rewrite-path', message: expect.stringMatching(/letters/) },
+    ]);
   });
 
   test.each([
@@ -114,7 +116,8 @@ describe('what the controller does otherwise for splits than for one action', ()
       expect(found(simple, limit)).toMatchObject([
         {
           severity: 'error',
-          message: expect.stringMatching(/spec\.routes\[0\] takes requests of .* 413/),
+          rule: 'f5-body-size',
+          message: expect.stringMatching(/spec\.routes\[0\].*413/),
           advice: expect.stringContaining(`server-snippets: client_max_body_size ${size};`),
           allow: 'client-max-body-size',
         },
@@ -131,7 +134,7 @@ describe('what the controller does otherwise for splits than for one action', ()
 
   test('a pod that is chosen by $uri is refused: all requests would go to one', () => {
     expect(found(simple, { 'lb-method': 'hash $uri consistent' })).toMatchObject([
-      { severity: 'error', message: expect.stringMatching(/one pod of stable/), allow: 'lb-method' },
+      { severity: 'error', rule: 'f5-uri-hash', allow: 'lb-method' },
     ]);
     expect(found(simple, { 'lb-method': 'hash $request_uri consistent' })).toEqual([]);
     expect(found(split100, { 'lb-method': 'hash $uri' })).toEqual([]);
@@ -163,20 +166,18 @@ describe('what the controller does otherwise for splits than for one action', ()
       found([
         { path: first, action: pass('search') },
         { path: own, action: pass('main') },
-      ]).map(({ severity, message }) => `${severity}: ${message}`);
+      ]).map(lineOf);
 
     test('one that would take all requests of another is refused', () => {
       expect(ordered('~ ^/pay/cards/\\d+$', '~ ^/pay')).toEqual([
-        expect.stringMatching(
-          /^error: .*spec\.routes\[0\] is a regular expression before spec\.routes\[1\].*takes its requests$/,
-        ),
+        expect.stringMatching(/error f5-regex-order .*spec\.routes\[0\].*spec\.routes\[1\].*requests/),
       ]);
       expect(ordered('~ ^/pay/cards', '~* ^/PAY/.*$')).toHaveLength(1);
     });
 
     test('one that might take some is warned of', () => {
-      expect(ordered('~ \\.png$', '~ ^/pay')).toEqual([expect.stringMatching(/^warning: .*takes what both match$/)]);
-      expect(ordered('~ ^/pay/(a|b)$', '~ ^/pay/(c|d)$')).toEqual([expect.stringMatching(/^warning: /)]);
+      expect(ordered('~ \\.png$', '~ ^/pay')).toEqual([expect.stringMatching(/warning f5-regex-order .*match/)]);
+      expect(ordered('~ ^/pay/(a|b)$', '~ ^/pay/(c|d)$')).toEqual([expect.stringMatching(/^warning f5-regex-order /)]);
     });
 
     test.each([
@@ -202,7 +203,7 @@ describe('a path that splits write without its quotes', () => {
       .filter(({ severity }) => severity === 'error');
 
   test.each(['~ ^/pay/[0-9]{3}$', '~* ^/a b$', '~ ^/a;b$', "~ ^/a'b$"])('is refused: %s', (path) => {
-    expect(errors(path)).toMatchObject([{ message: expect.stringMatching(/NGINX refuses all of its configuration/) }]);
+    expect(errors(path)).toMatchObject([{ rule: 'f5-unquoted-regex' }]);
   });
 
   test.each(['/pay', '~ ^/pay/[0-9]+$', '~* ^/a$', '= /pay'])(

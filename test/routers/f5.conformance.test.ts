@@ -4,6 +4,7 @@ import { f5 } from '../../src/routers/f5/f5.ts';
 import { listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, type World, worldOf } from '../conformance/world.ts';
 import { foreignBy, mapWorld, splitsBy, withSpec } from './lists.ts';
@@ -53,13 +54,14 @@ const ofOneAction: OneBackend = {
     how: 'refused',
     source: `${SOURCE}, generateRewrites`,
     world: worldWith({ path: '= /pay', action: { proxy: { upstream: 'main', rewritePath: '/v2' } } }),
-    message: /answers each of its requests with 500/,
+    rule: 'f5-rewrite-path',
+    data: /500/,
   },
   stickiness: {
     how: 'warned of',
     source: `${SOURCE}, generateSessionCookie: of each upstream`,
     world: worldWith({ path: '/', action: pass('main') }, { sessionCookie: { enable: true, name: 'srv' } }),
-    message: /holds users on a pod, but not on a version/,
+    rule: 'route-pod-affinity',
   },
   'health checks': inUpstream({ healthCheck: { enable: true, path: '/healthz' } }),
   'TLS to the pods': inUpstream({ tls: { enable: true } }),
@@ -67,7 +69,8 @@ const ofOneAction: OneBackend = {
     how: 'refused',
     source: 'https://github.com/nginx/kubernetes-ingress/issues/7937',
     world: worldWith({ path: '/', action: pass('main') }, { 'client-max-body-size': '50m' }),
-    message: /answers larger requests with 413/,
+    rule: 'f5-body-size',
+    data: /413/,
   },
   retries: inUpstream({ 'next-upstream': 'error http_502', 'next-upstream-tries': 2 }),
   'rate limits': byPolicies,
@@ -115,57 +118,45 @@ const routesArbitrary = fc
   .tuple(fc.array(routeArbitrary, { minLength: 1, maxLength: 3 }), fc.array(foreignForms, { maxLength: 1 }))
   .map(([ours, others]) => [...others, ...ours].map((route, index) => ({ path: `/${index}`, ...route })));
 
-const wrong = (
-  name: string,
-  world: World,
-  code: RouterFixture['broken'][number]['code'],
-  message: RegExp,
-): RouterFixture['broken'][number] => ({ name, world, code, message });
 const simple = [{ path: '/', action: pass('main') }];
 const broken: RouterFixture['broken'] = [
-  wrong('a server that does not exist', worldOf([]), 'route-not-found', /does not exist/),
+  wrong('a server that does not exist', worldOf([]), 'route-missing'),
   wrong(
     'a server that leads elsewhere',
     worldFor(SERVER, [{ path: '/', action: pass('search') }]),
-    'route-not-found',
-    /no rule that leads to Service checkout/,
+    'route-no-stable-backend',
+    /Service checkout/,
   ),
   wrong(
     'a server whose upstream is of another namespace',
     worldFor(SERVER, simple, [upstream('main', 'other/checkout')]),
-    'route-not-found',
-    /no rule that leads to Service checkout/,
+    'route-no-stable-backend',
+    /Service checkout/,
   ),
-  wrong('a server whose routes are no list', worldFor(SERVER, {}), 'route-unsupported', /spec\.routes is not a list/),
-  wrong(
-    'an action that is none',
-    worldFor(SERVER, [{ action: 7 }]),
-    'route-unsupported',
-    /spec\.routes\[0\] has no action/,
-  ),
+  wrong('a server whose routes are no list', worldFor(SERVER, {}), 'route-unreadable', /spec\.routes.*list/),
+  wrong('an action that is none', worldFor(SERVER, [{ action: 7 }]), 'route-unreadable', /spec\.routes\[0\]/),
   wrong(
     'a split without an action',
     worldFor(SERVER, [{ splits: [{ weight: 100 }] }]),
-    'route-unsupported',
-    /spec\.routes\[0\] has no action and no splits with whole weights/,
+    'route-unreadable',
+    /spec\.routes\[0\]/,
   ),
   wrong(
     'splits with others that get something',
     worldFor(SERVER, [{ path: '/', splits: [split(90, 'main'), split(10, 'search')] }]),
-    'route-unsupported',
-    /spec\.routes\[0\] splits its requests with search: its weights have to add up to 100/,
+    'route-weights-inexact',
+    /spec\.routes\[0\].*search.*100/,
   ),
   wrong(
     'two splits for the Service',
     worldFor(SERVER, [{ path: '/', splits: [split(50, 'main'), split(50, 'grpc')] }]),
-    'route-unsupported',
-    /several splits for the Service/,
+    'f5-duplicate-splits',
   ),
   wrong(
     'a server whose stable Service has weight 0',
     worldFor(SERVER, [{ path: '/', splits: [split(0, 'main'), split(100, 'search')] }]),
-    'route-unsupported',
-    /already split: Service checkout has weight 0/,
+    'route-already-split',
+    /Service checkout.*0/,
   ),
   wrong(
     'a server that names the canary already',
@@ -174,32 +165,32 @@ const broken: RouterFixture['broken'] = [
       [{ path: '/', splits: [split(90, 'main'), split(10, 'next')] }],
       [...UPSTREAMS, upstream('next', 'checkout-canary')],
     ),
-    'route-unsupported',
-    /already split: it names Service checkout-canary/,
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
   ),
   wrong(
     'a server with an upstream of the name that the canary gets',
     worldFor(SERVER, simple, [...UPSTREAMS, upstream('main-canary', 'search')]),
-    'route-unsupported',
-    /spec\.upstreams has main-canary, the name that the canary's upstream gets/,
+    'route-name-conflict',
+    /spec\.upstreams.*main-canary/,
   ),
   wrong(
     'a server whose upstream takes a part of the pods',
     worldFor(SERVER, simple, [upstream('main', 'checkout', { subselector: { version: 'v1' } })]),
-    'route-unsupported',
-    /the upstream main takes a part of the Service's pods by subselector/,
+    'f5-subselector',
+    /main/,
   ),
   wrong(
     'a rewritten path that the controller may refuse in splits',
     worldFor(SERVER, [{ path: '/', action: { proxy: { upstream: 'main', rewritePath: '/a"b' } } }]),
-    'route-unsupported',
-    /rewritePath with a quote/,
+    'f5-rewrite-path',
+    /rewritePath.*quote/,
   ),
   wrong(
     'a server that the controller refuses',
     mapWorld(worldFor(SERVER, simple), (object) => stated(object, 'Invalid', 'spec.host: Duplicate')),
     'route-not-accepted',
-    /is not served: Rejected: spec\.host: Duplicate/,
+    /spec\.host/,
   ),
 ];
 

@@ -3,7 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { f5 } from '../../src/routers/f5/f5.ts';
 import { listOf } from '../../src/util/shape.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World } from '../conformance/world.ts';
 import { mapWorld, withSpec } from './lists.ts';
 import { targetOf } from './routes.ts';
@@ -222,16 +222,12 @@ describe('what the controller says', () => {
 
 describe('what is warned of', () => {
   const messages = (routes: unknown, upstreams: unknown = UPSTREAMS) =>
-    f5
-      .check(driver.read(worldWith(routes, upstreams)), target)
-      .map(({ severity, message }) => `${severity}: ${message}`);
+    f5.check(driver.read(worldWith(routes, upstreams)), target).map(lineOf);
 
   test('a session cookie of an upstream that is used', () => {
     const upstreams = [upstream('main', 'checkout', { sessionCookie: { enable: true, name: 'srv' } })];
 
-    expect(messages(simple, upstreams).join()).toMatch(
-      /^warning: .*sessionCookie of the upstream main holds users on a pod, but not on a version.*srv_canary$/,
-    );
+    expect(messages(simple, upstreams).join()).toMatch(/warning route-pod-affinity .*sessionCookie.*main.*srv_canary/);
     expect(messages(simple, [upstream('main', 'checkout', { sessionCookie: { enable: false, name: 'srv' } })])).toEqual(
       [],
     );
@@ -241,9 +237,7 @@ describe('what is warned of', () => {
   test('several rules, for NGINX Plus may mix their weights up', () => {
     const matches = [{ conditions: [{ header: 'x', value: 'y' }], action: pass('main') }];
 
-    expect(messages([{ path: '/', action: pass('main'), matches }]).join()).toMatch(
-      /2 of its rules lead to the Service/,
-    );
+    expect(messages([{ path: '/', action: pass('main'), matches }]).join()).toMatch(/f5-dynamic-reload .*2/);
     expect(listOf(messages(simple))).toEqual([]);
   });
 });

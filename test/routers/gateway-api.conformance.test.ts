@@ -5,6 +5,7 @@ import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import { mirrorConformance } from '../conformance/router-mirror.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -76,39 +77,34 @@ const plain = (ref: ObjectRef): KubeObject => routeOf(ref, [{ backendRefs: [{ na
 const one = (object: KubeObject): World => routesWorld({ ref: httpRoute(), object });
 
 const broken: RouterFixture['broken'] = [
-  {
-    name: 'a route that does not exist',
-    world: worldOf([]),
-    code: 'route-not-found',
-    message: /HTTPRoute shop\/checkout does not exist/,
-  },
-  {
-    name: 'a route that leads elsewhere',
-    world: one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'search', port: 80 }] }])),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'a route whose rules are no list',
-    world: one(routeOf(httpRoute(), [], { rules: 'x' })),
-    code: 'route-unsupported',
-    message: /spec\.rules is not a list/,
-  },
-  {
-    name: 'a rule whose backends are no list',
-    world: one(routeOf(httpRoute(), [{ backendRefs: {} }])),
-    code: 'route-unsupported',
-    message: /spec\.rules\[0\]\.backendRefs/,
-  },
-  {
-    name: 'a weight that is no whole number',
-    world: one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout', weight: 1.5 }] }])),
-    code: 'route-unsupported',
-    message: /whole weights/,
-  },
-  {
-    name: 'a route whose stable Service has weight 0',
-    world: one(
+  wrong('a route that does not exist', worldOf([]), 'route-missing', /HTTPRoute shop\/checkout/),
+  wrong(
+    'a route that leads elsewhere',
+    one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'search', port: 80 }] }])),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong(
+    'a route whose rules are no list',
+    one(routeOf(httpRoute(), [], { rules: 'x' })),
+    'route-unreadable',
+    /spec\.rules is/,
+  ),
+  wrong(
+    'a rule whose backends are no list',
+    one(routeOf(httpRoute(), [{ backendRefs: {} }])),
+    'route-unreadable',
+    /spec\.rules\[0\]\.backendRefs/,
+  ),
+  wrong(
+    'a weight that is no whole number',
+    one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout', weight: 1.5 }] }])),
+    'route-unreadable',
+    /weights/,
+  ),
+  wrong(
+    'a route whose stable Service has weight 0',
+    one(
       routeOf(httpRoute(), [
         {
           backendRefs: [
@@ -118,12 +114,12 @@ const broken: RouterFixture['broken'] = [
         },
       ]),
     ),
-    code: 'route-unsupported',
-    message: /already split: Service checkout has weight 0/,
-  },
-  {
-    name: 'a route that names the canary already',
-    world: one(
+    'route-already-split',
+    /Service checkout.*0/,
+  ),
+  wrong(
+    'a route that names the canary already',
+    one(
       routeOf(httpRoute(), [
         {
           backendRefs: [
@@ -133,22 +129,22 @@ const broken: RouterFixture['broken'] = [
         },
       ]),
     ),
-    code: 'route-unsupported',
-    message: /already split: it names Service checkout-canary/,
-  },
-  {
-    name: 'a rule without a place for one more backend',
-    world: one(
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
+  ),
+  wrong(
+    'a rule without a place for one more backend',
+    one(
       routeOf(httpRoute(), [
         { backendRefs: [{ name: 'checkout' }, ...Array.from({ length: 15 }, (_, i) => ({ name: `b${i}` }))] },
       ]),
     ),
-    code: 'route-unsupported',
-    message: /16 backends/,
-  },
-  {
-    name: 'a rule whose weights would exceed the limit',
-    world: one(
+    'route-too-many-backends',
+    /16/,
+  ),
+  wrong(
+    'a rule whose weights would exceed the limit',
+    one(
       routeOf(httpRoute(), [
         {
           backendRefs: [
@@ -158,66 +154,62 @@ const broken: RouterFixture['broken'] = [
         },
       ]),
     ),
-    code: 'route-unsupported',
-    message: /multiplied by 1000 they exceed 1000000/,
-  },
-  {
-    name: 'a route that no gateway accepts',
-    world: worldOf([{ ref: httpRoute(), object: accepted(plain(httpRoute()), { Accepted: 'False' }) }]),
-    code: 'route-not-accepted',
-    message: /Gateway infra\/gateway does not accept HTTPRoute shop\/checkout: Accepted: Accepted is False/,
-  },
-  {
-    name: 'a route with a backend that is missing',
-    world: worldOf([{ ref: httpRoute(), object: accepted(plain(httpRoute()), { ResolvedRefs: 'False' }) }]),
-    code: 'route-not-accepted',
-    message: /does not find all backends/,
-  },
-  {
-    name: 'a route without a status',
-    world: worldOf([{ ref: httpRoute(), object: plain(httpRoute()) }]),
-    code: 'route-not-accepted',
-    message: /says nothing about HTTPRoute shop\/checkout/,
-  },
-  {
-    name: 'a route without parents',
-    world: one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }] }], { parentRefs: [] })),
-    code: 'route-not-accepted',
-    message: /no parentRefs/,
-  },
-  {
-    name: 'a route that Argo Rollouts writes',
-    world: mapRoutes(one(plain(httpRoute())), (route) => ({
+    'route-weights-inexact',
+    /1000.*1000000/,
+  ),
+  wrong(
+    'a route that no gateway accepts',
+    worldOf([{ ref: httpRoute(), object: accepted(plain(httpRoute()), { Accepted: 'False' }) }]),
+    'route-not-accepted',
+    /Gateway infra\/gateway.*HTTPRoute shop\/checkout.*Accepted/,
+  ),
+  wrong(
+    'a route with a backend that is missing',
+    worldOf([{ ref: httpRoute(), object: accepted(plain(httpRoute()), { ResolvedRefs: 'False' }) }]),
+    'route-not-accepted',
+    /backends/,
+  ),
+  wrong(
+    'a route without a status',
+    worldOf([{ ref: httpRoute(), object: plain(httpRoute()) }]),
+    'route-not-accepted',
+    /nothing.*HTTPRoute shop\/checkout/,
+  ),
+  wrong(
+    'a route without parents',
+    one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }] }], { parentRefs: [] })),
+    'route-not-accepted',
+    /parentRefs/,
+  ),
+  wrong(
+    'a route that Argo Rollouts writes',
+    mapRoutes(one(plain(httpRoute())), (route) => ({
       ...route,
       metadata: { ...route.metadata, annotations: { 'argo-rollouts.argoproj.io/managed-by-rollouts': 'x' } },
     })),
-    code: 'owned-by-controller',
-    message: /Argo Rollouts/,
-  },
-  {
-    name: 'a route that Flagger made',
-    world: mapRoutes(one(plain(httpRoute())), (route) => ({
+    'route-owned-by-controller',
+    /Argo Rollouts/,
+  ),
+  wrong(
+    'a route that Flagger made',
+    mapRoutes(one(plain(httpRoute())), (route) => ({
       ...route,
       metadata: {
         ...route.metadata,
         ownerReferences: [{ apiVersion: 'flagger.app/v1beta1', kind: 'Canary', name: 'checkout', uid: 'u' }],
       },
     })),
-    code: 'owned-by-controller',
-    message: /belongs to Canary checkout/,
-  },
-  {
-    name: 'a shared rule on a route that another rollout writes',
-    world: mapRoutes(
-      one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }, { name: 'search' }] }])),
-      (route) => ({
-        ...route,
-        metadata: { ...route.metadata, annotations: { 'canary-rollout.github.io/holder-0000000000': 't' } },
-      }),
-    ),
-    code: 'route-unsupported',
-    message: /another rollout/,
-  },
+    'route-owned-by-controller',
+    /Canary checkout/,
+  ),
+  wrong(
+    'a shared rule on a route that another rollout writes',
+    mapRoutes(one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }, { name: 'search' }] }])), (route) => ({
+      ...route,
+      metadata: { ...route.metadata, annotations: { 'canary-rollout.github.io/holder-0000000000': 't' } },
+    })),
+    'route-used-by-other-rollout',
+  ),
 ];
 
 const withRules = (route: KubeObject, rules: readonly unknown[]): KubeObject => ({

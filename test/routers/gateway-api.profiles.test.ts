@@ -6,6 +6,7 @@ import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { GENERIC, PROFILES, type Profile, profileOf } from '../../src/routers/gateway-api/profiles.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World } from '../conformance/world.ts';
 import { claimed, guard, read, set, simple } from './claimed-route.ts';
 import { accepted, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';
@@ -26,9 +27,7 @@ const nameOf = ({ controllers: [name = 'unheard.of'] }: Profile): string =>
 const worldOf = (name: string, rules: readonly unknown[], to: ObjectRef = ref, spec: object = {}): World =>
   mapRoutes(routesWorld({ ref: to, object: routeOf(to, rules, { ...spec }) }), by(name));
 const check = (world: World, routes: readonly ObjectRef[] = [ref]) =>
-  gatewayApi
-    .check(read(world, targetOf(routes)), targetOf(routes))
-    .map(({ severity, message, advice, allow }) => ({ severity, message, advice, allow }));
+  gatewayApi.check(read(world, targetOf(routes)), targetOf(routes));
 
 describe('which implementation serves the route', () => {
   test.each([
@@ -132,9 +131,9 @@ describe('limits of one implementation', () => {
 
     expect(weights(set(world, 500, original))).toEqual([95, 5, 200]);
     expect(plan(550)).toEqual({ ok: false, problem: expect.stringContaining('by whole percents only') });
-    expect(check(worldOf('gateway.k8s.aws/alb', shared(1, 2))).map(({ message }) => message)).toEqual([
-      expect.stringContaining('multiplied by 100'),
-      expect.stringContaining('whole percents only: no weight may exceed 999'),
+    expect(check(worldOf('gateway.k8s.aws/alb', shared(1, 2))).map(lineOf)).toEqual([
+      expect.stringMatching(/route-weights-scaled .* 100\b/),
+      expect.stringMatching(/route-whole-percents .*999/),
     ]);
     expect(check(worldOf('traefik.io/x', shared(1, 2)))).toHaveLength(1);
   });
@@ -147,7 +146,11 @@ describe('limits of one implementation', () => {
 
   test('weights that even whole percents do not fit are refused, and the strictest implementation counts', () => {
     expect(check(worldOf('gateway.k8s.aws/alb', shared(11, 1)))).toEqual([
-      expect.objectContaining({ severity: 'error', message: expect.stringContaining('they exceed 999') }),
+      expect.objectContaining({
+        severity: 'error',
+        rule: 'route-weights-inexact',
+        message: expect.stringMatching(/999/),
+      }),
     ]);
     expect(check(worldOf('networking.gke.io/gateway', shared(1, 1))).map(({ severity }) => severity)).toEqual([
       'warning',
@@ -159,7 +162,7 @@ describe('limits of one implementation', () => {
       { backendRefs: [{ name: 'checkout' }, ...['a', 'b', 'c', 'd'].map((name) => ({ name, weight: 0 }))] },
     ];
 
-    expect(check(worldOf('gateway.k8s.aws/alb', many))[0]?.message).toContain('the limit is 5');
+    expect(lineOf(check(worldOf('gateway.k8s.aws/alb', many))[0])).toMatch(/route-too-many-backends .*5/);
     expect(check(worldOf('traefik.io/x', many))).toEqual([]);
   });
 });
@@ -167,8 +170,8 @@ describe('limits of one implementation', () => {
 test('HAProxy Unified Gateway holds a session on a pod, and on no version: both are told', () => {
   const rules = [{ ...simple[0], sessionPersistence: { type: 'Cookie' } }];
 
-  expect(check(worldOf('gate.haproxy.org/hug', rules))[0]?.message).toContain('holds users on a pod and on no version');
-  expect(check(worldOf('traefik.io/x', rules))[0]?.message).toContain('stay there at weight 0');
+  expect(lineOf(check(worldOf('gate.haproxy.org/hug', rules))[0])).toMatch(/route-pod-affinity/);
+  expect(lineOf(check(worldOf('traefik.io/x', rules))[0])).toMatch(/route-version-affinity .*0/);
 });
 
 describe('a route of a mesh', () => {
@@ -179,7 +182,8 @@ describe('a route of a mesh', () => {
     expect(mesh('linkerd.io/policy-controller')).toEqual([
       expect.objectContaining({
         severity: 'warning',
-        message: expect.stringContaining('Service shop/checkout is its parent, so only callers in the mesh are split'),
+        rule: 'route-partial-split',
+        message: expect.stringMatching(/Service shop\/checkout/),
         advice: null,
       }),
     ]);
@@ -199,7 +203,8 @@ describe('a route of a mesh', () => {
       expect.anything(),
       expect.objectContaining({
         severity: 'warning',
-        message: expect.stringContaining('knows no waypoint of Service shop/checkout'),
+        rule: 'istio-no-waypoint',
+        message: expect.stringMatching(/Service shop\/checkout/),
       }),
     ]);
   });
@@ -237,7 +242,8 @@ describe('a route of a mesh', () => {
 
       expect(errors(rules)).toEqual([
         expect.objectContaining({
-          message: expect.stringContaining(`spec.rules[1] has the filter ${type}, and Linkerd leaves out the whole`),
+          rule: 'linkerd-unsupported-filter',
+          message: expect.stringMatching(`spec.rules\\[1\\].*${type}`),
           allow: 'HTTPRoute/checkout',
         }),
       ]);
@@ -262,7 +268,7 @@ describe('kinds', () => {
     '$kind warns that open connections stay',
     (to) => {
       expect(check(worldOf('traefik.io/x', [{ backendRefs: [{ name: 'checkout', port: 443 }] }], to), [to])).toEqual([
-        expect.objectContaining({ severity: 'warning', message: expect.stringContaining('open ones stay') }),
+        expect.objectContaining({ severity: 'warning', rule: 'route-splits-connections' }),
       ]);
     },
   );

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { read, ref, set, simple, target, worldOfRules } from './claimed-route.ts';
 import { accepted, grpcRoute, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';
 
@@ -113,7 +114,8 @@ describe('what the gateways say', () => {
       {
         severity: 'error',
         code: 'route-not-accepted',
-        message: expect.stringMatching(/does not take all rules of HTTPRoute shop\/checkout: PartiallyInvalid/),
+        rule: 'route-not-accepted',
+        message: expect.stringMatching(/HTTPRoute shop\/checkout.*PartiallyInvalid/),
       },
     ]);
   });
@@ -185,10 +187,14 @@ describe('finding routes', () => {
 
     const findings = gatewayApi.check(read(routesWorld({ ref: far, object }), to), to);
 
-    expect(findings.map(({ severity, message }) => `${severity}: ${message}`)).toEqual([
-      'warning: HTTPRoute edge/checkout: spec.rules[0] has sessionPersistence: users with a session on the canary stay there at weight 0',
-      'warning: HTTPRoute edge/checkout: spec.rules[0] leads into namespace shop: a ReferenceGrant there must cover Service checkout-canary too',
-      'warning: HTTPRoute edge/checkout: spec.rules[0] also leads to b: its weights are multiplied by 1000 for the rollout, and put back',
+    expect(findings.map(lineOf)).toEqual([
+      expect.stringMatching(
+        /warning route-version-affinity .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*sessionPersistence.*0/,
+      ),
+      expect.stringMatching(
+        /warning gateway-reference-grant .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*shop.*ReferenceGrant.*Service checkout-canary/,
+      ),
+      expect.stringMatching(/warning route-weights-scaled .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*1000/),
     ]);
   });
 

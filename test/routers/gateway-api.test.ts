@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import type { World } from '../conformance/world.ts';
 import { objectAt, operationsOf, sendAll } from '../conformance/world.ts';
 import {
@@ -126,10 +127,11 @@ describe('a route that somebody edits during the rollout', () => {
       expect.objectContaining({
         severity: 'warning',
         code: 'route-changed',
-        message: expect.stringContaining('spec.rules[0] was added'),
+        rule: 'route-changed',
+        message: expect.stringContaining('spec.rules[0]'),
       }),
     ]);
-    expect(gatewayApi.check(read(again), target)[0]?.message).toContain('was added, or lost it');
+    expect(lineOf(gatewayApi.check(read(again), target)[0])).toMatch(/route-changed .*lost/);
   });
 
   test('our rule is found where its match has changed', () => {

@@ -5,6 +5,7 @@ import { gloo } from '../../src/routers/gloo/gloo.ts';
 import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { schemaFaults } from './faults.ts';
@@ -69,72 +70,52 @@ const one = (routes: unknown, state: unknown = 'Accepted', reason?: string): Wor
   worldOf([{ ref: routeTable, object: withStatus(routeOf(routes), state, reason) }]);
 
 const broken: RouterFixture['broken'] = [
-  {
-    name: 'a route that does not exist',
-    world: worldOf([]),
-    code: 'route-not-found',
-    message: /RouteTable shop\/checkout does not exist/,
-  },
-  {
-    name: 'a route that leads elsewhere',
-    world: one([single(kube('search'))]),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'routes that are no list',
-    world: one({}),
-    code: 'route-unsupported',
-    message: /spec\.routes is not a list/,
-  },
-  {
-    name: 'destinations that are no list',
-    world: one([multi('x')]),
-    code: 'route-unsupported',
-    message: /spec\.routes\[0\]\.routeAction\.multi\.destinations is not a list/,
-  },
-  {
-    name: 'a destination of the Service without a weight',
-    world: one([multi([weighted(kube('search'), 1), weighted(kube('checkout'))])]),
-    code: 'route-unsupported',
-    message: /already split: Service checkout has weight 0/,
-  },
-  {
-    name: 'a route that Gloo rejects',
-    world: one([single(kube('checkout'))], 'Rejected', 'bad matcher'),
-    code: 'route-not-accepted',
-    message: /Gloo rejects RouteTable shop\/checkout: bad matcher/,
-  },
-  {
-    name: 'a route that Gloo rejects, in numbers',
-    world: one([single(kube('checkout'))], 2),
-    code: 'route-not-accepted',
-    message: /Gloo rejects/,
-  },
-  {
-    name: 'a route that Gloo warns of',
-    world: one([single(kube('checkout'))], 'Warning', 'no virtual service'),
-    code: 'route-not-accepted',
-    message: /Gloo warns of RouteTable shop\/checkout: no virtual service/,
-  },
-  {
-    name: 'a route that delegates',
-    world: one([{ matchers: [{ prefix: '/' }], delegateAction: { ref: { name: 'b', namespace: 'shop' } } }]),
-    code: 'route-unsupported',
-    message: /spec\.routes\[0\] delegates to another RouteTable/,
-  },
-  {
-    name: 'a route to an UpstreamGroup',
-    world: one([{ routeAction: { upstreamGroup: { name: 'g', namespace: 'gloo-system' } } }]),
-    code: 'route-unsupported',
-    message: /leads to an UpstreamGroup/,
-  },
-  {
-    name: 'a route to an Upstream that somebody wrote',
-    world: one([single({ upstream: { name: 'my-upstream', namespace: 'gloo-system' } })]),
-    code: 'route-unsupported',
-    message: /leads to Upstream my-upstream/,
-  },
+  wrong('a route that does not exist', worldOf([]), 'route-missing', /RouteTable shop\/checkout/),
+  wrong('a route that leads elsewhere', one([single(kube('search'))]), 'route-no-stable-backend', /Service checkout/),
+  wrong('routes that are no list', one({}), 'route-unreadable', /spec\.routes is/),
+  wrong(
+    'destinations that are no list',
+    one([multi('x')]),
+    'route-unreadable',
+    /spec\.routes\[0\]\.routeAction\.multi\.destinations/,
+  ),
+  wrong(
+    'a destination of the Service without a weight',
+    one([multi([weighted(kube('search'), 1), weighted(kube('checkout'))])]),
+    'route-already-split',
+    /Service checkout.*0/,
+  ),
+  wrong(
+    'a route that Gloo rejects',
+    one([single(kube('checkout'))], 'Rejected', 'bad matcher'),
+    'route-not-accepted',
+    /RouteTable shop\/checkout.*matcher/,
+  ),
+  wrong('a route that Gloo rejects, in numbers', one([single(kube('checkout'))], 2), 'route-not-accepted', /rejects/),
+  wrong(
+    'a route that Gloo warns of',
+    one([single(kube('checkout'))], 'Warning', 'no virtual service'),
+    'route-not-accepted',
+    /RouteTable shop\/checkout.*virtual/,
+  ),
+  wrong(
+    'a route that delegates',
+    one([{ matchers: [{ prefix: '/' }], delegateAction: { ref: { name: 'b', namespace: 'shop' } } }]),
+    'gloo-indirect-destination',
+    /spec\.routes\[0\].*RouteTable/,
+  ),
+  wrong(
+    'a route to an UpstreamGroup',
+    one([{ routeAction: { upstreamGroup: { name: 'g', namespace: 'gloo-system' } } }]),
+    'gloo-indirect-destination',
+    /UpstreamGroup/,
+  ),
+  wrong(
+    'a route to an Upstream that somebody wrote',
+    one([single({ upstream: { name: 'my-upstream', namespace: 'gloo-system' } })]),
+    'gloo-indirect-destination',
+    /Upstream my-upstream/,
+  ),
 ];
 
 const GLOO = 'github.com/solo-io/gloo at 8d57572';
@@ -154,7 +135,8 @@ const oneBackend: OneBackend = {
     how: 'warned of',
     source: `${GLOO}, projects/gloo/pkg/translator/route_config.go (setWeightedClusters): a cluster is drawn for each request`,
     world: one([{ ...single(kube('checkout')), options: { lbHash: { hashPolicies: [{ header: 'x-user' }] } } }]),
-    message: /options\.lbHash holds a user on a pod/,
+    rule: 'route-pod-affinity',
+    data: /options\.lbHash/,
   },
   'health checks': ofService,
   'TLS to the pods': ofService,

@@ -4,6 +4,7 @@ import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gloo } from '../../src/routers/gloo/gloo.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, seenOf, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import {
   kube,
@@ -121,9 +122,9 @@ describe('which destinations lead to the Service', () => {
     ['an Upstream without a port', { upstream: { name: 'shop-checkout', namespace: 'gloo-system' } }],
     ['a Consul service', { consul: { serviceName: 'checkout' } }],
   ])('not %s', (_what, destination) => {
-    const messages = check(withStatus(routeOf([single(destination)]), 'Accepted')).map(({ message }) => message);
+    const messages = check(withStatus(routeOf([single(destination)]), 'Accepted')).map(lineOf);
 
-    expect(messages.join('\n')).toContain('has no rule that leads to Service checkout');
+    expect(messages.join('\n')).toMatch(/route-no-stable-backend .*Service checkout/);
   });
 
   test('not an Upstream whose name for the canary would be cut', () => {
@@ -140,7 +141,11 @@ describe('which destinations lead to the Service', () => {
 
 test('each release says that the open source Gloo ends', () => {
   expect(check(withStatus(routeOf([single(kube('checkout'))]), 'Accepted'))).toEqual([
-    expect.objectContaining({ severity: 'warning', message: expect.stringContaining('ends on 2026-12-31') }),
+    expect.objectContaining({
+      severity: 'warning',
+      rule: 'router-end-of-life',
+      message: expect.stringContaining('2026-12-31'),
+    }),
   ]);
 });
 
@@ -148,13 +153,14 @@ test.each([
   [
     'sessions',
     { ...single(kube('checkout')), options: { lbHash: { hashPolicies: [] } } },
-    /lbHash holds a user on a pod/,
+    /route-pod-affinity .*lbHash/,
   ],
-  ['a subset', single({ ...kube('checkout'), subset: { values: { tier: 'a' } } }), /leads to a subset of the Service/],
+  ['a subset', single({ ...kube('checkout'), subset: { values: { tier: 'a' } } }), /gloo-subset/],
 ])('%s are told before', (_name, route, message) => {
   const [, ...findings] = check(withStatus(routeOf([route, single(kube('search'), '/search')]), 'Accepted'));
 
-  expect(findings).toEqual([expect.objectContaining({ severity: 'warning', message: expect.stringMatching(message) })]);
+  expect(findings).toMatchObject([{ severity: 'warning' }]);
+  expect(lineOf(findings[0])).toMatch(message);
 });
 
 test('a VirtualService that delegates is told to name the RouteTable', () => {
@@ -163,7 +169,7 @@ test('a VirtualService that delegates is told to name the RouteTable', () => {
 
   const advice = check(routeOf([route], virtualService), to).map((finding) => finding.advice);
 
-  expect(advice.join('\n')).toContain('Name the RouteTable that leads to Service checkout');
+  expect(advice.join('\n')).toMatch(/RouteTable.*Service checkout/);
 });
 
 describe('what Gloo says', () => {
@@ -210,8 +216,8 @@ test('weights that are too large together for Envoy, once multiplied, are refuse
   const large = multi([weighted(kube('checkout'), 3_000_001), weighted(kube('search'), 2_000_001)]);
 
   expect(
-    check(withStatus(routeOf([large]), 'Accepted')).map(({ severity, message }) => `${severity}: ${message}`),
-  ).toContain(
-    'error: RouteTable shop/checkout: spec.routes[0] has weights that cannot be split exactly: multiplied by 1000 they exceed 100000000',
-  );
+    check(withStatus(routeOf([large]), 'Accepted'))
+      .map(lineOf)
+      .join('\n'),
+  ).toMatch(/error route-weights-inexact .*RouteTable shop\/checkout.*spec\.routes\[0\].*1000.*100000000/);
 });

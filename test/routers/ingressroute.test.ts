@@ -3,7 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { ObjectRef } from '../../src/kube/objects/objects.ts';
 import { traefik } from '../../src/routers/traefik/traefik.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, seenOf, type World, worldOf } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
 import { targetOf } from './routes.ts';
@@ -90,25 +90,25 @@ describe('what users on stable would notice of a second Service', () => {
     traefik
       .check(driver.read(worldWith(...lists)), target)
       .filter(({ severity }) => severity === 'error')
-      .map(({ code, message, allow }) => ({ code, message, allow }));
+      .map((one) => ({ code: one.code, message: lineOf(one), allow: one.allow }));
   const refused = (message: RegExp) => [
     { code: 'route-unsupported', message: expect.stringMatching(message), allow: 'IngressRoute/checkout' },
   ];
 
   test.each([
-    ['a cookie', { sticky: { cookie: { name: 'pod' } } }, /services holds each user on one pod by sticky\.cookie/],
-    ['an address', { strategy: 'hrw' }, /services holds each user on one pod by strategy hrw/],
+    ['a cookie', { sticky: { cookie: { name: 'pod' } } }, /traefik-pod-affinity .*sticky\.cookie/],
+    ['an address', { strategy: 'hrw' }, /traefik-pod-affinity .*hrw/],
   ])('is refused where %s holds them on one pod', (_name, settings, message) => {
     expect(errors([{ ...checkout, ...settings }])).toEqual(refused(message));
   });
 
   test('is refused where Traefik reaches stable by its node ports: the canary has none', () => {
-    expect(errors([{ ...checkout, nodePortLB: true }])).toEqual(refused(/the Service of the canary has no node ports/));
+    expect(errors([{ ...checkout, nodePortLB: true }])).toEqual(refused(/traefik-node-port/));
   });
 
   test('is refused where two routes reach the Service with other settings, which would become those of one', () => {
     const message =
-      /spec\.routes\[0\]\.services and spec\.routes\[1\]\.services reach Service checkout with another scheme:/;
+      /traefik-conflicting-settings .*spec\.routes\[0\]\.services.*spec\.routes\[1\]\.services.*Service checkout.*scheme/;
 
     expect(errors([checkout], [{ ...checkout, scheme: 'h2c' }])).toEqual(refused(message));
   });
@@ -136,12 +136,12 @@ describe('what users on stable would notice of a second Service', () => {
           seenOf(worldOf([{ ref: service, object: objectFor(service, { weighted }) }]), [service]),
           targetOf([service], { router: 'traefik' }),
         )
-        .map(({ severity, message }) => `${severity}: ${message}`);
+        .map(lineOf);
     const services = [{ ...checkout, nativeLB: true, strategy: 'hrw' }];
 
-    expect(found({ services })).toEqual([expect.stringMatching(/^warning: .* nothing holds them on one version/)]);
+    expect(found({ services })).toEqual([expect.stringMatching(/warning traefik-pod-affinity/)]);
     expect(found({ services, sticky: { cookie: {} } })).toEqual([
-      expect.stringMatching(/^warning: .* holds users on the/),
+      expect.stringMatching(/warning route-version-affinity/),
     ]);
   });
 });

@@ -4,6 +4,7 @@ import { istio } from '../../src/routers/istio/istio.ts';
 import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
 import { virtualServiceSettings } from './one-backend.ts';
@@ -87,111 +88,81 @@ const annotated = (world: World, annotations: Record<string, string>): World =>
   mapRoutes(world, (route) => ({ ...route, metadata: { ...route.metadata, annotations } }));
 
 const broken: RouterFixture['broken'] = [
-  {
-    name: 'a route that does not exist',
-    world: worldOf([]),
-    code: 'route-not-found',
-    message: /VirtualService shop\/checkout does not exist/,
-  },
-  {
-    name: 'a route that leads to the same name in another namespace',
-    world: routes(to('checkout.other.svc.cluster.local')),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'a route without any rule',
-    world: worldWith({}),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'rules that are no list',
-    world: worldWith({ http: {} }),
-    code: 'route-unsupported',
-    message: /spec\.http is not a list/,
-  },
-  {
-    name: 'a rule that is none',
-    world: worldWith({ tcp: ['x'] }),
-    code: 'route-unsupported',
-    message: /spec\.tcp\[0\]\.route is not a list of destinations/,
-  },
-  {
-    name: 'a negative weight',
-    world: routes(to('checkout', 101), to('search', -1)),
-    code: 'route-unsupported',
-    message: /spec\.http\[0\]\.route is not a list of destinations with whole weights from 0 on/,
-  },
-  {
-    name: 'a destination without a host',
-    world: routes({ destination: {} }),
-    code: 'route-unsupported',
-    message: /spec\.http\[0\]\.route/,
-  },
-  {
-    name: 'weights of 0 only',
-    world: routes(to('checkout', 0), to('search', 0)),
-    code: 'route-unsupported',
-    message: /no weight above 0: proxies refuse it/,
-  },
-  {
-    name: 'weights of 0 only in a rule of others',
-    world: worldWith({ http: [{ route: [to('checkout')] }, { route: [to('a'), to('b')] }] }),
-    code: 'route-unsupported',
-    message: /spec\.http\[1\] has several destinations and no weight above 0/,
-  },
-  {
-    name: 'stable without a weight beside another destination',
-    world: routes(to('checkout'), to('search', 100)),
-    code: 'route-unsupported',
-    message: /already split: Service checkout has weight 0/,
-  },
-  {
-    name: 'a rule that names the canary already',
-    world: routes(to('checkout', 90), to('checkout-canary.shop.svc.cluster.local', 10)),
-    code: 'route-unsupported',
-    message: /already split: it names Service checkout-canary/,
-  },
-  {
-    name: 'two subsets of stable that both have weight',
-    world: routes(to('checkout', 50, { subset: 'v1' }), to('checkout', 50, { subset: 'v2' })),
-    code: 'route-unsupported',
-    message: /between its subsets \(v1, v2\): which of them runs the stable version cannot be told/,
-  },
-  {
-    name: 'a rule that is delegated',
-    world: worldWith({ http: [{ delegate: { name: 'checkout-routes' } }] }),
-    code: 'route-unsupported',
-    message: /spec\.http\[0\] is delegated to VirtualService shop\/checkout-routes/,
-  },
-  {
-    name: 'a mirror to the canary',
-    world: worldWith({ http: [{ route: [to('checkout')], mirrors: [{ destination: { host: 'checkout-canary' } }] }] }),
-    code: 'route-unsupported',
-    message: /mirrors requests to Service checkout-canary/,
-  },
-  {
-    name: 'an object that istiod does not use',
-    world: mapRoutes(routes(to('checkout')), (route) => ({
+  wrong('a route that does not exist', worldOf([]), 'route-missing', /VirtualService shop\/checkout/),
+  wrong(
+    'a route that leads to the same name in another namespace',
+    routes(to('checkout.other.svc.cluster.local')),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong('a route without any rule', worldWith({}), 'route-no-stable-backend', /Service checkout/),
+  wrong('rules that are no list', worldWith({ http: {} }), 'route-unreadable', /spec\.http is/),
+  wrong('a rule that is none', worldWith({ tcp: ['x'] }), 'route-unreadable', /spec\.tcp\[0\]\.route/),
+  wrong(
+    'a negative weight',
+    routes(to('checkout', 101), to('search', -1)),
+    'route-unreadable',
+    /spec\.http\[0\]\.route.*0/,
+  ),
+  wrong('a destination without a host', routes({ destination: {} }), 'route-unreadable', /spec\.http\[0\]\.route/),
+  wrong('weights of 0 only', routes(to('checkout', 0), to('search', 0)), 'istio-zero-weights', /0/),
+  wrong(
+    'weights of 0 only in a rule of others',
+    worldWith({ http: [{ route: [to('checkout')] }, { route: [to('a'), to('b')] }] }),
+    'istio-zero-weights',
+    /spec\.http\[1\].*0/,
+  ),
+  wrong(
+    'stable without a weight beside another destination',
+    routes(to('checkout'), to('search', 100)),
+    'route-already-split',
+    /Service checkout.*0/,
+  ),
+  wrong(
+    'a rule that names the canary already',
+    routes(to('checkout', 90), to('checkout-canary.shop.svc.cluster.local', 10)),
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
+  ),
+  wrong(
+    'two subsets of stable that both have weight',
+    routes(to('checkout', 50, { subset: 'v1' }), to('checkout', 50, { subset: 'v2' })),
+    'istio-several-subsets',
+    /\(v1.*v2\)/,
+  ),
+  wrong(
+    'a rule that is delegated',
+    worldWith({ http: [{ delegate: { name: 'checkout-routes' } }] }),
+    'istio-delegate',
+    /spec\.http\[0\].*VirtualService shop\/checkout-routes/,
+  ),
+  wrong(
+    'a mirror to the canary',
+    worldWith({ http: [{ route: [to('checkout')], mirrors: [{ destination: { host: 'checkout-canary' } }] }] }),
+    'istio-existing-mirror',
+    /Service checkout-canary/,
+  ),
+  wrong(
+    'an object that istiod does not use',
+    mapRoutes(routes(to('checkout')), (route) => ({
       ...route,
       status: { observedGeneration: '3', validationMessages: [{ type: { code: 'IST0106' }, level: 'ERROR' }] },
     })),
-    code: 'route-not-accepted',
-    message: /istiod finds errors in it: IST0106/,
-  },
-  {
-    name: 'weights that would exceed the limit',
-    world: routes(to('checkout', 1001), to('search', 1)),
-    code: 'route-unsupported',
-    message: /multiplied by 1000 they exceed 1000000/,
-  },
-  {
-    name: 'a route that Argo Rollouts writes',
-    world: annotated(routes(to('checkout')), { 'argo-rollouts.argoproj.io/managed-by-rollouts': 'x' }),
-    code: 'owned-by-controller',
-    message: /Argo Rollouts/,
-  },
+    'route-not-accepted',
+    /IST0106/,
+  ),
+  wrong(
+    'weights that would exceed the limit',
+    routes(to('checkout', 1001), to('search', 1)),
+    'route-weights-inexact',
+    /1000.*1000000/,
+  ),
+  wrong(
+    'a route that Argo Rollouts writes',
+    annotated(routes(to('checkout')), { 'argo-rollouts.argoproj.io/managed-by-rollouts': 'x' }),
+    'route-owned-by-controller',
+    /Argo Rollouts/,
+  ),
 ];
 
 // --- the fixtures ---------------------------------------------------------------------

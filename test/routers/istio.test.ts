@@ -4,6 +4,7 @@ import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import type { CopiedResource, Target } from '../../src/rollout/model/plan.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { istio } from '../../src/routers/istio/istio.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, seenOf, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import {
   entriesOf,
@@ -228,9 +229,7 @@ const found = (
     { ref: own, object: deployment(labels) },
   ]);
   const seen = { ...read(world), lists: new Map([['pods', pods]]) };
-  return istio
-    .check(seen, target)
-    .map(({ severity, message, advice, allow }) => ({ severity, message, advice, allow }));
+  return istio.check(seen, target);
 };
 
 describe('what surprises', () => {
@@ -241,22 +240,27 @@ describe('what surprises', () => {
   });
 
   test.each<[string, Record<string, unknown>, RegExp]>([
-    ['faults', { http: [{ ...http[0], fault: { abort: { httpStatus: 500 } } }] }, /spec\.http\[0\] injects faults/],
-    ['connections', { tcp: [{ route: [to('checkout')] }] }, /spec\.tcp\[0\] splits connections/],
-    ['TLS connections', { tls: [{ match: [], route: [to('checkout')] }] }, /spec\.tls\[0\] splits connections/],
-    ['a half name', { http: [{ route: [to('checkout.shop')] }] }, /names the host checkout\.shop, which istiod takes/],
+    [
+      'faults',
+      { http: [{ ...http[0], fault: { abort: { httpStatus: 500 } } }] },
+      /istio-fault-injection .*spec\.http\[0\]/,
+    ],
+    ['connections', { tcp: [{ route: [to('checkout')] }] }, /route-splits-connections .*spec\.tcp\[0\]/],
+    ['TLS connections', { tls: [{ match: [], route: [to('checkout')] }] }, /route-splits-connections .*spec\.tls\[0\]/],
+    ['a half name', { http: [{ route: [to('checkout.shop')] }] }, /istio-partial-host .*checkout\.shop/],
     [
       'mirrors to stable',
       { http: [...http, { route: [to('a')], mirror: { host: 'checkout' } }] },
-      /spec\.http\[1\] mirrors/,
+      /istio-existing-mirror .*spec\.http\[1\]/,
     ],
     [
       'other rules that are delegated',
       { http: [...http, { delegate: { name: 'x', namespace: 'infra' } }] },
-      /spec\.http\[1\] is delegated to VirtualService infra\/x, which has its own weights/,
+      /istio-delegate .*spec\.http\[1\].*VirtualService infra\/x/,
     ],
   ])('%s', (_, spec, message) => {
-    expect(found(spec)).toMatchObject([{ severity: 'warning', message: expect.stringMatching(message) }]);
+    expect(found(spec)).toMatchObject([{ severity: 'warning' }]);
+    expect(lineOf(found(spec)[0])).toMatch(message);
   });
 
   test.each([
@@ -271,12 +275,12 @@ describe('what istiod’s analysis says', () => {
   const message = (code: unknown, level = 'ERROR') => ({ type: { name: 'x', code }, level });
   const statusOf = (status: unknown) => {
     const world = worldOf([{ ref, object: { ...serviceOf(ref, { http: [{ route: [to('checkout')] }] }), status } }]);
-    return istio.check(read(world), target).map(({ severity, message: text }) => `${severity}: ${text}`);
+    return istio.check(read(world), target).map(lineOf);
   };
 
   test('of a host that it does not know is a warning, with the code', () => {
     expect(statusOf({ observedGeneration: '3', validationMessages: [message('IST0101')] })).toEqual([
-      'warning: VirtualService shop/checkout: istiod finds errors in it: IST0101',
+      expect.stringMatching(/warning route-not-accepted .*VirtualService shop\/checkout.*IST0101/),
     ]);
   });
 
@@ -310,7 +314,7 @@ describe('ambient mode', () => {
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', allow: 'ambient' });
-    expect(finding?.message).toContain("the pods of Deployment checkout are in Istio's ambient mode");
+    expect(lineOf(finding)).toMatch(/istio-ambient .*Deployment checkout/);
     expect(finding?.advice).toContain('parentRefs: [{group: "", kind: Service, name: checkout}]');
   });
 

@@ -4,6 +4,7 @@ import { knative } from '../../src/routers/knative.ts';
 import { type Fields, fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { CANARY, entriesOf, LATEST, pin, ref, STABLE, serviceOf, settled, target } from './ksvc.ts';
@@ -55,41 +56,36 @@ const worlds = fc
     return worldWith([...others.slice(0, at), isPinned ? pin(STABLE, 100) : LATEST, ...others.slice(at)]);
   });
 
-const refused = (
-  name: string,
-  world: World,
-  message: RegExp,
-  code: 'route-unsupported' | 'route-not-found' = 'route-unsupported',
-) => ({
-  name,
-  world,
-  code,
-  message,
-});
-
 const broken: RouterFixture['broken'] = [
-  refused('a Service that does not exist', worldOf([]), /does not exist/, 'route-not-found'),
-  refused('traffic that is no list', worldWith('all'), /spec\.traffic is not a list/),
-  refused('a percent that is no whole number', worldWith([pin(STABLE, 99.5)]), /whole percents/),
-  refused(
+  wrong('a Service that does not exist', worldOf([]), 'route-missing'),
+  wrong('traffic that is no list', worldWith('all'), 'route-unreadable', /spec\.traffic/),
+  wrong('a percent that is no whole number', worldWith([pin(STABLE, 99.5)]), 'route-unreadable'),
+  wrong(
     'traffic that is split already',
     worldWith([pin(STABLE, 90), pin('checkout-00006', 10)]),
-    /is split already: checkout-00007 has 90 %, checkout-00006 has 10 %/,
+    'route-already-split',
+    /checkout-00007.*90 %.*checkout-00006.*10 %/,
   ),
-  refused('traffic that another revision has', worldWith([pin('checkout-00005', 100)]), /leads to checkout-00005/),
-  refused(
+  wrong(
+    'traffic that another revision has',
+    worldWith([pin('checkout-00005', 100)]),
+    'knative-traffic-moving',
+    /checkout-00005/,
+  ),
+  wrong(
     'traffic that Knative is still moving',
     mapWorld(worldWith([LATEST]), (object) => ({
       ...object,
       status: { ...fieldsOf(object['status']), traffic: [pin('checkout-00006', 70), pin(STABLE, 30)] },
     })),
-    /is still moving its traffic \(checkout-00006 70 %, checkout-00007 30 %\)/,
+    'knative-traffic-moving',
+    /\(checkout-00006 70 %.*checkout-00007 30 %\)/,
   ),
-  refused('stable named twice without a tag', worldWith([pin(STABLE, 100), pin(STABLE, 0)]), /twice without a tag/),
-  refused(
+  wrong('stable named twice without a tag', worldWith([pin(STABLE, 100), pin(STABLE, 0)]), 'knative-duplicate-target'),
+  wrong(
     'a Service that is being deleted',
     worldWith([LATEST], { deletionTimestamp: '2026-12-22T10:00:00Z' }),
-    /is being deleted/,
+    'route-terminating',
   ),
 ];
 

@@ -5,6 +5,7 @@ import { kuma } from '../../src/routers/kuma/kuma.ts';
 import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { schemaFaults } from './faults.ts';
@@ -65,55 +66,35 @@ const elsewhere = (object: KubeObject): KubeObject => {
 };
 
 const broken: RouterFixture['broken'] = [
-  {
-    name: 'a route that does not exist',
-    world: worldOf([]),
-    code: 'route-not-found',
-    message: /MeshHTTPRoute shop\/checkout does not exist/,
-  },
-  {
-    name: 'a route that leads elsewhere',
-    world: worldWith([search]),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'destinations that are no list',
-    world: worldWith('x'),
-    code: 'route-unsupported',
-    message: /spec\.to is not a list/,
-  },
-  {
-    name: 'rules that are no list',
-    world: worldWith([{ rules: {} }]),
-    code: 'route-unsupported',
-    message: /spec\.to is not a list of destinations with a list of rules/,
-  },
-  {
-    name: 'a weight that is no whole number',
-    world: worldWith([toOf([ruleOf([byName('checkout', { weight: 0.5 })])])]),
-    code: 'route-unsupported',
-    message: /spec\.to\[0\]\.rules\[0\]\.default\.backendRefs .* whole weights/,
-  },
-  {
-    name: 'a rule without backends, whose destination is the Service',
-    world: worldWith([
+  wrong('a route that does not exist', worldOf([]), 'route-missing', /MeshHTTPRoute shop\/checkout/),
+  wrong('a route that leads elsewhere', worldWith([search]), 'route-no-stable-backend', /Service checkout/),
+  wrong('destinations that are no list', worldWith('x'), 'route-unreadable', /spec\.to is/),
+  wrong('rules that are no list', worldWith([{ rules: {} }]), 'route-unreadable', /spec\.to.*destinations/),
+  wrong(
+    'a weight that is no whole number',
+    worldWith([toOf([ruleOf([byName('checkout', { weight: 0.5 })])])]),
+    'route-unreadable',
+    /spec\.to\[0\]\.rules\[0\]\.default\.backendRefs/,
+  ),
+  wrong(
+    'a rule without backends, whose destination is the Service',
+    worldWith([
       toOf([ruleOf([byName('checkout')]), { matches: [{ path: { type: 'Exact', value: '/x' } }], default: {} }]),
     ]),
-    code: 'route-unsupported',
-    message: /spec\.to\[0\]\.rules\[1\] has no backendRefs/,
-  },
-  {
-    name: 'a rule that splits the Service by tags',
-    world: worldWith([
+    'kuma-no-backend-refs',
+    /spec\.to\[0\]\.rules\[1\].*backendRefs/,
+  ),
+  wrong(
+    'a rule that splits the Service by tags',
+    worldWith([
       toOf([ruleOf([byName('checkout'), { kind: 'MeshServiceSubset', name: 'checkout', tags: { version: '1' } }])]),
     ]),
-    code: 'route-unsupported',
-    message: /MeshServiceSubset/,
-  },
-  {
-    name: 'a copy of what the global control plane has',
-    world: worldOf([
+    'kuma-subset',
+    /MeshServiceSubset/,
+  ),
+  wrong(
+    'a copy of what the global control plane has',
+    worldOf([
       {
         ref: meshRoute(),
         object: routeOf([toOf([ruleOf([byName('checkout')])])], meshRoute(), {
@@ -121,9 +102,8 @@ const broken: RouterFixture['broken'] = [
         }),
       },
     ]),
-    code: 'owned-by-controller',
-    message: /synced from the global control plane/,
-  },
+    'route-owned-by-controller',
+  ),
 ];
 
 const KUMA = 'github.com/kumahq/kuma at 348b652, pkg/plugins/policies';

@@ -3,6 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { kuma } from '../../src/routers/kuma/kuma.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, seenOf, sendAll, type World, worldOf } from '../conformance/world.ts';
 import {
   allRules,
@@ -34,8 +35,7 @@ const set = (world: World, weight: number): World => {
 };
 const refsAfter = (entry: unknown): readonly unknown[] =>
   allRules(objectAt(set(claimed(worldWith([toOf([ruleOf([entry])])])), 1000), ref)).flatMap(refsOf);
-const check = (object: KubeObject) =>
-  kuma.check(read(worldOf([{ ref, object }])), target).map(({ severity, message }) => `${severity}: ${message}`);
+const check = (object: KubeObject) => kuma.check(read(worldOf([{ ref, object }])), target).map(lineOf);
 const plain = [toOf([ruleOf([byName('checkout')])])];
 
 describe('an entry for the canary', () => {
@@ -59,7 +59,7 @@ describe('an entry for the canary', () => {
   ])('is not made beside %s', (_what, entry) => {
     const [first] = check(routeOf([toOf([ruleOf([entry])], 'search')]));
 
-    expect(first).toContain('has no rule that leads to Service checkout');
+    expect(first).toMatch(/route-no-stable-backend .*Service checkout/);
   });
 });
 
@@ -69,13 +69,13 @@ describe('whom the policy is for', () => {
 
     expect(check(object)).toEqual([]);
     expect(check({ ...object, spec: { targetRef: { kind: 'Dataplane', labels: { app: 'web' } }, to: plain } })).toEqual(
-      ['warning: MeshHTTPRoute shop/checkout is for some proxies only (spec.targetRef): all others stay with stable'],
+      [expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*\(spec\.targetRef\)/)],
     );
   });
 
   test('one of a consumer is for callers of its namespace, which is said', () => {
     expect(check(routeOf(plain, ref, { labels: { 'kuma.io/policy-role': 'consumer' } }))).toEqual([
-      "warning: MeshHTTPRoute shop/checkout is a consumer's policy: callers in other namespaces stay with stable",
+      expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*consumer's/),
     ]);
   });
 
@@ -107,8 +107,8 @@ test('TCP connections that are open stay, which is said', () => {
   const to = targetOf([tcp], { router: 'kuma' });
   const world = worldWith([toOf([{ default: { backendRefs: [byName('checkout')] } }])], tcp);
 
-  expect(kuma.check(seenOf(world, kuma.reads(to)), to).map(({ message }) => message)).toEqual([
-    'MeshTCPRoute shop/checkout splits connections when they are made: open ones stay with the version that they have',
+  expect(kuma.check(seenOf(world, kuma.reads(to)), to).map(lineOf)).toEqual([
+    expect.stringMatching(/route-splits-connections .*MeshTCPRoute shop\/checkout/),
   ]);
 });
 
@@ -132,7 +132,7 @@ test.each([
 test('weights that are too large together for Envoy, once multiplied, are refused', () => {
   const large = [byName('checkout', { weight: 3_000_001 }), byName('search', { weight: 2_000_001 })];
 
-  expect(check(routeOf([toOf([ruleOf(large)])]))).toContain(
-    'error: MeshHTTPRoute shop/checkout: spec.to[0].rules[0] has weights that cannot be split exactly: multiplied by 1000 they exceed 100000000',
+  expect(check(routeOf([toOf([ruleOf(large)])])).join('\n')).toMatch(
+    /error route-weights-inexact .*MeshHTTPRoute shop\/checkout.*spec\.to\[0\]\.rules\[0\].*1000.*100000000/,
   );
 });

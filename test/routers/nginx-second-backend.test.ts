@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { seenOf } from '../conformance/world.ts';
 import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
 import { targetOf } from './routes.ts';
@@ -21,22 +22,22 @@ const NEWER = { creationTimestamp: '2026-01-03T00:00:00Z' };
 const found = (...objects: readonly KubeObject[]) =>
   nginx
     .check(seenOf(ingressWorld(...objects), nginx.reads(target)), target)
-    .filter(({ message }) => !message.includes('retired'));
+    .filter(({ rule }) => rule !== 'router-end-of-life');
 
 describe('hashing by a value of the request', () => {
   const HASH = { 'upstream-hash-by': '$remote_addr' };
 
   test('is told: requests of one client are split all the same', () => {
     expect(found(main(HASH))).toMatchObject([
-      { severity: 'warning', message: expect.stringMatching(/upstream-hash-by.* goes to pods of the canary/) },
+      { severity: 'warning', rule: 'route-pod-affinity', message: expect.stringMatching(/upstream-hash-by/) },
     ]);
   });
 
   test('is not told where cookies come first, or where another Ingress decides', () => {
     const older = made('first', 'one.example', 'checkout', {}, OLDER);
 
-    expect(found(main({ ...HASH, affinity: 'cookie' })).map(({ message }) => message)).toEqual([
-      expect.stringContaining('cookie affinity'),
+    expect(found(main({ ...HASH, affinity: 'cookie' })).map(lineOf)).toEqual([
+      expect.stringMatching(/route-version-affinity/),
     ]);
     expect(found(main(HASH), older)).toEqual([]);
   });
@@ -46,13 +47,14 @@ describe('hashing by a value of the request', () => {
     const older = made('first', 'one.example', 'checkout', subset, OLDER);
 
     for (const [whose, objects] of [
-      [/^Ingress shop\/checkout: annotation upstream-hash-by-subset/, [main(subset)]],
-      [/annotation upstream-hash-by-subset of Ingress first/, [main(), older]],
+      [/Ingress shop\/checkout.*upstream-hash-by-subset/, [main(subset)]],
+      [/upstream-hash-by-subset.*Ingress first/, [main(), older]],
     ] as const)
       expect(found(...objects)).toMatchObject([
         {
           severity: 'error',
           code: 'route-unsupported',
+          rule: 'nginx-hash-by-subset',
           allow: 'hash-by-subset',
           message: expect.stringMatching(whose),
         },
@@ -65,7 +67,7 @@ describe('error pages of a backend of their own', () => {
 
   test('are told: the canary answers its part of them', () => {
     expect(found(main(PAGES))).toMatchObject([
-      { severity: 'warning', message: expect.stringMatching(/error pages.*asked for \//) },
+      { severity: 'warning', rule: 'nginx-error-pages', message: expect.stringMatching(/\//) },
     ]);
     expect(found(main(), made('second', 'two.example', 'checkout', PAGES))).toHaveLength(1);
   });
@@ -85,13 +87,13 @@ describe('an Ingress that Traefik serves', () => {
   test('has error pages and subsets that no canary changes', () => {
     expect(found(served({ 'custom-http-errors': '404', 'default-backend': 'pages' }))).toEqual([]);
     expect(found(served({ 'upstream-hash-by': '$arg_id', 'upstream-hash-by-subset': 'true' }))).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('upstream-hash-by keeps a client') },
+      { severity: 'warning', rule: 'route-pod-affinity', message: expect.stringMatching(/upstream-hash-by/) },
     ]);
   });
 
   test('gives each client with a cookie a version, and keeps it there', () => {
     expect(found(served({ affinity: 'cookie' }))).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('stays with the version of its first request') },
+      { severity: 'warning', rule: 'route-version-affinity', message: expect.stringMatching(/version/) },
     ]);
   });
 });
@@ -104,7 +106,8 @@ describe('a path that two Ingresses have', () => {
       {
         severity: 'error',
         code: 'route-unsupported',
-        message: expect.stringMatching(/Ingress rival is older and leads shop\.example\/ to Service web/),
+        rule: 'nginx-path-conflict',
+        message: expect.stringMatching(/Ingress rival.*shop\.example\/.*Service web/),
       },
     ]);
   });
@@ -135,7 +138,7 @@ describe('a name that a mesh goes by', () => {
     { 'configuration-snippet': 'proxy_set_header l5d-dst-override $service_name.$namespace.svc.cluster.local:80;' },
   ])("is told, for it is stable's in every request: %o", (annotations) => {
     expect(found(main(annotations))).toMatchObject([
-      { severity: 'warning', message: expect.stringMatching(/name of Service checkout.* canary gets none/) },
+      { severity: 'warning', rule: 'mesh-destination-header', message: expect.stringMatching(/Service checkout/) },
     ]);
   });
 

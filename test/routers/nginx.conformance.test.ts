@@ -3,6 +3,7 @@ import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import {
@@ -59,87 +60,77 @@ const of = (list: readonly unknown[], more: Parameters<typeof ingressOf>[2] = {}
 const ours = [rule('shop.example', path('checkout'))];
 
 const broken: RouterFixture['broken'] = [
-  {
-    name: 'an Ingress that does not exist',
-    world: worldOf([]),
-    code: 'route-not-found',
-    message: /Ingress shop\/checkout does not exist/,
-  },
-  {
-    name: 'an Ingress that leads elsewhere',
-    world: of([rule('shop.example', path('search'))]),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'an Ingress whose rules are no list',
-    world: of([], { spec: { rules: { a: 1 } } }),
-    code: 'route-unsupported',
-    message: /spec\.rules is not a list/,
-  },
-  {
-    name: 'a rule whose paths are no list',
-    world: of([{ http: { paths: 'x' } }]),
-    code: 'route-unsupported',
-    message: /spec\.rules\[0\]\.http\.paths is not a list/,
-  },
-  {
-    name: 'an Ingress that is a canary itself',
-    world: of(ours, { annotations: { [`${NGINX}canary`]: 'true' } }),
-    code: 'route-unsupported',
-    message: /is a canary Ingress itself/,
-  },
-  {
-    name: 'a rule that has a canary already',
-    world: ingressWorld(
+  wrong('an Ingress that does not exist', worldOf([]), 'route-missing', /Ingress shop\/checkout/),
+  wrong(
+    'an Ingress that leads elsewhere',
+    of([rule('shop.example', path('search'))]),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong(
+    'an Ingress whose rules are no list',
+    of([], { spec: { rules: { a: 1 } } }),
+    'route-unreadable',
+    /spec\.rules is/,
+  ),
+  wrong(
+    'a rule whose paths are no list',
+    of([{ http: { paths: 'x' } }]),
+    'route-unreadable',
+    /spec\.rules\[0\]\.http\.paths/,
+  ),
+  wrong(
+    'an Ingress that is a canary itself',
+    of(ours, { annotations: { [`${NGINX}canary`]: 'true' } }),
+    'nginx-canary-exists',
+    /itself/,
+  ),
+  wrong(
+    'a rule that has a canary already',
+    ingressWorld(
       simple,
       ingressOf(ingress('beta'), [rule('shop.example', path('beta'))], { annotations: { [`${NGINX}canary`]: 'true' } }),
     ),
-    code: 'route-unsupported',
-    message: /Ingress beta is a canary of shop\.example\/ already/,
-  },
-  {
-    name: 'a default backend that leads to stable',
-    world: of(ours, { spec: { defaultBackend: { service: { name: 'checkout', port: { number: 80 } } } } }),
-    code: 'route-unsupported',
-    message: /its default backend leads to Service checkout/,
-  },
-  {
-    name: 'a rule without a path',
-    world: of([rule('shop.example', path('checkout', ''))]),
-    code: 'route-unsupported',
-    message: /the rule of shop\.example has no path/,
-  },
-  {
-    name: 'TLS that is passed through',
-    world: of(ours, { annotations: { [`${NGINX}ssl-passthrough`]: 'true' } }),
-    code: 'route-unsupported',
-    message: /passes TLS through/,
-  },
-  {
-    name: 'the class of another controller',
-    world: of(ours, { spec: { ingressClassName: 'traefik' } }),
-    code: 'route-unsupported',
-    message: /is of class traefik, whose controller does not read canary annotations/,
-  },
-  {
-    name: "an Ingress of F5's controller",
-    world: of(ours, { annotations: { 'nginx.org/mergeable-ingress-type': 'minion' } }),
-    code: 'route-unsupported',
-    message: /annotations of F5's controller/,
-  },
-  {
-    name: 'an Ingress that Flagger owns',
-    world: one({
+    'nginx-canary-exists',
+    /Ingress beta.*shop\.example\//,
+  ),
+  wrong(
+    'a default backend that leads to stable',
+    of(ours, { spec: { defaultBackend: { service: { name: 'checkout', port: { number: 80 } } } } }),
+    'route-default-backend',
+    /Service checkout/,
+  ),
+  wrong('a rule without a path', of([rule('shop.example', path('checkout', ''))]), 'nginx-empty-path', /shop\.example/),
+  wrong(
+    'TLS that is passed through',
+    of(ours, { annotations: { [`${NGINX}ssl-passthrough`]: 'true' } }),
+    'nginx-ssl-passthrough',
+    /TLS/,
+  ),
+  wrong(
+    'the class of another controller',
+    of(ours, { spec: { ingressClassName: 'traefik' } }),
+    'nginx-other-controller',
+    /traefik/,
+  ),
+  wrong(
+    "an Ingress of F5's controller",
+    of(ours, { annotations: { 'nginx.org/mergeable-ingress-type': 'minion' } }),
+    'nginx-other-controller',
+    /F5's/,
+  ),
+  wrong(
+    'an Ingress that Flagger owns',
+    one({
       ...simple,
       metadata: {
         ...simple.metadata,
         ownerReferences: [{ apiVersion: 'flagger.app/v1beta1', kind: 'Canary', name: 'checkout', uid: 'u' }],
       },
     }),
-    code: 'owned-by-controller',
-    message: /belongs to Canary checkout/,
-  },
+    'route-owned-by-controller',
+    /Canary checkout/,
+  ),
 ];
 
 /** What makes an upstream, on the Ingresses that lead to a Service (controller.go, createUpstreams). */
@@ -165,7 +156,7 @@ const oneBackend = (worldWith: (annotations: Record<string, string>) => World): 
     source:
       'ingress-nginx v1.15.1, rootfs/etc/nginx/lua/balancer.lua, route_to_alternative_balancer: who has a cookie of stable stays',
     world: worldWith({ [`${NGINX}affinity`]: 'cookie' }),
-    message: /users with a cookie stay with stable/,
+    rule: 'route-version-affinity',
   },
   'health checks': {
     how: 'not touched',

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, write } from '../conformance/world.ts';
 import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
 import { targetOf } from './routes.ts';
@@ -29,7 +29,7 @@ const check = (world: World, original?: Parameters<typeof nginx.check>[2]) =>
 const messages = (world: World, severity: 'error' | 'warning') =>
   check(world)
     .filter((finding) => finding.severity === severity)
-    .map(({ message }) => message);
+    .map(lineOf);
 const annotate = (world: World, changes: Record<string, string | undefined>): World => {
   const object = objectAt(world, made);
   const annotations = Object.entries({ ...annotationsOf(object), ...changes }).flatMap(([key, value]) =>
@@ -221,7 +221,12 @@ describe('what others do meanwhile', () => {
     const rival = ingressOf(ingress('rival'), [rule('shop.example', path('rival'))], { annotations });
 
     expect(check(new Map([...world, ...ingressWorld(rival)]), original)).toMatchObject([
-      { severity: 'warning', code: 'route-changed', message: expect.stringMatching(/Ingress rival is a canary of/) },
+      {
+        severity: 'warning',
+        code: 'route-changed',
+        rule: 'route-changed',
+        message: expect.stringMatching(/Ingress rival/),
+      },
     ]);
   });
 
@@ -234,7 +239,12 @@ describe('what others do meanwhile', () => {
 
     expect(driver().share(more, original)).toBe(500);
     expect(check(more, original)).toMatchObject([
-      { severity: 'warning', code: 'route-changed', message: expect.stringMatching(/new\.example\/ was added/) },
+      {
+        severity: 'warning',
+        code: 'route-changed',
+        rule: 'route-changed',
+        message: expect.stringMatching(/new\.example\//),
+      },
     ]);
     expect(check(world, original)).toEqual([]);
   });
@@ -271,7 +281,7 @@ describe('an Ingress whose class says nothing', () => {
     expect(found(servedBy('traefik'))).toEqual([]);
     expect(nginx.others?.(servedBy('traefik'))?.whose).toMatch(/^is served by Traefik, which does not split it/);
     expect(messages(ingressWorld(servedBy('traefik')), 'error')).toEqual([
-      expect.stringContaining('is served by Traefik, which does not read canary annotations'),
+      expect.stringMatching(/nginx-other-controller .*Traefik/),
     ]);
     expect(found(servedBy('traefik', 'nginx'))).toHaveLength(1);
   });
@@ -280,13 +290,13 @@ describe('an Ingress whose class says nothing', () => {
 describe('the check', () => {
   test('tells that ingress-nginx is retired, and nothing else of a plain Ingress', () => {
     expect(messages(ingressWorld(plain()), 'error')).toEqual([]);
-    expect(messages(ingressWorld(plain()), 'warning')).toEqual([expect.stringContaining('retired since March 2026')]);
+    expect(messages(ingressWorld(plain()), 'warning')).toEqual([expect.stringMatching(/router-end-of-life .*2026/)]);
   });
 
   test.each([
-    ['a class that says nothing', { spec: { ingressClassName: 'public' } }, /is of class public/],
-    ['no class', { spec: { ingressClassName: undefined } }, /names no class/],
-    ['cookie affinity', { annotations: { [`${NGINX}affinity`]: 'cookie' } }, /cookie affinity/],
+    ['a class that says nothing', { spec: { ingressClassName: 'public' } }, /nginx-unknown-class .*public/],
+    ['no class', { spec: { ingressClassName: undefined } }, /nginx-unknown-class .*names/],
+    ['cookie affinity', { annotations: { [`${NGINX}affinity`]: 'cookie' } }, /route-version-affinity/],
   ])('warns of %s', (_name, more, message) => {
     expect(messages(ingressWorld(plain(more)), 'error')).toEqual([]);
     expect(messages(ingressWorld(plain(more)), 'warning').join('\n')).toMatch(message);
@@ -298,9 +308,9 @@ describe('the check', () => {
     const ofOthers = ingressOf(ingress('other'), [rule('three.example', path('search'))], sticky);
 
     expect(messages(ingressWorld(plain(), ofService), 'warning').join('\n')).toMatch(
-      /Ingress second, which leads to the Service too, has cookie affinity/,
+      /route-version-affinity .*Ingress second/,
     );
-    expect(messages(ingressWorld(plain(), ofOthers), 'warning').join('\n')).not.toMatch(/affinity/);
+    expect(messages(ingressWorld(plain(), ofOthers), 'warning').join('\n')).not.toMatch(/route-version-affinity/);
   });
 
   test.each(['x', 'traefik'])('quotes the beginning of a class that is a long text: %s', (name) => {
@@ -318,7 +328,7 @@ describe('the check', () => {
     const other = ingressOf(ingress('other'), [rule('three.example', path('rival'))], canary);
 
     expect(messages(ingressWorld(plain(), second, rival), 'error')).toEqual([
-      expect.stringMatching(/Ingress rival is a canary of two\.example\/ already/),
+      expect.stringMatching(/nginx-canary-exists .*Ingress rival.*two\.example\//),
     ]);
     expect(messages(ingressWorld(plain(), second, other), 'error')).toEqual([]);
   });

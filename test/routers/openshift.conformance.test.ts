@@ -4,6 +4,7 @@ import { openshift } from '../../src/routers/openshift/openshift.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -107,78 +108,78 @@ const routeArbitrary = fc
   });
 
 const broken: RouterFixture['broken'] = [
-  { name: 'a route that does not exist', world: worldOf([]), code: 'route-not-found', message: /does not exist/ },
-  {
-    name: 'a route that leads elsewhere',
-    world: worldOfRoutes(routeWith(entry('search'))),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'a route without a backend',
-    world: bare(admitted(routeWith(undefined))),
-    code: 'route-unsupported',
-    message: /spec\.to and spec\.alternateBackends do not name Services with whole weights/,
-  },
-  {
-    name: 'a route whose alternates are no list',
-    world: bare(admitted(routeWith(entry('checkout', 100), { name: 'x' }))),
-    code: 'route-unsupported',
-    message: /do not name Services/,
-  },
-  {
-    name: 'a route that names a Service twice',
-    world: worldOfRoutes(routeWith(entry('checkout', 100), [entry('search', 10), entry('search', 20)])),
-    code: 'route-unsupported',
-    message: /names Service search more than once/,
-  },
-  {
-    name: 'a route whose stable Service has weight 0',
-    world: worldOfRoutes(routeWith(entry('checkout', 0), [entry('search', 10)])),
-    code: 'route-unsupported',
-    message: /already split: Service checkout has weight 0/,
-  },
-  {
-    name: 'a route that names the canary already',
-    world: worldOfRoutes(routeWith(entry('checkout', 90), [entry('checkout-canary', 10)])),
-    code: 'route-unsupported',
-    message: /already split: it names Service checkout-canary/,
-  },
-  {
-    name: 'a route without a place for one more backend',
-    world: worldOfRoutes(
+  wrong('a route that does not exist', worldOf([]), 'route-missing'),
+  wrong(
+    'a route that leads elsewhere',
+    worldOfRoutes(routeWith(entry('search'))),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong(
+    'a route without a backend',
+    bare(admitted(routeWith(undefined))),
+    'route-unreadable',
+    /spec\.to.*spec\.alternateBackends/,
+  ),
+  wrong(
+    'a route whose alternates are no list',
+    bare(admitted(routeWith(entry('checkout', 100), { name: 'x' }))),
+    'route-unreadable',
+    /Services/,
+  ),
+  wrong(
+    'a route that names a Service twice',
+    worldOfRoutes(routeWith(entry('checkout', 100), [entry('search', 10), entry('search', 20)])),
+    'route-unreadable',
+    /Service search/,
+  ),
+  wrong(
+    'a route whose stable Service has weight 0',
+    worldOfRoutes(routeWith(entry('checkout', 0), [entry('search', 10)])),
+    'route-already-split',
+    /Service checkout.*0/,
+  ),
+  wrong(
+    'a route that names the canary already',
+    worldOfRoutes(routeWith(entry('checkout', 90), [entry('checkout-canary', 10)])),
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
+  ),
+  wrong(
+    'a route without a place for one more backend',
+    worldOfRoutes(
       routeWith(
         entry('checkout', 100),
         ['a', 'b', 'c'].map((name) => entry(name, 0)),
       ),
     ),
-    code: 'route-unsupported',
-    message: /4 backends: there is no place for the canary, the limit is 4/,
-  },
-  {
-    name: 'a route whose weights would exceed the limit',
-    world: worldOfRoutes(routeWith(entry('checkout', 3), [entry('search', 1)])),
-    code: 'route-unsupported',
-    message: /multiplied by 100 they exceed 256/,
-  },
-  {
-    name: 'a route that the router refuses',
-    world: bare(admitted(routeWith(entry('checkout', 100)), 'False')),
-    code: 'route-not-accepted',
-    message: /router default does not admit Route shop\/checkout: HostAlreadyClaimed: route b already/,
-  },
-  {
-    name: 'a route that no router has seen',
-    world: bare(routeWith(entry('checkout', 100))),
-    code: 'route-not-accepted',
-    message: /no router says that it has admitted Route shop\/checkout/,
-  },
-  {
-    name: 'a route with a strange status',
-    world: mapWorld(bare(routeWith(entry('checkout', 100))), (object) => ({ ...object, status: { ingress: [null] } })),
-    code: 'route-not-accepted',
-    message: /router \? does not admit/,
-  },
+    'route-too-many-backends',
+    /4.*4/,
+  ),
+  wrong(
+    'a route whose weights would exceed the limit',
+    worldOfRoutes(routeWith(entry('checkout', 3), [entry('search', 1)])),
+    'route-weights-inexact',
+    /100.*256/,
+  ),
+  wrong(
+    'a route that the router refuses',
+    bare(admitted(routeWith(entry('checkout', 100)), 'False')),
+    'route-not-accepted',
+    /Route shop\/checkout.*HostAlreadyClaimed/,
+  ),
+  wrong(
+    'a route that no router has seen',
+    bare(routeWith(entry('checkout', 100))),
+    'route-not-accepted',
+    /admitted Route shop\/checkout/,
+  ),
+  wrong(
+    'a route with a strange status',
+    mapWorld(bare(routeWith(entry('checkout', 100))), (object) => ({ ...object, status: { ingress: [null] } })),
+    'route-not-accepted',
+    /\?.*not/,
+  ),
 ];
 
 const ofBackend: Fares = {
@@ -195,7 +196,7 @@ const oneBackendOf = (object: KubeObject): OneBackend => ({
     how: 'warned of',
     source: `${TEMPLATE}: a cookie for each server`,
     world: worldOfRoutes(object),
-    message: /its cookie keeps each client that accepts cookies on the pod of its first request/,
+    rule: 'route-version-affinity',
   },
   'health checks': {
     how: 'not touched',
@@ -205,7 +206,7 @@ const oneBackendOf = (object: KubeObject): OneBackend => ({
     how: 'refused',
     source: `${TEMPLATE}: verifyhost; pkg/router/template/router.go: VerifyServiceHostname`,
     world: worldOfRoutes(withSpec(object, { tls: { termination: 'reencrypt' } })),
-    message: /takes only pods whose certificate names their Service/,
+    rule: 'openshift-reencrypt',
   },
   'timeouts and buffers': ofBackend,
   retries: ofBackend,
@@ -214,7 +215,8 @@ const oneBackendOf = (object: KubeObject): OneBackend => ({
     how: 'refused',
     source: `${TEMPLATE}: balance`,
     world: worldOfRoutes(withAnnotations(object, { 'haproxy.router.openshift.io/balance': 'leastconn' })),
-    message: /balance: leastconn, pods without open connections get requests in turn/,
+    rule: 'openshift-leastconn',
+    data: /leastconn/,
   },
 });
 

@@ -3,7 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { openshift } from '../../src/routers/openshift/openshift.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World, write } from '../conformance/world.ts';
 import { objectFor, withAnnotations, withSpec, worldWith } from './lists.ts';
 import { targetOf } from './routes.ts';
@@ -46,38 +46,43 @@ const specOf = (now: World) => fieldsOf(objectAt(now, ref)['spec']);
 const messages = (object: KubeObject): string =>
   openshift
     .check(driver.read(world(object)), target)
-    .map(({ severity, message }) => `${severity}: ${message}`)
+    .map(lineOf)
     .join('\n');
 
 describe('what keeps clients where they are', () => {
   test.each([
-    ['a plain route', null, {}, /^warning: .*its cookie keeps each client/],
-    ['an edge route', 'edge', {}, /its cookie keeps each client/],
-    ['a reencrypt route', 'reencrypt', { 'haproxy.router.openshift.io/disable_cookies': 'false' }, /its cookie/],
+    ['a plain route', null, {}, /warning route-version-affinity/],
+    ['an edge route', 'edge', {}, /route-version-affinity/],
+    [
+      'a reencrypt route',
+      'reencrypt',
+      { 'haproxy.router.openshift.io/disable_cookies': 'false' },
+      /route-version-affinity/,
+    ],
     ['an edge route without cookies', 'edge', COOKIES_OFF, /^$/],
     [
       'a passthrough route, whose clients keep their pod by their address until a second Service has a weight',
       'passthrough',
       {},
-      /^warning: .*weights apply to connections, not to requests\nwarning: .*by the address of the client.*in turn/,
+      /^warning route-splits-connections .*\nwarning openshift-source-balance (?!.*balance: source)/,
     ],
     [
       'a passthrough route that balances by address itself, and goes on so',
       'passthrough',
       { 'haproxy.router.openshift.io/balance': 'source' },
-      /^warning: .*weights apply to connections, not to requests\nwarning: .*balance: source.*nothing of it$/,
+      /^warning route-splits-connections .*\nwarning openshift-source-balance .*balance: source(?!.*another pod)/,
     ],
     [
       'a route that balances by address, with the cookie of the router',
       'edge',
       { 'haproxy.router.openshift.io/balance': 'source' },
-      /balance: source.*nothing of it$/,
+      /openshift-source-balance .*balance: source(?!.*another pod)/,
     ],
     [
       'a route that balances by address alone, whose clients change pods with each weight',
       'edge',
       { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'source' },
-      /^warning: .*balance: source.*each new weight gives most clients another pod, on stable too$/,
+      /^warning openshift-source-balance .*balance: source.*another pod/,
     ],
   ])('%s', (_name, termination, annotations, expected) => {
     expect(messages(route(termination, annotations))).toMatch(expected);
@@ -86,7 +91,7 @@ describe('what keeps clients where they are', () => {
   test('a passthrough route with two Services goes in turn already, and changes nothing', () => {
     const object = withSpec(route('passthrough', {}), { alternateBackends: [to('search', 100)] });
 
-    expect(messages(object)).not.toMatch(/address of the client/);
+    expect(messages(object)).not.toMatch(/openshift-source-balance/);
   });
 
   test('the way back takes the entry out, so that nobody stays with the canary by a cookie', () => {
@@ -111,7 +116,7 @@ describe('what a second Service would break is refused before the start', () => 
         severity: 'error',
         code: 'route-unsupported',
         where: 'Route shop/checkout',
-        message: expect.stringMatching(/no destinationCACertificate.* that of checkout in place of checkout-canary/),
+        message: expect.stringMatching(/destinationCACertificate.*checkout.*checkout-canary/),
         advice: expect.stringMatching(/openshift-service-ca\.crt.*route: replicas/),
         allow: 'reencrypt',
       },
@@ -123,7 +128,12 @@ describe('what a second Service would break is refused before the start', () => 
     const errors = found(route(termination, LEASTCONN)).filter(({ severity }) => severity === 'error');
 
     expect(errors).toMatchObject([
-      { code: 'route-unsupported', message: expect.stringMatching(/balance: leastconn.*25 %/), allow: 'leastconn' },
+      {
+        code: 'route-unsupported',
+        rule: 'openshift-leastconn',
+        message: expect.stringMatching(/leastconn.*25 %/),
+        allow: 'leastconn',
+      },
     ]);
   });
 
@@ -217,7 +227,7 @@ describe('what is written', () => {
   test('a Service of the same name in another kind or namespace is somebody else', () => {
     const other = withSpec(route(), { to: { kind: 'Other', name: 'checkout', weight: 100 } });
 
-    expect(messages(other)).toMatch(/no rule that leads to Service checkout/);
+    expect(messages(other)).toMatch(/route-no-stable-backend .*Service checkout/);
     expect(openshift.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
     expect(openshift.candidates([route()], { namespace: 'other', name: 'checkout' })).toEqual([]);
   });
@@ -230,6 +240,6 @@ test('a refusal that the router writes at length is cut', () => {
     status: { ingress: [{ routerName: 'default', conditions: [{ type: 'Admitted', status: 'False', message }] }] },
   };
 
-  expect(messages(refused)).toMatch(/^error: router default does not admit/);
+  expect(messages(refused)).toMatch(/^error route-not-accepted .*router default/);
   expect(messages(refused).length).toBeLessThan(400);
 });

@@ -58,7 +58,7 @@ describe('paths within an Ingress of the AWS Load Balancer Controller', () => {
   });
 
   test.each([
-    ['asks for that header already', [asks('X-Canary', '1')], /asks for the header x-canary already/],
+    ['asks for that header already', [asks('X-Canary', '1')], /preview-route-unsupported .*x-canary already/],
     [
       'has as many conditions as AWS takes',
       [
@@ -67,9 +67,9 @@ describe('paths within an Ingress of the AWS Load Balancer Controller', () => {
           sourceIpConfig: { values: ['10.0.0.0/16', '10.1.0.0/16', '10.2.0.0/16', '10.3.0.0/16'] },
         },
       ],
-      /so many conditions that AWS would refuse one more/,
+      /preview-route-unsupported .*AWS/,
     ],
-    ['has conditions that are no list', { field: 'x' }, /conditions\.checkout is no list/],
+    ['has conditions that are no list', { field: 'x' }, /preview-route-unsupported .*conditions\.checkout/],
   ])('are refused where the path %s', (_name, conditions, message) => {
     const object = withAction(ALONE, { [`${PREFIX}conditions.checkout`]: JSON.stringify(conditions) });
 
@@ -93,7 +93,7 @@ describe('paths within an Ingress of the AWS Load Balancer Controller', () => {
     const object = { ...ingress, spec: { ...fieldsOf(ingress['spec']), defaultBackend: { service } } };
 
     expect(refusalOf({ router: alb, ref, object, cohort: HEADER })).toMatch(
-      /spec\.defaultBackend can have no conditions/,
+      /preview-route-unsupported .*spec\.defaultBackend/,
     );
   });
 });

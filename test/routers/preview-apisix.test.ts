@@ -80,7 +80,7 @@ describe('a preview by an ApisixRoute', () => {
 
     const text = refusal(apisix, ref, { http }, HEADER);
 
-    if (isRefused) expect(text).toContain('spec.http[0] has a path of the Service too, and would lose the requests');
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.http\[0\]/);
     else expect(text).toBe('');
   });
 
@@ -96,8 +96,8 @@ describe('a preview by an ApisixRoute', () => {
         others: beside(upstream, Object.fromEntries(names.map((name) => [name, { scheme: 'https' }]))),
       });
 
-    expect(refused('checkout', 'checkout-canary')).toBe(
-      'ApisixUpstream shop/checkout says how the Service is spoken to, and the Service of `preview` has none',
+    expect(refused('checkout', 'checkout-canary')).toMatch(
+      /apisix-upstream-mismatch .*ApisixUpstream shop\/checkout.*`preview`/,
     );
     expect(refused('checkout', 'checkout-canary', 'preview-checkout')).toBe('');
   });

@@ -84,15 +84,15 @@ describe('routes within an HTTPProxy', () => {
 
     const text = refusalOf({ router: contour, ref, object, cohort: HEADER });
 
-    if (isRefused) expect(text).toContain('spec.routes[0] has a path of the Service too, and would lose the requests');
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.routes\[0\]/);
     else expect(text).toBe('');
   });
 
   test('are refused where the routes ask for that header already: two exact values make a route invalid', () => {
     const object = proxy([{ conditions: [{ header: { name: 'X-Canary', exact: '1' } }], services: [checkout] }]);
 
-    expect(refusalOf({ router: contour, ref, object, cohort: HEADER })).toContain(
-      'ask for the header x-canary already',
+    expect(refusalOf({ router: contour, ref, object, cohort: HEADER })).toMatch(
+      /preview-route-unsupported .*x-canary already/,
     );
   });
 });

@@ -34,13 +34,17 @@ describe('a Mapping beside the one that leads to the Service', () => {
   });
 
   test('is refused where the Mapping asks for that header already', () => {
-    expect(refusal(emissary, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER)).toContain(
-      'cannot lead requests with the header x-canary: always to the new version: it asks for the header x-canary already',
+    expect(refusal(emissary, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER)).toMatch(
+      /preview-route-unsupported .*x-canary.*x-canary/,
     );
   });
 
-  test.each<[string, Fields, string]>([
-    ['would lose requests with both headers', { headers: { 'x-team': 'pay' } }, 'Mapping other has the same prefix'],
+  test.each<[string, Fields, RegExp | '']>([
+    [
+      'would lose requests with both headers',
+      { headers: { 'x-team': 'pay' } },
+      /preview-route-unsupported .*Mapping other/,
+    ],
     ['has more to ask for, and keeps them', { headers: { 'x-team': 'a-longer-text-than-ours' } }, ''],
     ['has a longer prefix, and keeps them', { prefix: '/pay/', headers: { a: 'b' } }, ''],
     ['is of another host', { hostname: 'other.example', headers: { 'x-team': 'pay' } }, ''],
@@ -52,6 +56,6 @@ describe('a Mapping beside the one that leads to the Service', () => {
     const text = refusalOf({ router: emissary, ref, object: objectFor(ref, spec), cohort: HEADER, others });
 
     if (message === '') expect(text).toBe('');
-    else expect(text).toContain(message);
+    else expect(text).toMatch(message);
   });
 });

@@ -82,32 +82,32 @@ describe('matches within a VirtualServer', () => {
     expect(asksFor({ path: '/', splits })).toEqual([[match]]);
   });
 
-  test.each<[string, Cohort, readonly Fields[], readonly Fields[], string]>([
+  test.each<[string, Cohort, readonly Fields[], readonly Fields[], RegExp]>([
     [
       'a cookie that the controller does not take',
       { ...COOKIE, name: 'my-canary' },
       [],
       [],
-      'cookies with a name of letters, digits and `_` only',
+      /preview-route-unsupported .*cookies.*`_`/,
     ],
-    ['a header that NGINX ignores', { ...HEADER, name: 'x_canary' }, [], [], 'NGINX ignores headers with `_`'],
+    ['a header that NGINX ignores', { ...HEADER, name: 'x_canary' }, [], [], /preview-route-unsupported .*NGINX.*`_`/],
     [
       'a header that a match asks for',
       HEADER,
       [{ conditions: [{ header: 'X-Canary', value: '1' }], action: { pass: 'pay' } }],
       [],
-      'ask for the header x-canary already',
+      /preview-route-unsupported .*x-canary already/,
     ],
     [
       'an upstream of the name',
       HEADER,
       [],
       [{ name: 'shop-preview', service: 'pay', port: 80 }],
-      'spec.upstreams defines shop-preview already',
+      /preview-route-unsupported .*spec\.upstreams.*shop-preview/,
     ],
   ])('are refused for %s', (_name, cohort, matches, more, message) => {
     const route = { path: '/', action: { pass: 'shop' }, ...(matches.length === 0 ? {} : { matches }) };
 
-    expect(refusalOf({ router: f5, ref, object: object([route], more), cohort })).toContain(message);
+    expect(refusalOf({ router: f5, ref, object: object([route], more), cohort })).toMatch(message);
   });
 });

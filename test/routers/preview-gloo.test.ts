@@ -61,8 +61,8 @@ describe.each([routeTable, virtualService])('routes within a $kind of Gloo', (re
     const route = { ...single(kube('checkout')), matchers: [{ prefix: '/', headers: [{ name: 'X-Canary' }] }] };
     const object = withStatus(routeOf([route], ref), 'Accepted');
 
-    expect(refusalOf({ router: gloo, ref, object, cohort: HEADER })).toContain(
-      'cannot lead requests with the header x-canary: always to the new version: its routes ask for the header x-canary already',
+    expect(refusalOf({ router: gloo, ref, object, cohort: HEADER })).toMatch(
+      /preview-route-unsupported .*x-canary.*x-canary/,
     );
   });
 });

@@ -61,7 +61,7 @@ describe('a policy beside a MeshHTTPRoute', () => {
 
     const text = refusalOf({ router: kuma, ref, object, cohort: HEADER });
 
-    if (isRefused) expect(text).toContain('a rule that leads elsewhere asks for as much');
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported/);
     else expect(text).toBe('');
   });
 });

@@ -3,7 +3,7 @@ import { type KubeObject, type ObjectRef, refKey } from '../../src/kube/objects/
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { Cohort } from '../../src/rollout/model/traffic.ts';
 import type { Fields } from '../../src/util/shape.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
 import { targetOf } from './routes.ts';
@@ -85,7 +85,8 @@ export const refusalOf = (asked: Asked): string => {
   const { target, driver, world } = startOf(asked);
   return asked.router
     .check(driver.read(world), target)
-    .flatMap(({ severity, message }) => (severity === 'error' ? [message] : []))
+    .filter(({ severity }) => severity === 'error')
+    .map(lineOf)
     .join();
 };
 

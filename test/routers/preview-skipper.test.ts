@@ -67,8 +67,8 @@ describe('an Ingress beside one of Skipper', () => {
   });
 
   test.each([
-    ['zalando.org/skipper-predicate', 'Header("X-Canary", "1")', /asks for the header x-canary already/],
-    ['zalando.org/skipper-routes', 'a: Weight(3) -> "https://pay.example"', /would lose the requests that meet both/],
+    ['zalando.org/skipper-predicate', 'Header("X-Canary", "1")', /preview-route-unsupported .*x-canary.*x-canary/],
+    ['zalando.org/skipper-routes', 'a: Weight(3) -> "https://pay.example"', /preview-route-unsupported .*would/],
   ])('is refused for what annotation %s has', (key, text, message) => {
     const object = objectFor(ref, spec, { [key]: text });
 
@@ -127,17 +127,17 @@ describe('routes within a RouteGroup', () => {
     [
       'a route for another Service that would come after them',
       { routes: [{ path: '/' }, { path: '/', predicates: ['Weight(2)'], backends: [{ backendName: 'search' }] }] },
-      /spec\.routes\[1\] has a path of the Service too .* add `Weight\(2\)` to it/,
+      /preview-route-unsupported .*spec\.routes\[1\].*`Weight\(2\)`/,
     ],
     [
       'a predicate for that header',
       { routes: [{ path: '/', predicates: ['Header("X-Canary", "1")'] }] },
-      /ask for the header x-canary already/,
+      /preview-route-unsupported .*x-canary.*x-canary/,
     ],
     [
       'a backend of their name',
       { backends: [...backends, { name: 'app-preview', type: 'shunt' }] },
-      /defines app-preview already/,
+      /preview-route-unsupported .*app-preview/,
     ],
   ])('are refused for %s', (_name, changes, message) => {
     expect(refusal(skipper, ref, { ...group, ...changes }, HEADER)).toMatch(message);

@@ -98,7 +98,7 @@ describe('a route beside an HTTPRoute', () => {
 
     const text = refusal(gatewayApi, ref, { parentRefs, rules }, HEADER);
 
-    if (isRefused) expect(text).toContain('a rule that leads elsewhere asks for as much, and would lose the requests');
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*elsewhere/);
     else expect(text).not.toContain('cannot lead requests');
   });
 
@@ -108,8 +108,8 @@ describe('a route beside an HTTPRoute', () => {
       backendRefs: [{ name: 'checkout', port: 80 }],
     };
 
-    expect(refusal(gatewayApi, ref, { parentRefs, rules: [rule] }, HEADER)).toContain(
-      'HTTPRoute shop/checkout cannot lead requests with the header x-canary: always to the new version: its rules ask for the header x-canary already',
+    expect(refusal(gatewayApi, ref, { parentRefs, rules: [rule] }, HEADER)).toMatch(
+      /preview-route-unsupported .*HTTPRoute shop\/checkout.*x-canary.*x-canary/,
     );
   });
 });
@@ -165,7 +165,7 @@ describe('a route beside an IngressRoute', () => {
 
     const text = refusal(traefik, ref, { routes }, HEADER);
 
-    if (isRefused) expect(text).toContain('spec.routes[1] would have the same priority');
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.routes\[1\]/);
     else expect(text).toBe('');
   });
 

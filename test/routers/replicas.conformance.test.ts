@@ -11,6 +11,7 @@ import { replicas } from '../../src/routers/replicas.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -96,7 +97,7 @@ const oneBackend: OneBackend = {
     how: 'warned of',
     source: 'https://kubernetes.io/docs/reference/networking/virtual-ips/#session-affinity',
     world: behind({ sessionAffinity: 'ClientIP' }),
-    message: /clients stay with the version that they met first/,
+    rule: 'route-version-affinity',
   },
   'health checks': ofService,
   'TLS to the pods': ofService,
@@ -107,7 +108,7 @@ const oneBackend: OneBackend = {
     how: 'warned of',
     source: 'https://kubernetes.io/docs/reference/networking/virtual-ips/#internal-traffic-policy',
     world: behind({ internalTrafficPolicy: 'Local' }),
-    message: /the share depends on where canary pods run/,
+    rule: 'replicas-topology',
   },
 };
 
@@ -134,24 +135,14 @@ const fixture: RouterFixture = {
   inserts: [],
   revert: (object) => ({ ...object, spec: { ...fieldsOf(object['spec']), replicas: 0 } }),
   broken: [
-    {
-      name: 'a Deployment that does not exist',
-      world: worldOf([]),
-      code: 'deployment-not-found',
-      message: /Deployment shop\/checkout does not exist/,
-    },
-    {
-      name: 'a Deployment without pods',
-      world: worldWith(0),
-      code: 'stable-not-healthy',
-      message: /no replicas to share/,
-    },
-    {
-      name: 'a Deployment whose count is no number',
-      world: worldOf([{ ref: stable, object: deployment('checkout', 'x') }]),
-      code: 'route-unsupported',
-      message: /spec\.replicas is not a number/,
-    },
+    wrong('a Deployment that does not exist', worldOf([]), 'replicas-stable-missing', /Deployment shop\/checkout/),
+    wrong('a Deployment without pods', worldWith(0), 'replicas-stable-empty'),
+    wrong(
+      'a Deployment whose count is no number',
+      worldOf([{ ref: stable, object: deployment('checkout', 'x') }]),
+      'route-unreadable',
+      /spec\.replicas/,
+    ),
   ],
   restores: false,
   testsGeneration: false,

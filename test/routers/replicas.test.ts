@@ -5,6 +5,7 @@ import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, objectRef, SERVICE } from 
 import { expressibleSteps, podShare, podsFor, tooCoarse } from '../../src/rollout/model/pod-share.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { replicas } from '../../src/routers/replicas.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { operationsOf, seenOf, worldOf } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';
 
@@ -248,11 +249,11 @@ describe('the router', () => {
         seen(deployment('checkout', 4), null, [], { sessionAffinity: 'ClientIP', internalTrafficPolicy: 'Local' }),
         target,
       )
-      .map(({ severity, message }) => `${severity}: ${message}`);
+      .map(lineOf);
 
     expect(warnings).toEqual([
-      'warning: Service shop/checkout has sessionAffinity ClientIP: clients stay with the version that they met first',
-      'warning: Service shop/checkout prefers near pods: the share depends on where canary pods run',
+      expect.stringMatching(/warning route-version-affinity .*Service shop\/checkout.*sessionAffinity ClientIP/),
+      expect.stringMatching(/warning replicas-topology .*Service shop\/checkout/),
     ]);
   });
 });

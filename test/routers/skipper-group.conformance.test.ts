@@ -4,6 +4,7 @@ import { skipper } from '../../src/routers/skipper/skipper.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -101,78 +102,74 @@ const groupArbitrary = fc
   );
 
 const broken: RouterFixture['broken'] = [
-  { name: 'a group that does not exist', world: worldOf([]), code: 'route-not-found', message: /does not exist/ },
-  {
-    name: 'a group that leads elsewhere',
-    world: worldOfGroups(group({ defaultBackends: [to('search')] })),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'definitions that are no list',
-    world: worldOfGroups(group({ backends: { app: 1 }, defaultBackends: [to('app')] })),
-    code: 'route-unsupported',
-    message: /spec\.backends is not a list of backends/,
-  },
-  {
-    name: 'routes that are no list',
-    world: worldOfGroups(group({ defaultBackends: [to('app')], routes: 'x' })),
-    code: 'route-unsupported',
-    message: /spec\.routes is not a list/,
-  },
-  {
-    name: 'a weight that is no whole number',
-    world: worldOfGroups(group({ routes: [{ backends: [to('app', 0.5), to('search', 1)] }] })),
-    code: 'route-unsupported',
-    message: /spec\.routes\[0\]\.backends is not a list of backends with whole weights/,
-  },
-  {
-    name: 'a stable Service of weight 0',
-    world: worldOfGroups(group({ defaultBackends: [to('app', 0), to('search', 1)] })),
-    code: 'route-unsupported',
-    message: /already split: Service checkout has weight 0/,
-  },
-  {
-    name: 'a group that names the canary already',
-    world: worldOfGroups(
+  wrong('a group that does not exist', worldOf([]), 'route-missing'),
+  wrong(
+    'a group that leads elsewhere',
+    worldOfGroups(group({ defaultBackends: [to('search')] })),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong(
+    'definitions that are no list',
+    worldOfGroups(group({ backends: { app: 1 }, defaultBackends: [to('app')] })),
+    'route-unreadable',
+    /spec\.backends/,
+  ),
+  wrong(
+    'routes that are no list',
+    worldOfGroups(group({ defaultBackends: [to('app')], routes: 'x' })),
+    'route-unreadable',
+    /spec\.routes is/,
+  ),
+  wrong(
+    'a weight that is no whole number',
+    worldOfGroups(group({ routes: [{ backends: [to('app', 0.5), to('search', 1)] }] })),
+    'route-unreadable',
+    /spec\.routes\[0\]\.backends/,
+  ),
+  wrong(
+    'a stable Service of weight 0',
+    worldOfGroups(group({ defaultBackends: [to('app', 0), to('search', 1)] })),
+    'route-already-split',
+    /Service checkout.*0/,
+  ),
+  wrong(
+    'a group that names the canary already',
+    worldOfGroups(
       group({
         backends: [...BACKENDS, service('next', 'checkout-canary')],
         defaultBackends: [to('app', 9), to('next', 1)],
       }),
     ),
-    code: 'route-unsupported',
-    message: /already split: it names Service checkout-canary/,
-  },
-  {
-    name: 'a definition of the canary that nothing leads to',
-    world: worldOfGroups(
-      group({ backends: [...BACKENDS, service('next', 'checkout-canary')], defaultBackends: [to('app')] }),
-    ),
-    code: 'route-unsupported',
-    message: /spec\.backends defines next already/,
-  },
-  {
-    name: 'a foreign definition with the name of the canary',
-    world: worldOfGroups(
-      group({ backends: [...BACKENDS, service('app-canary', 'search')], defaultBackends: [to('app')] }),
-    ),
-    code: 'route-unsupported',
-    message: /spec\.backends defines app-canary already/,
-  },
-  {
-    name: 'a route with a Traffic predicate',
-    world: worldOfGroups(group({ routes: [{ path: '/', predicates: ['Traffic(0.2)'], backends: [to('app')] }] })),
-    code: 'route-unsupported',
-    message: /spec\.routes\[0\] splits its requests by a Traffic\(\) predicate/,
-  },
-  {
-    name: 'a route with a Traffic predicate and the default backends',
-    world: worldOfGroups(
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
+  ),
+  wrong(
+    'a definition of the canary that nothing leads to',
+    worldOfGroups(group({ backends: [...BACKENDS, service('next', 'checkout-canary')], defaultBackends: [to('app')] })),
+    'route-name-conflict',
+    /spec\.backends.*next/,
+  ),
+  wrong(
+    'a foreign definition with the name of the canary',
+    worldOfGroups(group({ backends: [...BACKENDS, service('app-canary', 'search')], defaultBackends: [to('app')] })),
+    'route-name-conflict',
+    /spec\.backends.*app-canary/,
+  ),
+  wrong(
+    'a route with a Traffic predicate',
+    worldOfGroups(group({ routes: [{ path: '/', predicates: ['Traffic(0.2)'], backends: [to('app')] }] })),
+    'skipper-traffic-predicate',
+    /spec\.routes\[0\].*Traffic\(\)/,
+  ),
+  wrong(
+    'a route with a Traffic predicate and the default backends',
+    worldOfGroups(
       group({ defaultBackends: [to('app')], routes: [{ path: '/', predicates: ['Traffic(0.2, "c", "A")'] }] }),
     ),
-    code: 'route-unsupported',
-    message: /Traffic\(\) predicate/,
-  },
+    'skipper-traffic-predicate',
+    /Traffic\(\)/,
+  ),
 ];
 
 const insertEntries = (object: KubeObject): KubeObject => {
@@ -202,7 +199,8 @@ const oneBackend: OneBackend = {
     how: 'warned of',
     source: `${SKIPPER}, dataclients/kubernetes/traffic.go: a route is drawn for each request`,
     world: withAlgorithm('consistentHash'),
-    message: /consistentHash of backend app holds a user on a pod/,
+    rule: 'route-pod-affinity',
+    data: /consistentHash.*app/,
   },
   'health checks': ofGroup,
   'TLS to the pods': ofGroup,

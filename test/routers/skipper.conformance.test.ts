@@ -4,6 +4,7 @@ import { skipper } from '../../src/routers/skipper/skipper.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import {
@@ -89,63 +90,63 @@ const ingressArbitrary = fc
   });
 
 const broken: RouterFixture['broken'] = [
-  { name: 'an Ingress that does not exist', world: worldOf([]), code: 'route-not-found', message: /does not exist/ },
-  {
-    name: 'an Ingress that leads elsewhere',
-    world: worldOfIngresses(ingressOf([{ paths: [pathTo('search')] }])),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'weights that are no JSON',
-    world: worldOfIngresses(annotated(alone, { [WEIGHTS]: 'checkout=1' })),
-    code: 'route-unsupported',
-    message: /annotation zalando\.org\/backend-weights is not a JSON object/,
-  },
-  {
-    name: 'a weight that is no whole number',
-    world: worldOfIngresses(weighted(alone, { checkout: 99.5 })),
-    code: 'route-unsupported',
-    message: /the weight of checkout is not a whole number/,
-  },
-  {
-    name: 'weights of a monstrous length',
-    world: worldOfIngresses(annotated(alone, { [WEIGHTS]: `{"checkout": 1${' '.repeat(4000)}}` })),
-    code: 'route-unsupported',
-    message: /is longer than 4000 characters/,
-  },
-  {
-    name: 'a Traffic predicate',
-    world: worldOfIngresses(
+  wrong('an Ingress that does not exist', worldOf([]), 'route-missing'),
+  wrong(
+    'an Ingress that leads elsewhere',
+    worldOfIngresses(ingressOf([{ paths: [pathTo('search')] }])),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong(
+    'weights that are no JSON',
+    worldOfIngresses(annotated(alone, { [WEIGHTS]: 'checkout=1' })),
+    'route-unreadable',
+    /zalando\.org\/backend-weights.*JSON/,
+  ),
+  wrong(
+    'a weight that is no whole number',
+    worldOfIngresses(weighted(alone, { checkout: 99.5 })),
+    'route-unreadable',
+    /weight.*checkout/,
+  ),
+  wrong(
+    'weights of a monstrous length',
+    worldOfIngresses(annotated(alone, { [WEIGHTS]: `{"checkout": 1${' '.repeat(4000)}}` })),
+    'route-unreadable',
+    /4000/,
+  ),
+  wrong(
+    'a Traffic predicate',
+    worldOfIngresses(
       annotated(alone, { 'zalando.org/skipper-predicate': 'Header("x", "y") && Traffic(0.5, "group", "a")' }),
     ),
-    code: 'route-unsupported',
-    message: /annotation zalando\.org\/skipper-predicate has a Traffic\(\) predicate/,
-  },
-  {
-    name: 'a path that names a Service twice',
-    world: worldOfIngresses(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout', '/', 81)] }])),
-    code: 'route-unsupported',
-    message: /spec\.rules\[0\]\.http\.paths\[\/\] names Service checkout more than once/,
-  },
-  {
-    name: 'a stable Service of weight 0',
-    world: worldOfIngresses(weighted(ingressOf([{ paths: [pathTo('checkout'), pathTo('search')] }]), { search: 1 })),
-    code: 'route-unsupported',
-    message: /already split: Service checkout has weight 0/,
-  },
-  {
-    name: 'an Ingress that names the canary already',
-    world: worldOfIngresses(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout-canary')] }])),
-    code: 'route-unsupported',
-    message: /already split: it names Service checkout-canary/,
-  },
-  {
-    name: 'stable as the default backend',
-    world: worldOfIngresses(ingressOf([{ paths: [pathTo('checkout')] }], { defaultBackend: backendOf('checkout') })),
-    code: 'route-unsupported',
-    message: /spec\.defaultBackend leads to Service checkout, and only paths can be split/,
-  },
+    'skipper-traffic-predicate',
+    /zalando\.org\/skipper-predicate.*Traffic\(\)/,
+  ),
+  wrong(
+    'a path that names a Service twice',
+    worldOfIngresses(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout', '/', 81)] }])),
+    'route-unreadable',
+    /spec\.rules\[0\]\.http\.paths\[\/\].*Service checkout/,
+  ),
+  wrong(
+    'a stable Service of weight 0',
+    worldOfIngresses(weighted(ingressOf([{ paths: [pathTo('checkout'), pathTo('search')] }]), { search: 1 })),
+    'route-already-split',
+    /Service checkout.*0/,
+  ),
+  wrong(
+    'an Ingress that names the canary already',
+    worldOfIngresses(ingressOf([{ paths: [pathTo('checkout'), pathTo('checkout-canary')] }])),
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
+  ),
+  wrong(
+    'stable as the default backend',
+    worldOfIngresses(ingressOf([{ paths: [pathTo('checkout')] }], { defaultBackend: backendOf('checkout') })),
+    'route-default-backend',
+    /spec\.defaultBackend.*Service checkout/,
+  ),
 ];
 
 const withFirst = (object: KubeObject, path: unknown): KubeObject =>
@@ -166,7 +167,8 @@ const oneBackend: OneBackend = {
     how: 'warned of',
     source: `${SKIPPER}, dataclients/kubernetes/traffic.go: a route is drawn for each request`,
     world: worldOfIngresses(annotated(alone, { 'zalando.org/skipper-loadbalancer': 'consistentHash' })),
-    message: /consistentHash in annotation .* holds a user on a pod/,
+    rule: 'route-pod-affinity',
+    data: /consistentHash/,
   },
   'health checks': ofIngress,
   'TLS to the pods': ofIngress,

@@ -3,7 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { skipper } from '../../src/routers/skipper/skipper.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, write } from '../conformance/world.ts';
 import { annotated, ingressOf, ingressRef, ingressRules, jsonIn, pathsOf, pathTo, serviceOf } from './ingresses.ts';
 import { objectFor, withSpec, worldWith } from './lists.ts';
@@ -33,7 +33,7 @@ const driverFor = (ref: ObjectRef) => {
     skipper
       .check(driver.read(world), target)
       .filter(({ severity }) => severity === 'error')
-      .map(({ message }) => message);
+      .map(lineOf);
   return { target, guard, errors, ...driver };
 };
 
@@ -183,7 +183,7 @@ describe('an Ingress', () => {
     const one = ingressOf([{ paths: [pathTo('checkout')] }]);
     const found = driver.errors(ingresses(annotated(one, { 'zalando.org/skipper-routes': text, ...more })));
 
-    expect(found.filter((message) => /skipper-routes has the path of the paths/.test(message))).toHaveLength(count);
+    expect(found.filter((message) => /skipper-route-priority .*skipper-routes/.test(message))).toHaveLength(count);
     expect(found).toHaveLength(count);
   });
 
@@ -252,9 +252,9 @@ describe('a RouteGroup', () => {
     ];
     const found = driver.errors(worldWith('routegroups')(withSpec(group, { routes })));
 
-    expect(found.filter((message) => /spec\.routes\[1\] has the path of spec\.routes\[0\]/.test(message))).toHaveLength(
-      count,
-    );
+    expect(
+      found.filter((message) => /skipper-route-priority .*spec\.routes\[1\].*spec\.routes\[0\]/.test(message)),
+    ).toHaveLength(count);
     expect(found).toHaveLength(count);
   });
 

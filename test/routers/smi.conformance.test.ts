@@ -4,6 +4,7 @@ import { smi } from '../../src/routers/smi.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -49,61 +50,61 @@ const backendsArbitrary = fc
   });
 
 const broken: RouterFixture['broken'] = [
-  { name: 'a split that does not exist', world: worldOf([]), code: 'route-not-found', message: /does not exist/ },
-  {
-    name: 'a split that leads elsewhere',
-    world: worldOfSplits(split(V4, [entry('search', 1)])),
-    code: 'route-not-found',
-    message: /no rule that leads to Service checkout/,
-  },
-  {
-    name: 'a split whose backends are no list',
-    world: worldOfSplits(split(V4, { service: 'checkout' })),
-    code: 'route-unsupported',
-    message: /spec\.backends is not a list of Services with whole weights/,
-  },
-  {
-    name: 'a weight that is no whole number',
-    world: worldOfSplits(split(V4, [{ service: 'checkout', weight: 0.5 }, entry('b', 1)])),
-    code: 'route-unsupported',
-    message: /whole weights/,
-  },
-  {
-    name: 'a weight that is a quantity',
-    world: worldOfSplits(split(V4, [{ service: 'checkout', weight: '500m' }])),
-    code: 'route-unsupported',
-    message: /whole weights/,
-  },
-  {
-    name: 'a split that names stable twice',
-    world: worldOfSplits(split(V4, [entry('checkout', 1), entry('checkout', 2)])),
-    code: 'route-unsupported',
-    message: /names Service checkout more than once/,
-  },
-  {
-    name: 'a split whose stable Service has weight 0',
-    world: worldOfSplits(split(V4, [entry('checkout', 0), entry('b', 1)])),
-    code: 'route-unsupported',
-    message: /already split: Service checkout has weight 0/,
-  },
-  {
-    name: 'a split that names the canary already',
-    world: worldOfSplits(split(V4, [entry('checkout', 90), entry('checkout-canary', 10)])),
-    code: 'route-unsupported',
-    message: /already split: it names Service checkout-canary/,
-  },
-  {
-    name: 'a split that Flagger made',
-    world: mapWorld(worldOfSplits(split(V4, [entry('checkout', 1)])), (object) => ({
+  wrong('a split that does not exist', worldOf([]), 'route-missing'),
+  wrong(
+    'a split that leads elsewhere',
+    worldOfSplits(split(V4, [entry('search', 1)])),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong(
+    'a split whose backends are no list',
+    worldOfSplits(split(V4, { service: 'checkout' })),
+    'route-unreadable',
+    /spec\.backends.*Services/,
+  ),
+  wrong(
+    'a weight that is no whole number',
+    worldOfSplits(split(V4, [{ service: 'checkout', weight: 0.5 }, entry('b', 1)])),
+    'route-unreadable',
+    /weights/,
+  ),
+  wrong(
+    'a weight that is a quantity',
+    worldOfSplits(split(V4, [{ service: 'checkout', weight: '500m' }])),
+    'route-unreadable',
+    /weights/,
+  ),
+  wrong(
+    'a split that names stable twice',
+    worldOfSplits(split(V4, [entry('checkout', 1), entry('checkout', 2)])),
+    'route-unreadable',
+    /Service checkout/,
+  ),
+  wrong(
+    'a split whose stable Service has weight 0',
+    worldOfSplits(split(V4, [entry('checkout', 0), entry('b', 1)])),
+    'route-already-split',
+    /Service checkout.*0/,
+  ),
+  wrong(
+    'a split that names the canary already',
+    worldOfSplits(split(V4, [entry('checkout', 90), entry('checkout-canary', 10)])),
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
+  ),
+  wrong(
+    'a split that Flagger made',
+    mapWorld(worldOfSplits(split(V4, [entry('checkout', 1)])), (object) => ({
       ...object,
       metadata: {
         ...object.metadata,
         ownerReferences: [{ apiVersion: 'flagger.app/v1beta1', kind: 'Canary', name: 'checkout', uid: 'u' }],
       },
     })),
-    code: 'owned-by-controller',
-    message: /belongs to Canary checkout/,
-  },
+    'route-owned-by-controller',
+    /Canary checkout/,
+  ),
 ];
 
 const insertFirst = (object: KubeObject): KubeObject =>

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ObjectRef } from '../../src/kube/objects/objects.ts';
 import { smi } from '../../src/routers/smi.ts';
+import { lineOf } from '../conformance/router-fixture.ts';
 import { seenOf } from '../conformance/world.ts';
 import { objectFor, worldWith } from './lists.ts';
 import { targetOf } from './routes.ts';
@@ -23,24 +24,20 @@ test('every rollout is warned that SMI is archived, with the way out', () => {
 
   expect(others).toEqual([]);
   expect(finding).toMatchObject({ severity: 'warning', code: 'route-unsupported' });
-  expect(finding?.message).toMatch(/archived in October 2023/);
+  expect(lineOf(finding)).toMatch(/router-end-of-life .*2023/);
   expect(finding?.advice).toMatch(/HTTPRoute/);
 });
 
 test('a split whose own service is stable is warned of', () => {
-  expect(
-    found({ service: 'checkout' })
-      .map(({ message }) => message)
-      .join('\n'),
-  ).toMatch(/Service checkout is the split's own service and a backend of it/);
+  expect(found({ service: 'checkout' }).map(lineOf).join('\n')).toMatch(/smi-root-is-backend .*Service checkout/);
 });
 
 test('a split of some requests only is warned of', () => {
   expect(
     found({ matches: [{ kind: 'HTTPRouteGroup', name: 'api' }] })
-      .map(({ message }) => message)
+      .map(lineOf)
       .join('\n'),
-  ).toMatch(/only requests that its `matches` name are split/);
+  ).toMatch(/route-partial-split .*`matches`/);
 });
 
 test('the quantities of v1alpha1 are not among the versions', () => {

@@ -4,6 +4,7 @@ import { traefik } from '../../src/routers/traefik/traefik.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
+import { wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
@@ -62,7 +63,8 @@ const settingsOf = (form: Form, stickiness: Fares): OneBackend => ({
 const STICKY = {
   source:
     'github.com/traefik/traefik v3.7.10, pkg/server/cookie/cookie.go and pkg/server/service/loadbalancer/sticky.go',
-  message: /holds each user on one pod by sticky\.cookie, and nothing holds them on one version/,
+  rule: 'traefik-pod-affinity' as const,
+  data: /sticky\.cookie/,
 };
 
 const ingressRouteSettings = (ref: ObjectRef): OneBackend => {
@@ -166,12 +168,6 @@ const servicesArbitrary = fc
     ...foreign.slice(at),
   ]);
 
-const wrong = (name: string, object: KubeObject, code: 'route-not-found' | 'route-unsupported', message: RegExp) => ({
-  name,
-  world: worldFor(object),
-  code,
-  message,
-});
 const owned = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: {
@@ -180,74 +176,74 @@ const owned = (object: KubeObject): KubeObject => ({
   },
 });
 const broken: RouterFixture['broken'] = [
-  { name: 'a service that does not exist', world: worldOf([]), code: 'route-not-found', message: /does not exist/ },
-  wrong('a service that leads elsewhere', weighted([entry('search')]), 'route-not-found', /no rule that leads to/),
+  wrong('a service that does not exist', worldOf([]), 'route-missing'),
+  wrong('a service that leads elsewhere', worldFor(weighted([entry('search')])), 'route-no-stable-backend'),
   wrong(
     'one that leads to a TraefikService of the same name',
-    weighted([{ name: 'checkout', kind: 'TraefikService' }]),
-    'route-not-found',
-    /no rule that leads to Service checkout/,
+    worldFor(weighted([{ name: 'checkout', kind: 'TraefikService' }])),
+    'route-no-stable-backend',
+    /Service checkout/,
   ),
   wrong(
     'one that leads to a Service of the same name elsewhere',
-    weighted([{ ...entry('checkout'), namespace: 'other' }]),
-    'route-not-found',
-    /no rule that leads to Service checkout/,
+    worldFor(weighted([{ ...entry('checkout'), namespace: 'other' }])),
+    'route-no-stable-backend',
+    /Service checkout/,
   ),
   wrong(
     'a service of another provider',
-    weighted([{ ...entry('checkout@file') }]),
-    'route-not-found',
-    /no rule that leads to Service checkout/,
+    worldFor(weighted([{ ...entry('checkout@file') }])),
+    'route-no-stable-backend',
+    /Service checkout/,
   ),
-  wrong('services that are no list', weighted({}), 'route-unsupported', /spec\.weighted\.services is not a list/),
-  wrong('an entry without a name', weighted([{ port: 80 }]), 'route-unsupported', /whole weights/),
+  wrong('services that are no list', worldFor(weighted({})), 'route-unreadable', /spec\.weighted\.services/),
+  wrong('an entry without a name', worldFor(weighted([{ port: 80 }])), 'route-unreadable', /weights/),
   wrong(
     'a weight that is no whole number',
-    weighted([{ ...entry('checkout'), weight: 0.5 }]),
-    'route-unsupported',
-    /whole weights/,
+    worldFor(weighted([{ ...entry('checkout'), weight: 0.5 }])),
+    'route-unreadable',
+    /weights/,
   ),
   wrong(
     'a mirroring service',
-    objectFor(HTTP, { mirroring: { name: 'checkout', port: 80, mirrors: [] } }),
-    'route-unsupported',
-    /TraefikService shop\/checkout: spec\.mirroring copies requests .* let its `name` be a weighted TraefikService/,
+    worldFor(objectFor(HTTP, { mirroring: { name: 'checkout', port: 80, mirrors: [] } })),
+    'route-unreadable',
+    /TraefikService shop\/checkout.*spec\.mirroring.*`name`.*TraefikService/,
   ),
   wrong(
     'a failover service',
-    objectFor(HTTP, { failover: { service: {}, fallback: {} } }),
-    'route-unsupported',
-    /spec\.failover splits nothing/,
+    worldFor(objectFor(HTTP, { failover: { service: {}, fallback: {} } })),
+    'route-unreadable',
+    /spec\.failover/,
   ),
-  wrong('no service at all', objectFor(HTTP, null), 'route-unsupported', /spec\.weighted is not there/),
+  wrong('no service at all', worldFor(objectFor(HTTP, null)), 'route-unreadable', /spec\.weighted.*there/),
   wrong(
     'a service whose stable Service has weight 0',
-    weighted([entry('checkout', 0), entry('b', 1)]),
-    'route-unsupported',
-    /already split: Service checkout has weight 0/,
+    worldFor(weighted([entry('checkout', 0), entry('b', 1)])),
+    'route-already-split',
+    /Service checkout.*0/,
   ),
   wrong(
     'a service that names the canary already',
-    weighted([entry('checkout', 90), entry('checkout-canary', 10)]),
-    'route-unsupported',
-    /already split: it names Service checkout-canary/,
+    worldFor(weighted([entry('checkout', 90), entry('checkout-canary', 10)])),
+    'route-canary-backend-exists',
+    /Service checkout-canary/,
   ),
-  {
-    ...wrong('one that Flagger made', weighted([entry('checkout')]), 'route-unsupported', /x/),
-    code: 'owned-by-controller',
-    message: /belongs to Canary checkout/,
-    world: mapWorld(worldFor(weighted([entry('checkout')])), owned),
-  },
+  wrong(
+    'one that Flagger made',
+    mapWorld(worldFor(weighted([entry('checkout')])), owned),
+    'route-owned-by-controller',
+    /Canary checkout/,
+  ),
 ];
 const brokenRoutes = (of: ObjectRef, write: (lists: readonly unknown[]) => KubeObject): RouterFixture['broken'] => [
-  wrong('routes that are no list', objectFor(of, { routes: 'x' }), 'route-unsupported', /spec\.routes is not/),
-  wrong('services that are no list', write(['x']), 'route-unsupported', /spec\.routes\[0\]\.services is not a list/),
+  wrong('routes that are no list', worldFor(objectFor(of, { routes: 'x' })), 'route-unreadable', /spec\.routes is/),
+  wrong('services that are no list', worldFor(write(['x'])), 'route-unreadable', /spec\.routes\[0\]\.services/),
   wrong(
     'one that leads to a TraefikService, which has the weights',
-    write([[{ name: 'checkout', kind: 'TraefikService' }]]),
-    'route-not-found',
-    /no rule that leads to Service checkout/,
+    worldFor(write([[{ name: 'checkout', kind: 'TraefikService' }]])),
+    'route-no-stable-backend',
+    /Service checkout/,
   ),
 ];
 

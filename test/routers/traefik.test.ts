@@ -3,7 +3,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { traefik } from '../../src/routers/traefik/traefik.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
-import { driverOf } from '../conformance/router-fixture.ts';
+import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World, worldOf } from '../conformance/world.ts';
 import { objectFor, withSpec } from './lists.ts';
 import { targetOf } from './routes.ts';
@@ -134,12 +134,12 @@ describe('the way back that the watchdog is given before the first weight', () =
 });
 
 describe('what it says', () => {
-  const messages = (world: World) => traefik.check(driver.read(world), target).map(({ message }) => message);
+  const messages = (world: World) => traefik.check(driver.read(world), target).map(lineOf);
 
   test('a cookie that holds users is a warning, before the first write only', () => {
     const sticky = worldWith([{ name: 'checkout' }], { sticky: { cookie: {} } });
 
-    expect(messages(sticky).join()).toMatch(/sticky\.cookie holds users on the version that they met first/);
+    expect(messages(sticky).join()).toMatch(/route-version-affinity .*sticky\.cookie/);
     expect(messages(driver.start(sticky).world)).toEqual([]);
   });
 
@@ -147,9 +147,7 @@ describe('what it says', () => {
     const native = { name: 'checkout', nativeLB: true };
 
     expect(messages(worldWith([{ name: 'checkout' }]))).toEqual([
-      expect.stringMatching(
-        /while no pod of the canary is ready, Traefik answers 404 to everybody, unless .*allowEmpty/,
-      ),
+      expect.stringMatching(/traefik-empty-services .*404.*allowEmpty/),
     ]);
     expect(messages(worldWith([native]))).toEqual([]);
     expect(messages(driver.start(worldWith([{ name: 'checkout' }])).world)).toEqual([]);

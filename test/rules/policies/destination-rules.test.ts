@@ -3,6 +3,7 @@ import { COPIED } from '../../../src/kube/objects/copied-kinds.ts';
 import { listRef, refKey } from '../../../src/kube/objects/objects.ts';
 import { findDestinationRules } from '../../../src/rules/policies/destination-rules.ts';
 import type { Json } from '../../../src/util/units.ts';
+import { lineOf } from '../../conformance/router-fixture.ts';
 import { policy } from '../../workloads/deployment/policies.ts';
 import { deployment, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
 
@@ -35,8 +36,8 @@ describe('a subset that stable’s pods are in', () => {
         severity: 'error',
         code: 'policy-mismatch',
         allow: 'DestinationRule/subsets',
-        message:
-          "DestinationRule shop/subsets has the subset v1 for the labels of stable's pods, and the new version's have others: once it is promoted, requests that a VirtualService sends to that subset would be answered 503.",
+        rule: 'istio-subset-labels',
+        message: expect.stringMatching(/DestinationRule shop\/subsets.*v1.*VirtualService.*503/),
       },
     ]);
   });
@@ -59,7 +60,7 @@ describe('a hash that holds callers on one pod', () => {
     const seen = seeFor(target, WORLD);
     return findDestinationRules({ ...seen, lists: new Map([...seen.lists, rules]) }, target)
       .filter(({ severity }) => severity === 'warning')
-      .map(({ message }) => message);
+      .map(lineOf);
   };
 
   test.each([
@@ -67,7 +68,7 @@ describe('a hash that holds callers on one pod', () => {
     ['one port', { trafficPolicy: { portLevelSettings: [{ port: { number: 80 }, ...hash }] } }],
     ['a subset', { subsets: [{ name: 'v1', trafficPolicy: hash }] }],
   ])('is told for %s, because weights choose the version before it', (_, spec) => {
-    expect(said(spec)).toEqual([expect.stringMatching(/^DestinationRule shop\/held holds each caller on one pod/)]);
+    expect(said(spec)).toEqual([expect.stringMatching(/mesh-consistent-hash .*DestinationRule shop\/held/)]);
   });
 
   test('is not told where it holds nobody, or where no VirtualService splits', () => {

@@ -48,9 +48,8 @@ describe('an Upstream that Gloo discovered of the Service', () => {
         severity: 'error',
         code: 'policy-mismatch',
         allow: 'Upstream/shop-checkout-80',
-        message: expect.stringContaining(
-          'Upstream gloo-system/shop-checkout-80 was discovered, and somebody wrote sslConfig, healthChecks into it',
-        ),
+        rule: 'gloo-upstream-settings',
+        message: expect.stringMatching(/Upstream gloo-system\/shop-checkout-80.*sslConfig.*healthChecks/),
         advice: expect.stringContaining('annotation `gloo.solo.io/upstream_config` of Service checkout'),
       }),
     ]);

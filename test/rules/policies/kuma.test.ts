@@ -1,13 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
+import { lineOf } from '../../conformance/router-fixture.ts';
 import { object } from '../../workloads/deployment/world.ts';
 import { findAround } from '../around.ts';
 
 const policy = (kind: string, plural: string, spec: unknown): KubeObject =>
   object({ apiVersion: 'kuma.io/v1alpha1', kind, plural }, 'one', { spec });
 const found = (others: readonly KubeObject[], router = 'kuma') =>
-  findAround(meshPolicies, { others, router }).map(({ severity, message }) => `${severity}: ${message}`);
+  findAround(meshPolicies, { others, router }).map(lineOf);
 
 const timeouts = (...refs: readonly object[]) =>
   policy('MeshTimeout', 'meshtimeouts', {
@@ -23,7 +24,7 @@ describe('settings of Kuma for one destination', () => {
     ['the label of its MeshService', { labels: { 'kuma.io/display-name': 'checkout' } }],
   ])('are told where they name stable by %s and not the canary', (_name, ref) => {
     expect(found([timeouts(ref)])).toEqual([
-      "warning: MeshTimeout shop/one is for MeshService checkout and not the canary's: connections to the canary would have other timeouts.",
+      expect.stringMatching(/warning kuma-policy-mismatch .*MeshTimeout shop\/one.*MeshService checkout/),
     ]);
   });
 

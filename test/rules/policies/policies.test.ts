@@ -16,6 +16,7 @@ import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
 import { networkPlugins } from '../../../src/rules/policies/network-plugins.ts';
 import { gatewayPolicies } from '../../../src/rules/policies/services.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
+import { lineOf } from '../../conformance/router-fixture.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { CHECKOUT, policy, selecting } from '../../workloads/deployment/policies.ts';
 import { deployment, object, type Strings, see, service, targetIn } from '../../workloads/deployment/world.ts';
@@ -43,7 +44,7 @@ const found = (policies: readonly KubeObject[], target = TARGET): readonly Findi
   const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
   return CLUSTER_RULES.flatMap((check) => check.find(situation, seeing(target, policies)));
 };
-const texts = (...policies: readonly KubeObject[]) => found(policies).map(({ message }) => message);
+const texts = (...policies: readonly KubeObject[]) => found(policies).map(lineOf);
 const kind = (apiVersion: string, name: string): ResourceKind => ({
   apiVersion,
   kind: name,
@@ -54,14 +55,14 @@ const of = (apiVersion: string, name: string, spec: object, called = 'one'): Kub
 const ISTIO = 'security.istio.io/v1';
 
 describe('a policy for stable’s pods alone', () => {
-  test.each<[CopiedKind, object, string]>([
+  test.each<[CopiedKind, object, RegExp]>([
     [
       'NetworkPolicy',
       { podSelector: CHECKOUT, policyTypes: ['Ingress', 'Egress'] },
-      'everybody could reach the canary, and the canary could reach everything',
+      /network-policy-mismatch .*everybody.*everything/,
     ],
-    ['PodDisruptionBudget', { selector: CHECKOUT }, 'draining nodes could take all pods of the canary at once'],
-    ['PodMonitor', { selector: CHECKOUT }, 'the metrics of the canary would not be collected'],
+    ['PodDisruptionBudget', { selector: CHECKOUT }, /pdb-misses-canary/],
+    ['PodMonitor', { selector: CHECKOUT }, /monitor-misses-canary/],
   ])('is refused by name, with what would come of it: %s', (name, spec, consequence) => {
     const [finding, ...others] = found([policy(name, 'guard', spec as Record<string, unknown>)]);
 
@@ -72,9 +73,8 @@ describe('a policy for stable’s pods alone', () => {
       where: `${name} shop/guard`,
       allow: `${name}/guard`,
     });
-    expect(finding?.message).toContain(
-      `${name} shop/guard selects the pods of Deployment checkout and not the canary's: ${consequence}`,
-    );
+    expect(lineOf(finding)).toMatch(consequence);
+    expect(finding?.message).toMatch(new RegExp(`^${name} shop/guard .*Deployment checkout.*canary`));
     expect(finding?.advice).toContain(`\`copy: ${name}\``);
   });
 
@@ -113,10 +113,10 @@ describe('a policy for stable’s pods alone', () => {
 
   test('of the Service is named as such', () => {
     expect(texts(policy('ServiceMonitor', 'guard', { selector: selecting({ 'helm.sh/chart': 'c-1' }) }))).toEqual([
-      "ServiceMonitor shop/guard selects Service checkout and not the canary's: the metrics of the canary would not be collected, so it could not be judged by them.",
+      expect.stringMatching(/monitor-misses-canary .*ServiceMonitor shop\/guard.*Service checkout/),
     ]);
     expect(texts(policy('DestinationRule', 'guard', { host: 'checkout.shop.svc.k8s.example' }))).toEqual([
-      "DestinationRule shop/guard is for the host of Service checkout and not the canary's: connections to the canary would be made with other settings for TLS, balancing and ejection.",
+      expect.stringMatching(/istio-destination-rule-mismatch .*DestinationRule shop\/guard.*Service checkout.*TLS/),
     ]);
   });
 
@@ -154,7 +154,9 @@ describe('a policy for stable’s pods alone', () => {
     const guard = policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT, policyTypes: ['Ingress', 'Egress'] });
 
     expect(texts(denyAll, guard)).toEqual([
-      "NetworkPolicy shop/guard selects the pods of Deployment checkout and not the canary's: what may reach checkout could not reach the canary, and the canary could not reach what checkout may reach.",
+      expect.stringMatching(
+        /network-policy-mismatch .*NetworkPolicy shop\/guard.*Deployment checkout.*checkout.*checkout/,
+      ),
     ]);
   });
 });
@@ -189,8 +191,8 @@ describe('a NetworkPolicy of other pods', () => {
     const [finding] = found([database]);
 
     expect(finding).toMatchObject({ severity: 'error', allow: 'NetworkPolicy/database' });
-    expect(finding?.message).toBe(
-      "NetworkPolicy shop/database lets pods of Deployment checkout through and not the canary's: the canary could not reach the pods that it protects, and checkout can, and the pods that it holds back could not reach the canary, and can reach checkout.",
+    expect(lineOf(finding)).toMatch(
+      /network-policy-peer-mismatch .*NetworkPolicy shop\/database.*Deployment checkout.*checkout.*checkout/,
     );
   });
 
@@ -207,7 +209,7 @@ describe('a policy on stable’s Service', () => {
     const [finding] = found([of(TLS, 'BackendTLSPolicy', on('checkout'))]);
 
     expect(finding).toMatchObject({ code: 'policy-mismatch', allow: 'BackendTLSPolicy/one' });
-    expect(finding?.message).toMatch(/is attached to Service checkout, and none is to the canary's: the gateway would/);
+    expect(lineOf(finding)).toMatch(/service-policy-mismatch .*Service checkout.*gateway/);
     expect(finding?.advice).toContain('Service checkout-canary');
   });
 

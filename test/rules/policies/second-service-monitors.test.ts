@@ -55,7 +55,7 @@ test.each([
   ['app="{{deployment}}"', { targetLabels: ['app'] }],
 ])('%s is warned of where the canary’s series have stable’s value by %j', (selector, ofMonitor) => {
   expect(found(selector, monitored(ofMonitor))).toMatchObject([
-    { severity: 'warning', message: expect.stringContaining(`for stable's by \`${selector}\``) },
+    { severity: 'warning', rule: 'monitor-label-shared', message: expect.stringContaining(selector) },
   ]);
   expect(found(selector, monitored())).toEqual([]);
 });

@@ -40,7 +40,7 @@ test('a ServiceProfile of the Service that Linkerd splits by is refused, and can
       severity: 'error',
       code: 'policy-mismatch',
       where: 'ServiceProfile shop/checkout.shop.svc.cluster.local',
-      message: expect.stringContaining('no request would be split'),
+      rule: 'linkerd-service-profile',
       allow: 'ServiceProfile/checkout.shop.svc.cluster.local',
     }),
   ]);

@@ -39,8 +39,9 @@ describe('a balancer that Traefik would make one of two', () => {
         severity: 'error',
         code: 'policy-mismatch',
         allow: `${beside.kind}/${name}`,
-        message: expect.stringContaining(
-          `${beside.kind} shop/${name} reaches Service checkout with another passHostHeader than IngressRoute public`,
+        rule: 'traefik-shared-balancer',
+        message: expect.stringMatching(
+          `${beside.kind} shop/${name} .*Service checkout.*passHostHeader.*IngressRoute public`,
         ),
       },
     ]);

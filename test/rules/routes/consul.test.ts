@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
 import { consul as registration } from '../../../src/rules/routes/consul.ts';
+import { lineOf } from '../../conformance/router-fixture.ts';
 import { deployment, object, type Strings } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
@@ -15,18 +16,18 @@ const intentions = (destination: string, ...sources: readonly string[]) =>
   });
 
 const find = (around: Around) => findAround(meshPolicies, { router: 'consul', ...around });
-const messages = (around: Around) => find(around).map(({ message }) => message);
+const messages = (around: Around) => find(around).map(lineOf);
 
 describe('settings of Consul for stable’s service', () => {
   test.each([
-    [defaults('checkout'), 'ServiceDefaults/checkout', 'Consul takes no splitter between two protocols'],
-    [intentions('checkout', 'web'), 'ServiceIntentions/to-checkout', 'let in or refused by other rules'],
-    [consul('ServiceResolver', 'checkout'), 'ServiceResolver/checkout', 'other timeouts'],
+    [defaults('checkout'), 'ServiceDefaults/checkout', /consul-config-mismatch .*protocol/],
+    [intentions('checkout', 'web'), 'ServiceIntentions/to-checkout', /consul-config-mismatch .*rules/],
+    [consul('ServiceResolver', 'checkout'), 'ServiceResolver/checkout', /consul-config-mismatch .*timeouts/],
   ])('are refused where the canary’s has none, unless it is allowed: %#', (one, allow, consequence) => {
     const found = find({ others: [one] });
 
     expect(marksOf(found)).toEqual([`error policy-mismatch ${allow}`]);
-    expect(found[0]?.message).toContain(consequence);
+    expect(lineOf(found[0])).toMatch(consequence);
   });
 
   test('are nobody’s business where both services have them, or neither, or Consul does not split', () => {
@@ -42,12 +43,12 @@ describe('settings of Consul for stable’s service', () => {
     const others = [defaults('checkout'), defaults('checkout-canary', {})];
 
     expect(marksOf(find({ others }))).toEqual(['error policy-mismatch ServiceDefaults/checkout-canary']);
-    expect(messages({ others })[0]).toContain('gives service checkout-canary the protocol tcp');
+    expect(messages({ others })[0]).toMatch(/consul-protocol-mismatch .*checkout-canary.*tcp/);
   });
 
   test('are refused where stable may call somebody, and the canary may not', () => {
     expect(messages({ others: [intentions('payments', 'checkout', 'web')] })).toEqual([
-      "ServiceIntentions shop/to-payments has a rule for calls by service checkout, and none for those by the canary's: the canary could be refused what stable may call, or the other way round.",
+      expect.stringMatching(/consul-config-mismatch .*ServiceIntentions shop\/to-payments.*checkout/),
     ]);
     expect(messages({ others: [intentions('payments', 'checkout', 'checkout-canary')] })).toEqual([]);
   });
@@ -62,17 +63,18 @@ describe('settings of Consul for stable’s service', () => {
 });
 
 describe('pods that Consul would not register as the canary’s', () => {
-  const refused = (around: Around) =>
-    findAround(registration, { router: 'consul', ...around }).map(({ message }) => message);
+  const refused = (around: Around) => findAround(registration, { router: 'consul', ...around }).map(lineOf);
   const annotated = (templateAnnotations: Strings) => refused({ stable: deployment({ templateAnnotations }) });
 
   test('are refused with an annotation that names another service', () => {
     expect(annotated({ 'consul.hashicorp.com/connect-inject': 'true' })).toEqual([]);
     expect(annotated({ 'consul.hashicorp.com/connect-service': 'checkout' })).toEqual([
-      "Deployment shop/checkout has the annotation consul.hashicorp.com/connect-service: checkout in its pod template, so that Consul would take the canary's pods for service checkout, which gets requests whatever the weight is.",
+      expect.stringMatching(
+        /consul-service-annotation .*Deployment shop\/checkout.*consul\.hashicorp\.com\/connect-service.*checkout.*checkout/,
+      ),
     ]);
-    expect(annotated({ 'consul.hashicorp.com/kubernetes-service': 'checkout' })[0]).toContain(
-      'Consul would register no pod of Service checkout-canary',
+    expect(annotated({ 'consul.hashicorp.com/kubernetes-service': 'checkout' })[0]).toMatch(
+      /consul-service-annotation .*Service checkout-canary/,
     );
   });
 
@@ -86,7 +88,9 @@ describe('pods that Consul would not register as the canary’s', () => {
 
     expect(refused({ stable: account('checkout') })).toEqual([]);
     expect(refused({ stable: account('checkout'), stablePod })).toEqual([
-      'Deployment shop/checkout runs its pods as ServiceAccount checkout, and Consul has ACLs: pods of service checkout-canary start as ServiceAccount checkout-canary only.',
+      expect.stringMatching(
+        /consul-service-account .*Deployment shop\/checkout.*ServiceAccount checkout.*ACLs.*checkout-canary.*ServiceAccount checkout-canary/,
+      ),
     ]);
     expect(refused({ stable: account('checkout-canary'), stablePod })).toEqual([]);
   });
@@ -102,6 +106,6 @@ describe('pods that Consul would not register as the canary’s', () => {
       refused({ stable, others: [pairOf(service)], changes: { canaryDeployment: 'checkout-b' } });
 
     expect(of('checkout-canary')).toEqual([]);
-    expect(of('checkout')[0]).toContain('Deployment shop/checkout-b has the annotation');
+    expect(of('checkout')[0]).toMatch(/consul-service-annotation .*Deployment shop\/checkout-b/);
   });
 });

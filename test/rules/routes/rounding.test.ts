@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { allowing } from '../../../src/findings/allow.ts';
 import { rounding } from '../../../src/rules/routes/rounding.ts';
+import { lineOf } from '../../conformance/router-fixture.ts';
 import { PODS } from '../../rollout/plan.ts';
 import { situation } from '../owned.ts';
 
@@ -16,9 +17,9 @@ describe('a first weight that few pods cannot express', () => {
     const findings = found(500);
 
     expect(findings).toMatchObject([{ severity: 'error', code: 'route-unsupported', allow: 'rounding' }]);
-    expect(findings[0]?.message).toContain('that needs at least 9 stable pods');
+    expect(lineOf(findings[0])).toMatch(/replicas-rounding .*9/);
     expect(allowing(findings, ['Rounding'])).toMatchObject([
-      { severity: 'warning', message: expect.stringContaining('gets 25 %') },
+      { severity: 'warning', rule: 'replicas-rounding', message: expect.stringMatching(/25 %/) },
     ]);
   });
 
