@@ -1,1 +1,0 @@
-export { settleFirst } from '../../rollout/reconciler/first-release.ts';

@@ -1,1 +1,0 @@
-export { rolloutSchema } from '../model/rollout.ts';
