@@ -1,6 +1,6 @@
 import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
 import { inForce, relearnt } from '../../src/analysis/learning.ts';
-import { noClumps, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
+import { noOverdispersion, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
 import { type EvidenceSpec, judge, MIN_FAILURES, ODDS, settingsOf } from '../../src/analysis/verdict.ts';
 import { clockStands } from '../../src/rollout/machine/step-gate.ts';
 import type { Calibration, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
@@ -114,7 +114,7 @@ export const ours = (
 
 const taught = (stream: Stream, { pods }: Traffic, calibration: Calibration): Stream => {
   if (pods === undefined) return stream;
-  const clumps = withSubject(stream.clumps ?? noClumps(calibration), pods.canary);
+  const clumps = withSubject(stream.clumps ?? noOverdispersion(calibration), pods.canary);
   return relearnt({ ...stream, clumps: withReference(clumps, pods.stable, TICK * 1000) }, calibration);
 };
 

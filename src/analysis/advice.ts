@@ -1,6 +1,7 @@
+// Changes to a plan that would detect regressions sooner, or at less cost.
 import type { Advice, Cost, Sight } from '../rollout/model/forecast.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
-import { costOfTotalFailure, type Outlook, type Scene, sightsIn } from './power.ts';
+import { costOfTotalFailure, detectionsIn, type Profile, type Schedule } from './power.ts';
 
 export interface Bounds {
   /** The smallest weight that the router can express; null: it splits pods, not requests. */
@@ -20,24 +21,24 @@ const TIMES = [1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60];
 const LONGEST_MS: Ms = 2 * 3_600_000;
 const SECOND: Ms = 1_000;
 
-export const adviceOn = (outlook: Outlook, scene: Scene, bounds: Bounds): readonly Advice[] =>
-  [firstWeight(outlook, scene, bounds), interval(outlook, scene, bounds), sooner(outlook, scene)].filter(
+export const adviceOn = (profile: Profile, schedule: Schedule, bounds: Bounds): readonly Advice[] =>
+  [firstWeight(profile, schedule, bounds), interval(profile, schedule, bounds), sooner(profile, schedule)].filter(
     (one) => one !== null,
   );
 
-const firstWeight = (outlook: Outlook, scene: Scene, { granularity }: Bounds): Advice | null => {
-  const [first, second] = scene.steps;
+const firstWeight = (profile: Profile, schedule: Schedule, { granularity }: Bounds): Advice | null => {
+  const [first, second] = schedule.steps;
   if (granularity === null || first === undefined) return null;
-  const perLook = (outlook.requestsPerSecond * scene.sampleMs) / 1000;
-  const share = Math.min(MOST_FIRST, Math.max(LEAST_FIRST, (10_000 * REQUESTS_PER_POLL) / perLook));
+  const perPoll = (profile.requestsPerSecond * schedule.sampleMs) / 1000;
+  const share = Math.min(MOST_FIRST, Math.max(LEAST_FIRST, (10_000 * REQUESTS_PER_POLL) / perPoll));
   const unit = Math.max(granularity, HALF_A_PERCENT);
   const weight = Math.ceil(share / unit) * unit;
   if (weight >= (second?.share ?? 1) * 10_000) return null;
   const [now, better] = [
-    costOfTotalFailure(outlook, scene),
-    costOfTotalFailure(outlook, {
-      ...scene,
-      steps: [{ ...first, share: weight / 10_000 }, ...scene.steps.slice(1)],
+    costOfTotalFailure(profile, schedule),
+    costOfTotalFailure(profile, {
+      ...schedule,
+      steps: [{ ...first, share: weight / 10_000 }, ...schedule.steps.slice(1)],
     }),
   ];
   return now !== null && better !== null && isWorth(now, better) ? { kind: 'first-weight', weight, now, better } : null;
@@ -47,17 +48,17 @@ const isWorth = (now: Cost, better: Cost): boolean =>
   better.requests <= now.requests / 2 && now.requests - better.requests >= WORTH_REQUESTS;
 
 /** Twice as many failures should be seen; where that takes too long, five times as many. */
-const interval = (outlook: Outlook, scene: Scene, { timeoutMs }: Bounds): Advice | null => {
-  const [first] = scene.steps;
-  if (first === undefined || outlook.rates.every(({ failureRatio }) => failureRatio === 0)) return null;
-  const now = smallestSure(sightsIn(outlook, scene, 0, scene.steps.length - 1));
-  const whole = scene.steps.reduce((sum, { ms }) => sum + ms, 0);
+const interval = (profile: Profile, schedule: Schedule, { timeoutMs }: Bounds): Advice | null => {
+  const [first] = schedule.steps;
+  if (first === undefined || profile.rates.every(({ failureRatio }) => failureRatio === 0)) return null;
+  const now = smallestSure(detectionsIn(profile, schedule, 0, schedule.steps.length - 1));
+  const whole = schedule.steps.reduce((sum, { ms }) => sum + ms, 0);
   const possible = TIMES.filter((times) => whole * times <= Math.min(timeoutMs / 2, LONGEST_MS));
   for (const goal of [2, 5]) {
     if (now !== null && now <= goal) return null;
     for (const times of possible) {
-      const steps = scene.steps.map((step) => ({ ...step, ms: step.ms * times }));
-      const better = smallestSure(sightsIn(outlook, { ...scene, steps }, 0, steps.length - 1));
+      const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * times }));
+      const better = smallestSure(detectionsIn(profile, { ...schedule, steps }, 0, steps.length - 1));
       if (better !== null && better <= goal) return { kind: 'interval', times, firstMs: first.ms * times, now, better };
     }
   }
@@ -69,11 +70,11 @@ const smallestSure = (sights: readonly Sight[]): number | null => {
   return found === 'all' ? null : found;
 };
 
-const sooner = (outlook: Outlook, scene: Scene): Advice | null => {
-  if (scene.scrapeMs < 5 * SECOND) return null;
+const sooner = (profile: Profile, schedule: Schedule): Advice | null => {
+  if (schedule.scrapeMs < 5 * SECOND) return null;
   const [now, better] = [
-    costOfTotalFailure(outlook, scene),
-    costOfTotalFailure(outlook, { ...scene, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
+    costOfTotalFailure(profile, schedule),
+    costOfTotalFailure(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
   ];
   return now !== null && better !== null && isWorth(now, better) ? { kind: 'sooner', now, better } : null;
 };

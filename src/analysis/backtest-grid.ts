@@ -1,3 +1,4 @@
+// Stable's history on a time grid, for the A/A backtest.
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';

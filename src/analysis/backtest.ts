@@ -1,3 +1,4 @@
+// A/A backtest: the analysis replayed on stable's history.
 import type { Evidence } from '../rollout/model/evidence.ts';
 import type { Backtest, Remedy } from '../rollout/model/forecast.ts';
 import type { PlannedAnalysis } from '../rollout/model/plan.ts';

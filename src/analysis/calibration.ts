@@ -1,3 +1,4 @@
+// Tolerance, overdispersion and latency bounds, estimated from stable's history.
 import type { Calibration } from '../rollout/model/plan.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../rollout/model/spec.ts';
@@ -62,14 +63,14 @@ const span = (ticks: readonly PodTick[]): readonly [Ms, Ms] => {
 const boundsOf = ({ bound }: LatencySpec, history: Sample | null, current: Sample | null): readonly number[] => {
   const own = bound === null ? [] : [bound];
   const before = exceeding(history, pastOf);
-  const past = [...calmedBound(history, before), ...tellingBounds(before.filter((one) => one.bound !== bound))];
+  const past = [...calmedBound(history, before), ...informativeBounds(before.filter((one) => one.bound !== bound))];
   const now = exceeding(current, totalsOf);
   // The user's bound alone decides. But beyond a bound that stable exceeds as a rule, a canary can be slower and slower without exceeding it more often.
   const known = before.some(({ requests }) => requests > 0) ? before : now;
   if (bound !== null && !known.some((one) => one.bound === bound && shareOf(one) > TELLING.most)) return own;
   if (past.length > 0) return [...new Set([...own, ...past])];
   const counts = bound === null ? now : known;
-  const telling = tellingBounds(counts);
+  const telling = informativeBounds(counts);
   return [...new Set([...own, ...(telling.length > 0 ? telling : nearestBound(counts))])];
 };
 
@@ -133,7 +134,7 @@ const nearestBound = (counts: readonly Exceeding[]): readonly number[] => {
 };
 
 /** Rising, and never two that the same requests exceeded. Of many, some over the whole range. */
-const tellingBounds = (counts: readonly Exceeding[]): readonly number[] => {
+const informativeBounds = (counts: readonly Exceeding[]): readonly number[] => {
   const telling: Exceeding[] = [];
   for (const one of counts) {
     const share = shareOf(one);
@@ -154,14 +155,14 @@ const ERRORS_PART = 2 / 3;
  * where there are both, and the same inside a kind. One that does not decide stands for itself.
  */
 export const partsOf = (metrics: readonly MetricSpec[]): Readonly<Record<string, number>> => {
-  const judged = metrics.filter((metric) => metric.kind !== 'measured');
+  const analysed = metrics.filter((metric) => metric.kind !== 'measured');
   const count = (kind: MetricSpec['kind']): number =>
-    judged.filter((metric) => metric.kind === kind && !metric.dryRun).length;
+    analysed.filter((metric) => metric.kind === kind && !metric.dryRun).length;
   const [errors, latencies] = [count('counted'), count('latency')];
   const ofErrors = latencies === 0 ? 1 : ERRORS_PART;
   const ofLatencies = errors === 0 ? 1 : 1 - ERRORS_PART;
   return Object.fromEntries(
-    judged.map(({ name, kind, dryRun }) => [
+    analysed.map(({ name, kind, dryRun }) => [
       name,
       dryRun ? 1 : kind === 'counted' ? ofErrors / errors : ofLatencies / latencies,
     ]),

@@ -13,7 +13,7 @@ import { type Answers, noData, subjectOf, unusable, withoutEvidence } from './me
 import { byAppPods, newSeriesScope, withoutEarlierCanary } from './new-series.ts';
 import { notCounted } from './no-counter.ts';
 import { updateOf } from './old-version.ts';
-import { type Counts, noClumps, withReference, withSubject } from './overdispersion.ts';
+import { type Counts, noOverdispersion, withReference, withSubject } from './overdispersion.ts';
 import { withDegraded } from './overload.ts';
 import { withShare, withShared } from './step-share.ts';
 import { withTraffic } from './step-traffic.ts';
@@ -146,7 +146,7 @@ const taught = ({ plan }: Rollout, metric: MetricState, arm: Arm, { analysed }: 
     }));
   const streams = metric.streams.map((stream, index) => ({
     ...stream,
-    clumps: learn(stream.clumps ?? noClumps(calibration), countsOf(index), plan.timings.counterMs),
+    clumps: learn(stream.clumps ?? noOverdispersion(calibration), countsOf(index), plan.timings.counterMs),
   }));
   return { ...metric, streams };
 };

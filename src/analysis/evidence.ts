@@ -1,3 +1,4 @@
+// The sequential test.
 import type { Evidence, Start } from '../rollout/model/evidence.ts';
 import type { Tally } from '../rollout/model/tally.ts';
 

@@ -1,3 +1,4 @@
+// Power analysis and A/A backtest of a plan, from stable's history.
 import type { Forecast, Known, MetricForecast } from '../rollout/model/forecast.ts';
 import type { Calibration, Plan } from '../rollout/model/plan.ts';
 import type { Sample } from '../rollout/model/sample.ts';
@@ -7,7 +8,7 @@ import { runBacktest } from './backtest.ts';
 import type { PastMetric } from './backtest-grid.ts';
 import { AHEAD_MS } from './direct-scrape.ts';
 import { podTicks } from './history.ts';
-import { costOfTotalFailure, type Outlook, type Scene, sightsIn } from './power.ts';
+import { costOfTotalFailure, detectionsIn, type Profile, type Schedule } from './power.ts';
 import { awaitedProvider } from './providers/planned-buckets.ts';
 import { heldAtLeast } from './query-windows.ts';
 import { ofUsers } from './user-history.ts';
@@ -16,7 +17,7 @@ import { calibrationOf, type EvidenceSpec } from './verdict.ts';
 /** One of a plan judged on evidence that has a past. */
 interface Read {
   readonly past: PastMetric;
-  readonly outlook: Outlook;
+  readonly profile: Profile;
   readonly known: Known;
 }
 
@@ -25,17 +26,17 @@ interface Read {
  * evidence, so there is nothing to foresee.
  */
 export const foresee = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
-  const judged = plan.metrics.filter((metric) => metric.kind !== 'measured');
-  if (judged.length === 0) return null;
-  const scene = sceneOf(plan);
-  const read = judged.map((spec) => readMetric(plan, scene, spec, samples));
+  const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
+  if (analysed.length === 0) return null;
+  const schedule = scheduleOf(plan);
+  const read = analysed.map((spec) => readMetric(plan, schedule, spec, samples));
   const known = read.filter((one) => 'past' in one);
   const deciding = known.find(({ past }) => !past.spec.dryRun);
   const { granularity, unit } = plan.abilities;
   return {
     askedMs,
     metrics: read.map((one, index): MetricForecast => {
-      const { name, dryRun } = judged[index] ?? { name: '', dryRun: false };
+      const { name, dryRun } = analysed[index] ?? { name: '', dryRun: false };
       return { name, dryRun, ...('past' in one ? one.known : one) };
     }),
     placebo:
@@ -43,24 +44,24 @@ export const foresee = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Fo
         ? null
         : runBacktest(
             known.map(({ past }) => past),
-            { steps: scene.steps, sampleMs: plan.timings.sampleMs, judgement: scene.judgement },
+            { steps: schedule.steps, sampleMs: plan.timings.sampleMs, judgement: schedule.judgement },
           ),
     advice:
       deciding === undefined
         ? []
-        : adviceOn(deciding.outlook, scene, {
+        : adviceOn(deciding.profile, schedule, {
             granularity: unit === 'requests' ? granularity : null,
             timeoutMs: plan.timings.timeoutMs,
           }),
   };
 };
 
-const sceneOf = (plan: Plan): Scene => ({
+const scheduleOf = (plan: Plan): Schedule => ({
   steps: plan.steps.map(({ weight }, index) => ({ share: weight / 10_000, ms: heldAtLeast(plan, index) })),
   judgement: plan.judgement,
   sampleMs: plan.timings.sampleMs,
   scrapeMs: plan.timings.minWindowMs / 4,
-  ...storeScene(plan),
+  ...providerSchedule(plan),
   ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.ahead?.metrics.includes(name)) && {
     sampleMs: AHEAD_MS,
     scrapeMs: AHEAD_MS,
@@ -68,7 +69,7 @@ const sceneOf = (plan: Plan): Scene => ({
 });
 
 /** Beside quicker sources a store's pace is taken for all: rather too slow than promised too much. */
-const storeScene = (plan: Plan): Partial<Scene> => {
+const providerSchedule = (plan: Plan): Partial<Schedule> => {
   const store = awaitedProvider({ ...plan, metrics: plan.metrics.filter(({ kind }) => kind === 'counted') });
   return store === null ? {} : { sampleMs: store.bucketMs, scrapeMs: store.bucketMs, delayMs: store.delayMs };
 };
@@ -79,7 +80,7 @@ const unknown = (why: Unknown['why']): Pick<Unknown, 'kind' | 'why'> => ({ kind:
 
 const readMetric = (
   plan: Plan,
-  scene: Scene,
+  schedule: Schedule,
   spec: EvidenceSpec,
   samples: readonly Sample[],
 ): Read | Pick<Unknown, 'kind' | 'why'> => {
@@ -100,21 +101,21 @@ const readMetric = (
     return { bound, failures, failureRatio: Math.min(1, failures / requests) };
   });
   const requestsPerSecond = (1000 * requests) / (to - from);
-  const outlook: Outlook = { spec, calibration, requestsPerSecond, rates };
+  const profile: Profile = { spec, calibration, requestsPerSecond, rates };
   const { phi, tolerance } = calibration;
   const unit = spec.kind === 'latency' ? spec.unit : null;
   const measured = { phi, tolerance, ms: to - from, requests, requestsPerSecond, rates, unit };
-  return { past, outlook, known: { kind: 'known', ...measured, ...seenOf(outlook, scene) } };
+  return { past, profile, known: { kind: 'known', ...measured, ...seenOf(profile, schedule) } };
 };
 
-const seenOf = (outlook: Outlook, scene: Scene): Pick<Known, 'steps' | 'whole' | 'cost'> => ({
-  steps: scene.steps.map(({ share, ms }, index) => ({
+const seenOf = (profile: Profile, schedule: Schedule): Pick<Known, 'steps' | 'whole' | 'cost'> => ({
+  steps: schedule.steps.map(({ share, ms }, index) => ({
     weight: Math.round(share * 10_000),
     ms,
-    sights: sightsIn(outlook, scene, index, index),
+    sights: detectionsIn(profile, schedule, index, index),
   })),
-  whole: sightsIn(outlook, scene, 0, scene.steps.length - 1),
-  cost: costOfTotalFailure(outlook, scene),
+  whole: detectionsIn(profile, schedule, 0, schedule.steps.length - 1),
+  cost: costOfTotalFailure(profile, schedule),
 });
 
 const pastOf = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): PastMetric => ({

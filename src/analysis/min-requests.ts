@@ -34,11 +34,11 @@ const lackInStep = ({ state, evidence }: Counted, { subject, judgement, step }: 
   if (had < minRequests) return needed(had);
   if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
   const current = step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.step === step);
-  const judged = current?.subject.requests ?? 0;
-  if (judged >= minRequests) return null;
+  const analysed = current?.subject.requests ?? 0;
+  if (analysed >= minRequests) return null;
   if (ignoreFirstMs > 0)
-    return `${needed(judged)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
-  const some = judged === 0 ? 'none' : `only ${formatCount(judged)}`;
+    return `${needed(analysed)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
+  const some = analysed === 0 ? 'none' : `only ${formatCount(analysed)}`;
   return `${some} of the ${formatCount(had)} requests that ${called(subject)} had in this step could be compared with ${reference} yet`;
 };
 

@@ -1,3 +1,4 @@
+// Detects series that are not counters, or that mix the counters of several workers.
 import { type Finding, finding } from '../findings/finding.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 

@@ -1,3 +1,4 @@
+// Learns during the steps how bursty failures are.
 import type { Overdispersion, Split, View } from '../rollout/model/evidence.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
 import type { Tally } from '../rollout/model/tally.ts';
@@ -32,18 +33,24 @@ const ERRORS = { seen: 1, longer: 2, margin: 0.5 } as const;
 
 const NO_VIEW: View = { split: NO_SPLIT, block: 0, open: [] };
 
-export const noClumps = ({ phi }: Calibration): Overdispersion => ({ phi, views: [], failures: 0, bursts: 0 });
+export const noOverdispersion = ({ phi }: Calibration): Overdispersion => ({ phi, views: [], failures: 0, bursts: 0 });
 
-export const withSubject = (clumps: Overdispersion, counts: readonly Counts[]): Overdispersion => {
+export const withSubject = (overdispersion: Overdispersion, counts: readonly Counts[]): Overdispersion => {
   const failing = counts.filter(({ failures }) => failures > 0);
-  const failures = failing.reduce((sum, one) => sum + one.failures, clumps.failures);
-  return { ...clumps, failures, bursts: clumps.bursts + failing.length };
+  const failures = failing.reduce((sum, one) => sum + one.failures, overdispersion.failures);
+  return { ...overdispersion, failures, bursts: overdispersion.bursts + failing.length };
 };
 
 /** `counts`: oldest first. `scrapeMs`: no block is shorter, or no two pods would be in one. */
-export const withReference = (clumps: Overdispersion, counts: readonly Counts[], scrapeMs: Ms): Overdispersion => ({
-  ...clumps,
-  views: VIEWS.map((how, index) => viewed(clumps.views[index] ?? NO_VIEW, how, counts, Math.max(BLOCK_MS, scrapeMs))),
+export const withReference = (
+  overdispersion: Overdispersion,
+  counts: readonly Counts[],
+  scrapeMs: Ms,
+): Overdispersion => ({
+  ...overdispersion,
+  views: VIEWS.map((how, index) =>
+    viewed(overdispersion.views[index] ?? NO_VIEW, how, counts, Math.max(BLOCK_MS, scrapeMs)),
+  ),
 });
 
 const viewed = (view: View, { blocks, by }: (typeof VIEWS)[number], counts: readonly Counts[], blockMs: Ms): View => {
@@ -73,9 +80,9 @@ const withCells = (split: Split, cells: View['open']): Split =>
       );
 
 /** Without what grows with the number of pods: for a state that is saved. */
-export const closed = (clumps: Overdispersion): Overdispersion => ({
-  ...clumps,
-  views: clumps.views.map(({ split, block, open }) => ({ split: withCells(split, open), block, open: [] })),
+export const closed = (overdispersion: Overdispersion): Overdispersion => ({
+  ...overdispersion,
+  views: overdispersion.views.map(({ split, block, open }) => ({ split: withCells(split, open), block, open: [] })),
 });
 
 /** What the reference showed, before the start and since; `trust` from 0, nothing, to 1. */
@@ -98,10 +105,11 @@ export const shownBy = (
  * With 5 % of the traffic the first clump of all is the canary's in one release of 20, and nothing of stable can excuse it
  * yet. So until stable has failed a few times, what a pod of the canary failed at once is taken for one clump.
  */
-export const phiOf = (clumps: Overdispersion, calibration: Calibration): number => {
-  const { phi, trust } = shownBy(clumps, calibration);
-  const burst = clumps.failures / Math.max(1, clumps.bursts);
-  const isSpotless = trust === 0 && clumps.views.every(({ open }) => open.every(([, { failures }]) => failures === 0));
+export const phiOf = (overdispersion: Overdispersion, calibration: Calibration): number => {
+  const { phi, trust } = shownBy(overdispersion, calibration);
+  const burst = overdispersion.failures / Math.max(1, overdispersion.bursts);
+  const isSpotless =
+    trust === 0 && overdispersion.views.every(({ open }) => open.every(([, { failures }]) => failures === 0));
   const guess = isSpotless && burst > OUTAGE ? 1 : Math.min(LARGEST_GUESS, burst);
   return phi + (1 - trust) * Math.max(0, guess - phi);
 };

@@ -1,3 +1,4 @@
+// Power analysis: which regressions a plan detects, and when.
 import type { Evidence } from '../rollout/model/evidence.ts';
 import type { Cost, Sight, Worse } from '../rollout/model/forecast.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
@@ -6,7 +7,7 @@ import { addTick, frozenLimit, NO_EVIDENCE, NONE } from './evidence.ts';
 import { type EvidenceSpec, judge, settingsOf } from './verdict.ts';
 
 /** A metric and what stable's traffic is like. */
-export interface Outlook {
+export interface Profile {
   readonly spec: EvidenceSpec;
   readonly calibration: Calibration;
   /** Of both arms together. */
@@ -15,7 +16,7 @@ export interface Outlook {
   readonly rates: readonly { readonly bound: number | null; readonly failureRatio: number }[];
 }
 
-export interface Scene {
+export interface Schedule {
   /** `share`: the canary's part of all requests, 0 to 1. */
   readonly steps: readonly { readonly share: number; readonly ms: Ms }[];
   readonly judgement: PlannedAnalysis;
@@ -43,33 +44,33 @@ const RESOLUTION_MS: Ms = 100;
  * time: it passes the limit once, which a bisection finds. For 9 of 10 the canary's failures are taken as 1.28 standard
  * deviations sqrt(phi k (1-p)) fewer.
  */
-export const sightsIn = (outlook: Outlook, scene: Scene, first: number, last: number): readonly Sight[] =>
-  regressionsOf(outlook).map((worse) => ({
+export const detectionsIn = (profile: Profile, schedule: Schedule, first: number, last: number): readonly Sight[] =>
+  regressionsOf(profile).map((worse) => ({
     worse,
-    ms: seenAfter(outlook, scene, { worse, first, last, unlucky: 0 }, scene.scrapeMs / 2),
-    isSure: seenAfter(outlook, scene, { worse, first, last, unlucky: UNLUCKY }, scene.scrapeMs / 2) !== null,
+    ms: detectedAfter(profile, schedule, { worse, first, last, unlucky: 0 }, schedule.scrapeMs / 2),
+    isSure: detectedAfter(profile, schedule, { worse, first, last, unlucky: UNLUCKY }, schedule.scrapeMs / 2) !== null,
   }));
 
 /** Where stable never failed, nothing is some times as much. */
-const regressionsOf = ({ rates }: Outlook): readonly Worse[] => {
+const regressionsOf = ({ rates }: Profile): readonly Worse[] => {
   const most = Math.max(0, ...rates.map(({ failureRatio }) => failureRatio));
   return REGRESSIONS.filter((worse) => worse === 'all' || (most > 0 && most * worse < 1));
 };
 
 /** null: the plan ends before it is seen. */
-export const costOfTotalFailure = (outlook: Outlook, scene: Scene): Cost | null => {
-  const course: Fault = { worse: 'all', first: 0, last: scene.steps.length - 1, unlucky: 0 };
-  const ms = seenAfter(outlook, scene, course, scene.scrapeMs / 2);
+export const costOfTotalFailure = (profile: Profile, schedule: Schedule): Cost | null => {
+  const course: Fault = { worse: 'all', first: 0, last: schedule.steps.length - 1, unlucky: 0 };
+  const ms = detectedAfter(profile, schedule, course, schedule.scrapeMs / 2);
   if (ms === null) return null;
-  const most = seenAfter(outlook, scene, course, scene.scrapeMs) ?? ms;
+  const most = detectedAfter(profile, schedule, course, schedule.scrapeMs) ?? ms;
   return {
     ms,
-    requests: canaryRequests(outlook, scene, ms),
-    mostRequests: canaryRequests(outlook, scene, most),
+    requests: canaryRequests(profile, schedule, ms),
+    mostRequests: canaryRequests(profile, schedule, most),
   };
 };
 
-const canaryRequests = ({ requestsPerSecond }: Outlook, { steps }: Scene, ms: Ms): number => {
+const canaryRequests = ({ requestsPerSecond }: Profile, { steps }: Schedule, ms: Ms): number => {
   let left = ms;
   return steps.reduce((sum, step) => {
     const part = Math.min(left, step.ms);
@@ -86,9 +87,9 @@ interface Fault {
 }
 
 /** Data is `lag` old when it is looked at, and looks are a sample apart. */
-const seenAfter = (outlook: Outlook, scene: Scene, fault: Fault, lag: Ms): Ms | null => {
-  const whole = scene.steps.slice(fault.first, fault.last + 1).reduce((sum, { ms }) => sum + ms, 0);
-  const isSeen = (ms: Ms): boolean => isRolledBack(outlook, scene, fault, ms);
+const detectedAfter = (profile: Profile, schedule: Schedule, fault: Fault, lag: Ms): Ms | null => {
+  const whole = schedule.steps.slice(fault.first, fault.last + 1).reduce((sum, { ms }) => sum + ms, 0);
+  const isSeen = (ms: Ms): boolean => isRolledBack(profile, schedule, fault, ms);
   if (!isSeen(whole)) return null;
   let [low, high] = [0, whole];
   while (high - low > RESOLUTION_MS) {
@@ -96,23 +97,23 @@ const seenAfter = (outlook: Outlook, scene: Scene, fault: Fault, lag: Ms): Ms | 
     if (isSeen(middle)) high = middle;
     else low = middle;
   }
-  const look = Math.ceil((high + lag) / scene.sampleMs) * scene.sampleMs + (scene.delayMs ?? 0);
+  const look = Math.ceil((high + lag) / schedule.sampleMs) * schedule.sampleMs + (schedule.delayMs ?? 0);
   return look > whole ? null : look;
 };
 
-const isRolledBack = (outlook: Outlook, scene: Scene, fault: Fault, ms: Ms): boolean => {
-  const { spec, calibration, rates } = outlook;
-  const past = scene.steps.slice(0, fault.first).reduce((sum, step) => sum + step.ms, 0);
+const isRolledBack = (profile: Profile, schedule: Schedule, fault: Fault, ms: Ms): boolean => {
+  const { spec, calibration, rates } = profile;
+  const past = schedule.steps.slice(0, fault.first).reduce((sum, step) => sum + step.ms, 0);
   const streams = rates.map(({ bound, failureRatio }) => ({
     bound,
     pending: { stable: null, canary: null },
     total: BOTH,
-    evidence: expected(outlook, scene, fault, { bound, failureRatio }, past + ms),
+    evidence: expected(profile, schedule, fault, { bound, failureRatio }, past + ms),
   }));
   const [verdict] = judge([{ spec, state: { streams, step: BOTH, failuresByPod: {} } }], {
-    judgement: { ...scene.judgement, metrics: { [spec.name]: calibration } },
+    judgement: { ...schedule.judgement, metrics: { [spec.name]: calibration } },
     subject: 'canary',
-    steps: scene.steps.length,
+    steps: schedule.steps.length,
     isHeldLongEnough: false,
     isLast: false,
     canaryPods: 1,
@@ -124,15 +125,15 @@ const BOTH = { stable: NONE, canary: NONE };
 
 /** Evidence of the expected counts after `until`. One tick a step is enough: within a step nothing changes. */
 const expected = (
-  { spec, calibration, requestsPerSecond }: Outlook,
-  scene: Scene,
+  { spec, calibration, requestsPerSecond }: Profile,
+  schedule: Schedule,
   { worse, first, unlucky }: Fault,
-  { bound, failureRatio }: Outlook['rates'][number],
+  { bound, failureRatio }: Profile['rates'][number],
   until: Ms,
 ): Evidence => {
-  const settings = settingsOf(spec, calibration, scene.steps.length, bound);
+  const settings = settingsOf(spec, calibration, schedule.steps.length, bound);
   const bad = worse === 'all' ? 1 : Math.min(1, failureRatio * worse);
-  const ticks = ticksOf(scene, requestsPerSecond, until);
+  const ticks = ticksOf(schedule, requestsPerSecond, until);
   const faulty = ticks.slice(first).reduce((sum, { canary }) => sum + canary * bad, 0);
   const luck = faulty === 0 ? 1 : Math.max(0, 1 - unlucky * Math.sqrt((calibration.phi * (1 - bad)) / faulty));
   let reference = NONE;
@@ -146,7 +147,7 @@ const expected = (
 };
 
 const ticksOf = (
-  { steps }: Scene,
+  { steps }: Schedule,
   requestsPerSecond: number,
   until: Ms,
 ): readonly { readonly canary: number; readonly stable: number }[] => {

@@ -25,20 +25,20 @@ export const shortestWindow = (plan: Plan): Ms => scrapes(plan, 2);
  * shows decides about all of them. In between it may begin up to one scrape earlier, as the increments do that a counted
  * metric counts for a step; not where the weight is new pods, of which there is no earlier point.
  */
-const standsAlone = ({ steps, abilities }: Plan, standing: ControllerStatus): boolean =>
-  standing === 'return' || standing <= 0 || standing === steps.length - 1 || abilities.unit === 'pods';
+const needsOwnWindow = ({ steps, abilities }: Plan, hold: ControllerStatus): boolean =>
+  hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
 
 /**
  * How long a weight has to stand before a query tells something of it: until each pod was scraped, or twice where a rate is
  * taken over the window. Within the interval there is no hurry: the more a window holds, the less of it is chance.
  */
-export const firstAsked = (plan: Plan, standing: ControllerStatus, query: string): Ms => {
+export const firstAsked = (plan: Plan, hold: ControllerStatus, query: string): Ms => {
   const { minWindowMs } = plan.timings;
   const reach = reachOf(query);
   if (reach === 'range') return minWindowMs;
   if (reach === 'nothing') return scrapes(plan, 1);
-  const interval = standing === 'return' ? 0 : (plan.steps[standing]?.intervalMs ?? 0);
-  return Math.max(scrapes(plan, standsAlone(plan, standing) ? 2 : 1), Math.min(interval, minWindowMs));
+  const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
+  return Math.max(scrapes(plan, needsOwnWindow(plan, hold) ? 2 : 1), Math.min(interval, minWindowMs));
 };
 
 /** What has to be scraped of a new weight before a query tells something of it. */
@@ -52,25 +52,25 @@ export interface Needed {
 }
 
 /** null: only time tells, as where the query has a range of its own. */
-export const neededOf = (plan: Plan, standing: ControllerStatus, query: string): Needed | null => {
+export const neededOf = (plan: Plan, hold: ControllerStatus, query: string): Needed | null => {
   const reach = reachOf(query);
   if (reach === 'range') return null;
   // A point that is as old as the weight shows nothing of it.
   if (reach === 'nothing') return { points: 1, leastMs: STORED_MS, isAlone: false };
-  const isAlone = standsAlone(plan, standing);
-  const interval = standing === 'return' ? 0 : (plan.steps[standing]?.intervalMs ?? 0);
+  const isAlone = needsOwnWindow(plan, hold);
+  const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
   const leastMs = Math.max(STORED_MS, Math.min(interval, plan.timings.minWindowMs));
   return { points: isAlone ? 2 : 1, leastMs, isAlone };
 };
 
-const tellsAfter = (plan: Plan, standing: ControllerStatus, metric: MetricSpec): Ms =>
-  metric.kind === 'measured' ? firstAsked(plan, standing, metric.query) : plan.timings.counterMs;
+const measurableAfter = (plan: Plan, hold: ControllerStatus, metric: MetricSpec): Ms =>
+  metric.kind === 'measured' ? firstAsked(plan, hold, metric.query) : plan.timings.counterMs;
 
 /** How long a weight is held at least when all is well: until every metric that decides can say something of it. */
-export const heldAtLeast = (plan: Plan, standing: ControllerStatus): Ms => {
-  const least = standing === 'return' ? plan.timings.returnMs : (plan.steps[standing]?.intervalMs ?? 0);
+export const heldAtLeast = (plan: Plan, hold: ControllerStatus): Ms => {
+  const least = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);
   const deciding = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
-  return Math.max(least, toldAfter(plan, standing), ...deciding.map((metric) => tellsAfter(plan, standing, metric)));
+  return Math.max(least, toldAfter(plan, hold), ...deciding.map((metric) => measurableAfter(plan, hold, metric)));
 };
 
 export { reachOf };

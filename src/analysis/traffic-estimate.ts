@@ -1,3 +1,4 @@
+// Warns of a plan that cannot get enough requests.
 import { type Finding, finding } from '../findings/finding.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { Spec } from '../rollout/model/spec.ts';
@@ -13,16 +14,16 @@ const LONGEST_MS: Ms = 2 * 60 * MINUTE;
 /** What the canary may have in its first step without being most of the service. */
 const MOST_FIRST = 5_000;
 
-type Asked = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs'>;
+type PlanSpec = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs'>;
 
 /**
  * A plan that cannot get its requests at the traffic that stable has: the rollout would wait for them, and be rolled back for
  * lack of data. `past`: of stable's last minutes; null where nothing can be said of them.
  */
-export const thinTraffic = (where: string, past: Sample | null, asked: Asked): Finding | null => {
+export const thinTraffic = (where: string, past: Sample | null, spec: PlanSpec): Finding | null => {
   const rate = requestsPerMs(past);
   if (rate === null) return null;
-  const found = asked.judgement.isPerStep === true ? thinStep(rate, asked) : thinRollout(rate, asked);
+  const found = spec.judgement.isPerStep === true ? thinStep(rate, spec) : thinRollout(rate, spec);
   return found === null
     ? null
     : finding('metrics-low-traffic', where, found.message, found.advice, { cannotSucceed: true });
@@ -33,7 +34,7 @@ type Words = Pick<Finding, 'message' | 'advice'>;
 const WITHOUT_USERS =
   'To release without analysis while there are no users, as on a staging cluster, add `on-no-data: ignore` to the metric';
 
-const thinRollout = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: Asked): Words | null => {
+const thinRollout = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec): Words | null => {
   const planned = steps.reduce((sum, { weight, intervalMs }) => sum + dueIn(rate, weight, intervalMs), 0);
   const due = Math.floor(planned + dueIn(rate, steps.at(-1)?.weight ?? 0, noDataTimeoutMs));
   if (due >= minRequests) return null;
@@ -52,7 +53,7 @@ const thinRollout = (rate: number, { steps, judgement: { minRequests }, noDataTi
   };
 };
 
-const thinStep = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: Asked): Words | null => {
+const thinStep = (rate: number, { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec): Words | null => {
   const thin = steps.find(({ weight, intervalMs }) => dueIn(rate, weight, intervalMs + noDataTimeoutMs) < minRequests);
   if (thin === undefined) return null;
   const due = Math.floor(dueIn(rate, thin.weight, thin.intervalMs + noDataTimeoutMs));

@@ -67,7 +67,7 @@ export const judge = (cases: readonly Case[], bench: Bench): readonly MetricVerd
   const restsOnGuess = ({ calibration, gross }: Weighed): boolean => calibration.part * gross >= holdOdds;
   const suspect = together.odds >= holdOdds ? loudest(({ odds }) => odds) : deciding.find(restsOnGuess);
   return weighed.map((one): MetricVerdict => {
-    if (one.streams.length === 0 && one.spec.kind === 'latency') return NOT_JUDGED;
+    if (one.streams.length === 0 && one.spec.kind === 'latency') return NOT_ANALYSED;
     const others = one.spec.dryRun ? 0 : deciding.length - 1;
     const { sure, odds } = one.spec.dryRun ? one : together;
     if (one.spec.dryRun ? sure >= rollbackOdds : one === failing) return failed(one, sure, others, bench);
@@ -78,7 +78,7 @@ export const judge = (cases: readonly Case[], bench: Bench): readonly MetricVerd
   });
 };
 
-const NOT_JUDGED: MetricVerdict = {
+const NOT_ANALYSED: MetricVerdict = {
   kind: 'ignored',
   odds: null,
   explanation: "not judged: in stable's history no bound of the histogram tells fast from slow; set `bound`",

@@ -28,12 +28,12 @@ export const whenScraped = async <Checked extends { readonly findings: readonly 
 ): Promise<Checked> => {
   const start = clock.now();
   let checked = await check(start);
-  for (let isTold = false; !signal.aborted; isTold = true) {
+  for (let isLogged = false; !signal.aborted; isLogged = true) {
     const now = clock.now();
     const until = isOnceScraped(checked.findings) ? start + SECOND_SCRAPE_MS : (bornAt ?? 0) + YOUNG_MS;
     if (now >= until || !isMissing(checked.findings)) return checked;
     const text = `the store has not scraped stable's new pods often enough; waiting for that, at most ${Math.ceil((until - now) / 1000)} s`;
-    if (!isTold) log({ at: now, group: 'prepare', level: 'info', text });
+    if (!isLogged) log({ at: now, group: 'prepare', level: 'info', text });
     await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
     checked = await check(clock.now());
   }
@@ -53,9 +53,9 @@ const isOnceScraped = (findings: readonly Finding[]): boolean =>
   errorsIn(findings).some(({ passes }) => passes === 'soon');
 
 /** When the oldest of stable's pods was made; null: none was read. */
-export const stableSince = (workload: Workload, seen: ObjectCache, target: Target): Ms | null => {
-  const names = new Set(Object.keys(workload.observe(seen, target).stable?.lives ?? {}));
-  const born = [...seen.lists.values()].flat().flatMap(({ metadata }) => {
+export const stableSince = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
+  const names = new Set(Object.keys(workload.observe(cache, target).stable?.lives ?? {}));
+  const born = [...cache.lists.values()].flat().flatMap(({ metadata }) => {
     const at = names.has(metadata.name) ? Date.parse(metadata.creationTimestamp ?? '') : Number.NaN;
     return Number.isNaN(at) ? [] : [at];
   });

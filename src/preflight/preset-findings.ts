@@ -13,7 +13,7 @@ export const AUTO = 'auto';
 
 export interface Resolved extends ResolvedPresets {
   /** The store could not be asked. */
-  readonly unasked: boolean;
+  readonly isUnreachable: boolean;
 }
 
 const refused = (
@@ -25,7 +25,7 @@ const refused = (
 ): Resolved => ({
   metrics: [],
   findings: [finding(rule, whereOf(spec), message, advice, more)],
-  unasked: false,
+  isUnreachable: false,
 });
 
 /** The next scrapes may bring the series. */
@@ -100,22 +100,22 @@ export const noLatency = (spec: PresetSpec, { name, advice }: Named, { histogram
     : finding('preset-no-latency', whereOf(spec), `${message}, and \`bound\` is set`, advice);
 };
 
-export const notUsable = (spec: PresetSpec, presets: readonly Preset[], looked: Polled | null): Resolved => {
-  if (looked === null) {
+export const notUsable = (spec: PresetSpec, presets: readonly Preset[], polled: Polled | null): Resolved => {
+  if (polled === null) {
     const known = [AUTO, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
     return refused('preset-unknown', spec, `unknown preset \`${spec.preset}\`; known: ${known}`, null);
   }
-  const { preset } = looked;
-  if (looked.kind === 'blended') {
-    const message = `the preset \`${preset.name}\` cannot tell the canary from stable here: ${looked.why}`;
+  const { preset } = polled;
+  if (polled.kind === 'blended') {
+    const message = `the preset \`${preset.name}\` cannot tell the canary from stable here: ${polled.why}`;
     return refused('preset-cannot-separate', spec, message, adviceFor(preset));
   }
-  const [blind] = looked.blind;
+  const [blind] = polled.blind;
   if (blind !== undefined) {
     const message = `the store has what the preset \`${preset.name}\` counts, but not how it went: ${blind}`;
     return refused('preset-no-status', spec, message, 'give `requests` and `failures` of your own');
   }
-  const message = `the store has nothing of stable for the preset \`${preset.name}\`; looked for ${listed(looked.counters)}`;
+  const message = `the store has nothing of stable for the preset \`${preset.name}\`; looked for ${listed(polled.counters)}`;
   return refused(
     'preset-no-data',
     spec,
@@ -130,10 +130,10 @@ const adviceFor = ({ kind, blended, advice }: Preset): string =>
 
 const listed = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-export const nothingFound = (spec: PresetSpec, looked: readonly Polled[]): Resolved => {
-  const counters = looked.flatMap((one) => (one.kind === 'empty' ? one.counters : []));
-  const [blind] = looked.flatMap((one) => (one.kind === 'empty' ? one.blind : []));
-  const blended = looked.flatMap((one) => (one.kind === 'blended' ? [one] : []));
+export const nothingFound = (spec: PresetSpec, polled: readonly Polled[]): Resolved => {
+  const counters = polled.flatMap((one) => (one.kind === 'empty' ? one.counters : []));
+  const [blind] = polled.flatMap((one) => (one.kind === 'empty' ? one.blind : []));
+  const blended = polled.flatMap((one) => (one.kind === 'blended' ? [one] : []));
   const unable = [...new Set(blended.map(({ why }) => why))].map(
     (why) => `${listed(blended.filter((one) => one.why === why).map(({ preset }) => preset.name))}: ${why}`,
   );

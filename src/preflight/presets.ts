@@ -56,7 +56,7 @@ export const resolvePresets = async (
     const resolved = await resolveOne(spec, presets, target, ask, browse);
     metrics.push(...resolved.metrics);
     findings.push(...resolved.findings);
-    if (resolved.unasked) break;
+    if (resolved.isUnreachable) break;
   }
   return { metrics, findings: [...findings, ...repeatedNames(metrics)] };
 };
@@ -74,12 +74,12 @@ const resolveOne = async (
 ): Promise<Resolved> => {
   const isAuto = spec.preset === AUTO;
   const candidates = isAuto ? presets : presets.filter(({ name }) => name === spec.preset);
-  const usual = await lookThrough(spec, candidates, target, probe, browse);
+  const usual = await probePresets(spec, candidates, target, probe, browse);
   if (!Array.isArray(usual)) return usual;
   for (const labels of byOtherLabels(candidates)) {
     const selectors = { requests: labels.any, failures: labels.any };
     if ((await probe(countedOf(spec, spec.name, selectors, target))) !== true) continue;
-    const other = await lookThrough(spec, asOtherLabels(candidates, labels), target, probe, browse);
+    const other = await probePresets(spec, asOtherLabels(candidates, labels), target, probe, browse);
     if (!Array.isArray(other)) return other;
   }
   if (!isAuto) return notUsable(spec, presets, usual[0] ?? null);
@@ -101,21 +101,21 @@ const byOwnCounter = async (
 };
 
 /** The metrics of the first that the store has; else what was looked for. */
-const lookThrough = async (
+const probePresets = async (
   spec: PresetSpec,
   candidates: readonly Preset[],
   target: Target,
   probe: Probe,
   browse: Browse,
 ): Promise<Resolved | Polled[]> => {
-  const looked: Polled[] = [];
+  const polled: Polled[] = [];
   for (const preset of candidates) {
-    const one = await lookFor(spec, preset, target, probe);
-    if (one.kind === 'unasked') return { metrics: [], findings: [one.finding], unasked: true };
+    const one = await probePreset(spec, preset, target, probe);
+    if (one.kind === 'unasked') return { metrics: [], findings: [one.finding], isUnreachable: true };
     if (one.kind === 'found') return withOwnLatency(spec, one, target, probe, browse);
-    looked.push(one);
+    polled.push(one);
   }
-  return looked;
+  return polled;
 };
 
 interface Found {
@@ -125,7 +125,7 @@ interface Found {
 }
 
 /** The first spelling of a preset that the store has data of stable for. */
-const lookFor = async (
+const probePreset = async (
   spec: PresetSpec,
   preset: Preset,
   target: Target,
@@ -185,23 +185,23 @@ const withLatency = async (
   { preset, variant }: { readonly preset: Named; readonly variant: PresetVariant },
   target: Target,
   probe: Probe,
-  told: Finding = chosenFinding(spec, preset, variant),
+  selected: Finding = chosenFinding(spec, preset, variant),
 ): Promise<Resolved> => {
   // A metric that was given no name of its own has that of the preset.
   const name = spec.name === AUTO ? preset.name : spec.name;
   const latency = latencyOf(spec, `${name}: latency`, variant, target);
   const answer = latency === null ? false : await probe(latency);
-  if (typeof answer === 'object') return { metrics: [], findings: [answer], unasked: true };
+  if (typeof answer === 'object') return { metrics: [], findings: [answer], isUnreachable: true };
   const chosen = [
-    ...(spec.preset === AUTO ? [told] : []),
+    ...(spec.preset === AUTO ? [selected] : []),
     ...(callsOf(target) === 'both' && variant.calls !== 'any' ? [onlyHalf(spec, preset, variant.calls)] : []),
   ];
   if (latency !== null && answer) {
     const metrics = [countedOf(spec, `${name}: failures`, variant, target), latency];
-    return { metrics, findings: chosen, unasked: false };
+    return { metrics, findings: chosen, isUnreachable: false };
   }
   const metrics = [countedOf(spec, name, variant, target)];
-  return { metrics, findings: [...chosen, noLatency(spec, preset, variant)], unasked: false };
+  return { metrics, findings: [...chosen, noLatency(spec, preset, variant)], isUnreachable: false };
 };
 
 /** Pods that have the usual counter may have another name for their histogram. They are scraped: that is no advice. */

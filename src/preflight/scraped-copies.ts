@@ -20,7 +20,7 @@ import type { CopiedResource, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { DRY_TOKEN } from './dry-run.ts';
 
-interface Asking {
+interface CopiesInput {
   readonly spec: Pick<Spec, 'metrics'>;
   readonly cluster: Cluster;
   readonly workload: Workload;
@@ -28,14 +28,14 @@ interface Asking {
 }
 
 /** The rights to list these are optional: what cannot be read is left out, and the checks say so. */
-const withSurroundings = async (
-  { cluster, signal }: Asking,
-  survey: ObjectCache,
+const withMonitorsAndQuotas = async (
+  { cluster, signal }: CopiesInput,
+  discovered: ObjectCache,
   namespace: string,
 ): Promise<ObjectCache> => {
   const refs = [...MONITOR_KINDS.map((kind) => COPIED[kind]), RESOURCE_QUOTA].map((type) => listRef(type, namespace));
   const read = await Promise.all(refs.map((ref) => readAll(cluster, [ref], signal)));
-  return read.reduce((all, one) => (one.kind === 'read' ? mergeCaches(one.seen, all) : all), survey);
+  return read.reduce((all, one) => (one.kind === 'read' ? mergeCaches(one.seen, all) : all), discovered);
 };
 
 const roomIn = (quota: KubeObject, existing: number): number => {
@@ -48,12 +48,12 @@ const roomIn = (quota: KubeObject, existing: number): number => {
 };
 
 /** Each dry run is counted by itself: with room for one more Service, both the canary's and the copy would pass it. */
-const withoutRoom = (seen: ObjectCache, target: Target, copies: readonly CopiedResource[]): string | null => {
+const withoutRoom = (cache: ObjectCache, target: Target, copies: readonly CopiedResource[]): string | null => {
   const { namespace, canaryService, preview } = target;
   const others = [canaryService, preview?.own ?? null].filter((one) => one !== null).length;
   const needed = others + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
-  const existing = listIn(seen, listRef(SERVICE, namespace)).length;
-  const full = listIn(seen, listRef(RESOURCE_QUOTA, namespace)).find((quota) => roomIn(quota, existing) < needed);
+  const existing = listIn(cache, listRef(SERVICE, namespace)).length;
+  const full = listIn(cache, listRef(RESOURCE_QUOTA, namespace)).find((quota) => roomIn(quota, existing) < needed);
   return full === undefined ? null : `ResourceQuota ${full.metadata.name} has no room for ${needed} more Services`;
 };
 
@@ -61,13 +61,13 @@ const withoutRoom = (seen: ObjectCache, target: Target, copies: readonly CopiedR
 const isRefusal = ({ kind }: CallResult<unknown>): boolean => kind !== 'unreachable' && kind !== 'throttled';
 
 const refusalOf = async (
-  { cluster, workload, signal }: Asking,
-  seen: ObjectCache,
+  { cluster, workload, signal }: CopiesInput,
+  cache: ObjectCache,
   target: Target,
   companions: readonly CopiedResource[],
 ): Promise<string | null> => {
   const guard = guardOf(target.namespace, target.deployment, DRY_TOKEN, target.rolloutId);
-  const planned = workload.plan(seen, { ...target, companions }, { kind: 'companions' }, guard);
+  const planned = workload.plan(cache, { ...target, companions }, { kind: 'companions' }, guard);
   if (!planned.ok) return planned.problem;
   const answers = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
   const [refused] = answers.flatMap((answer) => (answer.kind !== 'ok' && isRefusal(answer) ? [answer] : []));
@@ -79,18 +79,18 @@ const refusalOf = async (
  * them, so that whatever is in their way refuses nothing: they are left out, and the check of monitors warns.
  */
 export const withScrapedCopies = async (
-  input: Asking,
+  input: CopiesInput,
   request: WorkloadRequest,
-  survey: ObjectCache,
+  discovered: ObjectCache,
   target: Target,
 ): Promise<{ readonly target: Target; readonly findings: readonly Finding[] }> => {
   const { spec, workload } = input;
-  const hasSecond = workload.services(survey, request).some((name) => name !== target.service);
+  const hasSecond = workload.services(discovered, request).some((name) => name !== target.service);
   if (spec.metrics.length === 0 || !hasSecond) return { target, findings: [] };
-  const seen = await withSurroundings(input, survey, target.namespace);
-  const copies = workload.scrapedCopies?.(seen, request, target) ?? [];
+  const cache = await withMonitorsAndQuotas(input, discovered, target.namespace);
+  const copies = workload.scrapedCopies?.(cache, request, target) ?? [];
   if (copies.length === 0) return { target, findings: [] };
-  const why = withoutRoom(seen, target, copies) ?? (await refusalOf(input, seen, target, copies));
+  const why = withoutRoom(cache, target, copies) ?? (await refusalOf(input, cache, target, copies));
   if (why === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
   const where = copies.map(({ ref }) => refText(ref)).join(', ');
   const message = `${where}, through which the canary would be scraped, cannot be made: ${why}`;

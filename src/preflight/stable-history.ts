@@ -47,18 +47,18 @@ export const readPast = async (
   const asked = queries.filter(({ kind }) => kind !== 'measured');
   if (asked.length === 0) return { history: [], current: [] };
   const history = await readHistory(source, asked, now - HISTORY_MS, now, signal);
-  const isTold = ({ metric }: BoundQuery): boolean =>
+  const hasHistory = ({ metric }: BoundQuery): boolean =>
     history.some((one) => one.metric === metric && one.kind === 'counters');
-  const open = asked.filter((query) => query.kind === 'latency' || !isTold(query));
+  const open = asked.filter((query) => query.kind === 'latency' || !hasHistory(query));
   return { history, current: await source.sample(open, now - 60_000, now, signal) };
 };
 
 export const calibrateAll = (
-  judged: readonly EvidenceSpec[],
+  analysed: readonly EvidenceSpec[],
   { history, current }: Past,
   canaryPods: number,
 ): Pick<Facts, 'metrics' | 'calibrations'> & { readonly findings: readonly Finding[] } => {
-  const found = judged.map((metric) => {
+  const found = analysed.map((metric) => {
     const calibration = calibrate(metric, sampleOf(history, metric), canaryPods, sampleOf(current, metric));
     return { metric, calibration };
   });

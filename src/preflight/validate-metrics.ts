@@ -62,20 +62,24 @@ const NOTHING: CheckedMetrics = {
 };
 
 /** Presets become metrics, the source answers each query for stable, and stable's history sets what evidence weighs. */
-export const checkMetrics = async (input: MetricsInput, target: Target, seen: ObjectCache): Promise<CheckedMetrics> => {
+export const checkMetrics = async (
+  input: MetricsInput,
+  target: Target,
+  cache: ObjectCache,
+): Promise<CheckedMetrics> => {
   const { clock, log, signal, workload } = input;
-  if (clock === undefined || log === undefined) return checkOnce(input, target, seen);
-  const check = (now: Ms): Promise<CheckedMetrics> => checkOnce({ ...input, now }, target, seen);
-  return whenScraped(check, { clock, log, signal }, stableSince(workload, seen, target));
+  if (clock === undefined || log === undefined) return checkOnce(input, target, cache);
+  const check = (now: Ms): Promise<CheckedMetrics> => checkOnce({ ...input, now }, target, cache);
+  return whenScraped(check, { clock, log, signal }, stableSince(workload, cache, target));
 };
 
-const checkOnce = async (input: MetricsInput, target: Target, seen: ObjectCache): Promise<CheckedMetrics> => {
+const checkOnce = async (input: MetricsInput, target: Target, cache: ObjectCache): Promise<CheckedMetrics> => {
   const { source, spec, signal } = input;
   if (source === null || spec.metrics.length === 0) return NOTHING;
-  const ask = (metrics: readonly MetricSpec[]): readonly BoundQuery[] => queriesOfStable(input, target, seen, metrics);
+  const ask = (metrics: readonly MetricSpec[]): readonly BoundQuery[] => queriesOfStable(input, target, cache, metrics);
   const resolved = await resolvePresets(
     spec.metrics,
-    presetsFor(input, target, seen),
+    presetsFor(input, target, cache),
     target,
     async (metric) => {
       const { findings } = await source.check(ask([metric]), signal);
@@ -92,36 +96,38 @@ const checkOnce = async (input: MetricsInput, target: Target, seen: ObjectCache)
   const own = spec.metrics.filter(({ kind }) => kind !== 'preset').map(({ name }) => name);
   const notices = spec.command === 'plan' ? (answered.notices ?? []) : [];
   const mild = mildWhereSilent(spec, resolved.metrics);
-  const isAsleep = input.workload.isAsleep?.(seen, target, 'stable') === true;
+  const isAsleep = input.workload.isAsleep?.(cache, target, 'stable') === true;
   const told = isAsleep ? answered.findings.map(untried) : answered.findings;
   const findings = [
     ...allowing([...resolved.findings, ...told.map(mild)], allow),
     ...notices.filter(({ where }) => own.some((name) => where === whereOf({ name }))),
   ];
   // While the fewest of them are judged, one that differs by chance weighs most.
-  const stablePods = input.workload.observe(seen, target).stable?.replicas ?? 1;
+  const stablePods = input.workload.observe(cache, target).stable?.replicas ?? 1;
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
   const checked = { metrics: resolved.metrics.map(withoutChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
   if (hasErrors(findings)) return { ...checked, calibrations: {}, findings };
   const [read, ahead] = await Promise.all([readPast(input, source, queries), source.readAhead?.(queries, signal)]);
-  const probes = probesOf(input, target, seen);
-  const judged = resolved.metrics
+  const probes = probesOf(input, target, cache);
+  const analysed = resolved.metrics
     .filter(isEvidence)
     .map((metric) => withSeriesRead(metric, pastOf(read, metric), probes));
-  const past = withoutProbes(read, judged);
-  const calibrated = calibrateAll(judged, past, canaryPods);
-  const untold = judged.flatMap((metric) => selectorFindings(spec, metric, read, own.includes(metric.name)));
-  const workers = judged
+  const past = withoutProbes(read, analysed);
+  const calibrated = calibrateAll(analysed, past, canaryPods);
+  const ofSelectors = analysed.flatMap((metric) => selectorFindings(spec, metric, read, own.includes(metric.name)));
+  const workers = analysed
     .flatMap((metric) => severalWorkers(whereOf(metric), sampleOf(read.history, metric)) ?? [])
     .slice(0, 1);
   // They count the same requests: one of them says it.
-  const thin = hasErrors(untold) ? [] : judged.flatMap((metric) => thinFor(spec, metric, past) ?? []).slice(0, 1);
+  const thin = hasErrors(ofSelectors)
+    ? []
+    : analysed.flatMap((metric) => thinFor(spec, metric, past) ?? []).slice(0, 1);
   return {
     ...checked,
     ...calibrated,
     metrics: checked.metrics.map((metric) => calibrated.metrics.find(({ name }) => name === metric.name) ?? metric),
     ahead: ahead ?? undefined,
-    findings: [...findings, ...calibrated.findings, ...allowing(untold.map(mild), allow), ...workers, ...thin],
+    findings: [...findings, ...calibrated.findings, ...allowing(ofSelectors.map(mild), allow), ...workers, ...thin],
   };
 };
 
@@ -143,15 +149,15 @@ const checkOnStable = async (
 };
 
 /** Of the containers that are released: a sidecar answers its own probes. */
-const probesOf = ({ workload }: MetricsInput, target: Target, seen: ObjectCache): readonly PodProbe[] => {
-  const probes = workload.pods(seen, target, 'stable').slice(0, 1).flatMap(podProbes);
+const probesOf = ({ workload }: MetricsInput, target: Target, cache: ObjectCache): readonly PodProbe[] => {
+  const probes = workload.pods(cache, target, 'stable').slice(0, 1).flatMap(podProbes);
   const released = target.images.map(({ container }) => container);
   return probes.filter(({ container }) => released.length === 0 || released.includes(container));
 };
 
 /** With the spellings that the routes tell. */
-const presetsFor = ({ presets }: MetricsInput, target: Target, seen: ObjectCache): readonly Preset[] => {
-  const routes = target.routes.flatMap((ref) => objectIn(seen, ref) ?? []);
+const presetsFor = ({ presets }: MetricsInput, target: Target, cache: ObjectCache): readonly Preset[] => {
+  const routes = target.routes.flatMap((ref) => objectIn(cache, ref) ?? []);
   return presets.map((preset) => {
     const told = preset.variantsOf?.(routes, target) ?? [];
     return told.length === 0 ? preset : { ...preset, variants: [...told, ...preset.variants] };
@@ -161,12 +167,12 @@ const presetsFor = ({ presets }: MetricsInput, target: Target, seen: ObjectCache
 const queriesOfStable = (
   { spec, workload }: MetricsInput,
   target: Target,
-  seen: ObjectCache,
+  cache: ObjectCache,
   metrics: readonly MetricSpec[],
 ): readonly BoundQuery[] => {
   const shortest = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
   const options = { windowMs: Math.max(60_000, shortest), arms: ['stable'] } as const;
-  return bindQueries(metrics, workload, seen, target, options).map((query) => {
+  return bindQueries(metrics, workload, cache, target, options).map((query) => {
     const metric = metrics.find(({ name }) => name === query.metric);
     return query.kind === 'measured' && metric?.kind === 'measured'
       ? { ...query, limits: { min: metric.min, max: metric.max, maxIncrease: metric.maxIncrease } }

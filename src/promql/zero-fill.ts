@@ -59,7 +59,7 @@ const ofAllCodes = (text: string): { readonly text: string; readonly shown: stri
 const countingPart = (selector: SyntaxNode): SyntaxNode | null => {
   let node = selector;
   for (let { parent } = node; parent?.parent != null; { parent } = parent) {
-    if (parent.name === 'BinaryExpr') return isArithmetic(parent) || isFilledInVain(parent, node) ? node : null;
+    if (parent.name === 'BinaryExpr') return isArithmetic(parent) || hasUnmatchedZero(parent, node) ? node : null;
     if (!TRANSPARENT.includes(parent.name) && !keepsZero(parent)) return null;
     if (parent.name !== 'FunctionCallBody') node = parent;
   }
@@ -71,7 +71,7 @@ const isArithmetic = (node: SyntaxNode): boolean =>
   [...ARITHMETIC, 'BoolModifier'].some((name) => node.getChild(name) !== null);
 
 /** `(sum by (namespace) (…) or vector(0)) / sum by (namespace) (…)`: that zero has no labels, and finds no divisor. */
-const isFilledInVain = (either: SyntaxNode, part: SyntaxNode): boolean => {
+const hasUnmatchedZero = (either: SyntaxNode, part: SyntaxNode): boolean => {
   const isZero = functionOf(either.lastChild) === 'Vector';
   const isGrouped = part.getChild('AggregateModifier') !== null;
   const isDivided = either.parent?.name === 'ParenExpr' && either.parent.parent?.getChild('Div') != null;

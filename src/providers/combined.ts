@@ -1,10 +1,11 @@
+// One provider over scraped pods and Prometheus.
 import { type Finding, finding } from '../findings/finding.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MetricsProvider, SourceCheck } from '../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import { whereOf } from '../rules/metrics/shown.ts';
 import type { Ms } from '../util/units.ts';
-import type { Surveyed } from './scrape/check.ts';
+import type { MetricDiscovery } from './scrape/check.ts';
 import { isOfCounters, needsPrometheus, type PodSource } from './scrape/pod-source.ts';
 import { ROUND_EVERY_MS } from './scrape/pods-check.ts';
 import { throttle } from './throttled.ts';
@@ -19,14 +20,14 @@ type Chosen = Map<string, MetricsProvider>;
  */
 export const sourceOfSeveral = (
   pods: readonly PodSource[],
-  store: MetricsProvider | null,
+  prometheus: MetricsProvider | null,
   clock: Pick<Clock, 'now'>,
 ): MetricsProvider => {
-  const slow = store === null ? null : throttle(store, clock);
-  const all: readonly MetricsProvider[] = slow === null ? pods : [...pods, slow];
+  const throttled = prometheus === null ? null : throttle(prometheus, clock);
+  const all: readonly MetricsProvider[] = throttled === null ? pods : [...pods, throttled];
   const chosen: Chosen = new Map();
   return {
-    check: (queries, signal) => checkAll(pods, slow, chosen, queries, signal),
+    check: (queries, signal) => checkAll(pods, throttled, chosen, queries, signal),
     sample: async (queries, from, to, signal) => {
       const ask = (source: MetricsProvider, some: readonly BoundQuery[]) => source.sample(some, from, to, signal);
       const found = await decide(
@@ -37,7 +38,7 @@ export const sourceOfSeveral = (
       );
       const rest = queries.filter((query) => !found.has(query));
       const sourceFor = (query: BoundQuery): MetricsProvider | undefined =>
-        isOfCounters(query) ? chosen.get(query.metric) : (slow ?? pods[0]);
+        isOfCounters(query) ? chosen.get(query.metric) : (throttled ?? pods[0]);
       await Promise.all(
         all.map(async (source) => {
           const mine = rest.filter((query) => sourceFor(query) === source);
@@ -47,11 +48,12 @@ export const sourceOfSeveral = (
       );
       return queries.flatMap((query) => found.get(query) ?? []);
     },
-    history: async (queries, from, to, signal) => (await (slow ?? pods[0])?.history(queries, from, to, signal)) ?? [],
+    history: async (queries, from, to, signal) =>
+      (await (throttled ?? pods[0])?.history(queries, from, to, signal)) ?? [],
   };
 };
 
-type Ask = (source: MetricsProvider, queries: readonly BoundQuery[]) => Promise<readonly Sample[]>;
+type RunQuery = (source: MetricsProvider, queries: readonly BoundQuery[]) => Promise<readonly Sample[]>;
 
 const hasData = (sample: Sample | undefined): boolean => sample?.kind === 'counters' || sample?.kind === 'buckets';
 
@@ -60,7 +62,7 @@ const decide = async (
   all: readonly MetricsProvider[],
   chosen: Chosen,
   open: readonly BoundQuery[],
-  ask: Ask,
+  ask: RunQuery,
 ): Promise<Map<BoundQuery, Sample | undefined>> => {
   const found = new Map<BoundQuery, Sample | undefined>();
   for (const source of all) {
@@ -80,14 +82,14 @@ const decide = async (
   return found;
 };
 
-interface Asked {
+interface Discovered {
   readonly findings: readonly Finding[];
   readonly notices: readonly Finding[];
   /** What no source had so far, and why, by metric. */
   readonly open: readonly BoundQuery[];
   readonly missing: ReadonlyMap<string, readonly Finding[]>;
   /** Of the metrics that are open, those that pods have all the same: only `allow` accepts them, and then they answer. */
-  readonly doubtful: ReadonlyMap<string, Answering>;
+  readonly allowable: ReadonlyMap<string, Answering>;
   readonly intervalMs: Ms | null;
 }
 
@@ -99,20 +101,21 @@ interface Answering {
 /** Pods are asked in turn for what no earlier ones have; the store for the rest, and for expressions. */
 const checkAll = async (
   pods: readonly PodSource[],
-  store: MetricsProvider | null,
+  prometheus: MetricsProvider | null,
   chosen: Chosen,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<SourceCheck> => {
   // What an earlier check chose says nothing about these: a preset tries one metric after the other under one name.
   for (const { metric } of queries) chosen.delete(metric);
-  const asked = await surveyAll(pods, chosen, queries, signal);
-  const { open, missing, doubtful } = asked;
-  const rest = store === null || open.length === 0 ? null : await store.check(open, signal);
+  const asked = await discoverAll(pods, chosen, queries, signal);
+  const { open, missing, allowable } = asked;
+  const rest = prometheus === null || open.length === 0 ? null : await prometheus.check(open, signal);
   const unanswered = rest === null ? open : open.filter(({ metric }) => isWrong(rest, metric));
-  const answered = store === null ? [] : open.filter((query) => isOfCounters(query) && !unanswered.includes(query));
-  for (const { metric } of answered) if (store !== null) chosen.set(metric, store);
-  const accepted = [...doubtful].filter(([name]) => unanswered.some(({ metric }) => metric === name));
+  const answered =
+    prometheus === null ? [] : open.filter((query) => isOfCounters(query) && !unanswered.includes(query));
+  for (const { metric } of answered) if (prometheus !== null) chosen.set(metric, prometheus);
+  const accepted = [...allowable].filter(([name]) => unanswered.some(({ metric }) => metric === name));
   for (const [name, { source }] of accepted) chosen.set(name, source);
   const intervalMs = slowest([asked.intervalMs, ...accepted.map(([, one]) => one.intervalMs)]);
   return {
@@ -132,41 +135,41 @@ const checkAll = async (
 const slowest = (intervals: readonly (Ms | null)[]): Ms | null =>
   intervals.reduce((most, one) => (most === null || (one !== null && one > most) ? one : most), null);
 
-const surveyAll = async (
+const discoverAll = async (
   pods: readonly PodSource[],
   chosen: Chosen,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
-): Promise<Asked> => {
+): Promise<Discovered> => {
   const findings: Finding[] = [];
   const notices: Finding[] = [];
   const missing = new Map<string, readonly Finding[]>();
-  const doubtful = new Map<string, Answering>();
+  const allowable = new Map<string, Answering>();
   const intervals: Ms[] = [];
   for (const source of pods) {
     const asked = queries.filter((query) => isOfCounters(query) && !chosen.has(query.metric));
     if (asked.length === 0) break;
-    const survey = await source.survey(asked, signal);
-    const intervalMs = survey.scrapeIntervalMs ?? ROUND_EVERY_MS;
-    findings.push(...survey.about);
+    const discovery = await source.discover(asked, signal);
+    const intervalMs = discovery.scrapeIntervalMs ?? ROUND_EVERY_MS;
+    findings.push(...discovery.about);
     // Where failures could never be seen, a later source may have the label that these pods do not write.
-    const isUsable = ({ has, findings: its }: Surveyed): boolean =>
+    const isUsable = ({ has, findings: its }: MetricDiscovery): boolean =>
       has && !its.some(({ severity }) => severity === 'error');
-    for (const one of survey.metrics) {
+    for (const one of discovery.metrics) {
       if (!isUsable(one)) {
         missing.set(one.metric, [...(missing.get(one.metric) ?? []), ...one.findings]);
-        if (one.has && !doubtful.has(one.metric)) doubtful.set(one.metric, { source, intervalMs });
+        if (one.has && !allowable.has(one.metric)) allowable.set(one.metric, { source, intervalMs });
       } else {
         chosen.set(one.metric, source);
         findings.push(...one.findings);
         notices.push(...(one.notices ?? []));
       }
     }
-    if (survey.metrics.some(isUsable)) intervals.push(intervalMs);
+    if (discovery.metrics.some(isUsable)) intervals.push(intervalMs);
   }
   const open = queries.filter(({ metric }) => !chosen.has(metric));
   for (const query of open) if (!isOfCounters(query)) missing.set(query.metric, [needsPrometheus(query)]);
-  return { findings, notices, open, missing, doubtful, intervalMs: slowest(intervals) };
+  return { findings, notices, open, missing, allowable, intervalMs: slowest(intervals) };
 };
 
 const isWrong = ({ findings }: SourceCheck, metric: string): boolean =>

@@ -49,11 +49,11 @@ const proxyPods = (): Permission => ({
 
 /** What a plan says about sources whose rights reach further than their use. */
 export const sourceNotices = (sources: SourcesSpec, namespace: string): readonly Finding[] => [
-  ...(sources.scrape === null ? [] : [farRight('scrape', namespace)]),
-  ...(sources.scrapeRouter === null ? [] : [farRight('scrape-router', sources.scrapeRouter.namespace)]),
+  ...(sources.scrape === null ? [] : [proxyPermissionWarning('scrape', namespace)]),
+  ...(sources.scrapeRouter === null ? [] : [proxyPermissionWarning('scrape-router', sources.scrapeRouter.namespace)]),
 ];
 
-const farRight = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
+const proxyPermissionWarning = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
   finding(
     'scrape-proxy-permission',
     where,

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { addTick, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
-import { costOfTotalFailure, type Outlook, type Scene, sightsIn } from '../../src/analysis/power.ts';
+import { costOfTotalFailure, detectionsIn, type Profile, type Schedule } from '../../src/analysis/power.ts';
 import { settingsOf } from '../../src/analysis/verdict.ts';
 import type { Sight, Worse } from '../../src/rollout/model/forecast.ts';
 import { seeded } from '../rollout/random.ts';
 import { aCalibration, ERRORS, JUDGEMENT, poisson } from '../rollout/stable-past.ts';
 
-const scene: Scene = {
+const scene: Schedule = {
   steps: [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 })),
   judgement: JUDGEMENT,
   sampleMs: 5_000,
   scrapeMs: 0,
 };
 
-const outlook = (requestsPerSecond: number, failureRatio: number, phi = 1): Outlook => ({
+const outlook = (requestsPerSecond: number, failureRatio: number, phi = 1): Profile => ({
   spec: ERRORS,
   calibration: aCalibration({ phi }),
   requestsPerSecond,
@@ -36,7 +36,7 @@ interface Simulated {
 
 /** Real walks of the evidence, sampled every 5 s, with the rule of 30:1 and three failures. */
 const simulate = (
-  { spec, calibration, requestsPerSecond, rates }: Outlook,
+  { spec, calibration, requestsPerSecond, rates }: Profile,
   worse: Worse,
   from: number,
   to: number,
@@ -95,7 +95,7 @@ const CASES: readonly (readonly [number, number, number, Worse])[] = [
 describe('what a plan can see', () => {
   for (const [rate, ratio, phi, worse] of CASES)
     test(`${rate}/s, ${100 * ratio} %, clumps of ${phi}, ${worse}x: foretold within 25 % of the simulated median`, () => {
-      const { ms, isSure } = sightOf(sightsIn(outlook(rate, ratio, phi), scene, 0, 4), worse);
+      const { ms, isSure } = sightOf(detectionsIn(outlook(rate, ratio, phi), scene, 0, 4), worse);
       const { median, seen } = simulate(outlook(rate, ratio, phi), worse, 0, 4);
       if (ms === null || median === null) throw new Error('not seen');
 
@@ -111,7 +111,7 @@ describe('what a plan can see', () => {
     [100, 0.01, 10, 2],
   ] as const)
     test(`${rate}/s, ${100 * ratio} %, clumps of ${phi}, ${worse}x: not promised, and most are missed`, () => {
-      const { ms, isSure } = sightOf(sightsIn(outlook(rate, ratio, phi), scene, 0, 4), worse);
+      const { ms, isSure } = sightOf(detectionsIn(outlook(rate, ratio, phi), scene, 0, 4), worse);
 
       expect(isSure).toBe(false);
       expect(ms).toBeNull();
@@ -124,7 +124,7 @@ describe('what a plan can see', () => {
       [3, 3],
       [4, 3],
     ] as const) {
-      const { ms } = sightOf(sightsIn(outlook(100, 0.01), scene, step, step), worse);
+      const { ms } = sightOf(detectionsIn(outlook(100, 0.01), scene, step, step), worse);
       const { median } = simulate(outlook(100, 0.01), worse, step, step);
       if (ms === null || median === null) throw new Error(`step ${step}: not seen`);
 
@@ -134,7 +134,7 @@ describe('what a plan can see', () => {
   });
 
   test('what is seen by half of the releases in a step, but not by most, is not called sure', () => {
-    const sights = sightsIn(outlook(100, 0.01), scene, 0, 0);
+    const sights = detectionsIn(outlook(100, 0.01), scene, 0, 0);
 
     expect(sights.map(({ worse, ms, isSure }) => `${worse}: ${ms} ${isSure}`)).toEqual([
       '1.3: null false',
@@ -153,11 +153,11 @@ describe('what a plan can see', () => {
     const random = seeded(11);
     for (let turn = 0; turn < 60; turn += 1) {
       const [rate, ratio, phi] = [10 ** (3 * random()), 10 ** (-3 + 2 * random()), 1 + 4 * random()];
-      const sights = sightsIn(outlook(rate, ratio, phi), scene, 0, 4);
+      const sights = detectionsIn(outlook(rate, ratio, phi), scene, 0, 4);
       for (const [index, sight] of sights.entries())
         expect(time(sight)).toBeLessThanOrEqual(time(sights[index - 1] ?? { ...sight, ms: null }));
       for (const better of [outlook(2 * rate, ratio, phi), outlook(rate, ratio, 1)])
-        for (const sight of sightsIn(better, scene, 0, 4)) {
+        for (const sight of detectionsIn(better, scene, 0, 4)) {
           const before = sights.find(({ worse }) => worse === sight.worse);
           expect(time(sight)).toBeLessThanOrEqual(before === undefined ? Number.POSITIVE_INFINITY : time(before));
         }
@@ -165,21 +165,21 @@ describe('what a plan can see', () => {
   });
 
   test('where stable never fails, only a total failure is foretold', () => {
-    const sights = sightsIn(outlook(100, 0), scene, 0, 4);
+    const sights = detectionsIn(outlook(100, 0), scene, 0, 4);
 
     expect(sights).toEqual([{ worse: 'all', ms: 5_000, isSure: true }]);
   });
 
   test('a regression that would fail more than every request is not listed', () => {
-    expect(sightsIn(outlook(100, 0.4), scene, 0, 4).map(({ worse }) => worse)).toEqual([1.3, 1.5, 2, 'all']);
+    expect(detectionsIn(outlook(100, 0.4), scene, 0, 4).map(({ worse }) => worse)).toEqual([1.3, 1.5, 2, 'all']);
   });
 
   test('a rare scrape delays what is seen by half of it, and a step at 100 % is judged against the past', () => {
-    const late = sightsIn(outlook(100, 0.01), { ...scene, sampleMs: 15_000, scrapeMs: 15_000 }, 0, 4);
+    const late = detectionsIn(outlook(100, 0.01), { ...scene, sampleMs: 15_000, scrapeMs: 15_000 }, 0, 4);
     const full = { ...scene, steps: [...scene.steps.slice(0, 4), { share: 1, ms: 60_000 }] };
 
     expect(sightOf(late, 'all').ms).toBe(15_000);
-    expect(sightOf(sightsIn(outlook(100, 0.01), full, 4, 4), 5).ms).not.toBeNull();
+    expect(sightOf(detectionsIn(outlook(100, 0.01), full, 4, 4), 5).ms).not.toBeNull();
   });
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { cellsOf, SHORT } from '../../bench/judgement/cells.ts';
 import { simulate } from '../../bench/judgement/simulate.ts';
 import { calibrate } from '../../src/analysis/calibration.ts';
-import { noClumps, phiOf, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
+import { noOverdispersion, phiOf, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { deserialise, serialise } from '../../src/rollout/state/saved-rollout.ts';
 import { SLOW } from '../rollout/bench.ts';
@@ -16,7 +16,7 @@ const phiAfter = (failures: (block: number, pod: number) => number): number => {
   const counts = Array.from({ length: 24 }, (_, block) =>
     [0, 1, 2, 3].map((pod) => ({ pod: `s-${pod}`, at: block * 5_000, requests: 100, failures: failures(block, pod) })),
   );
-  const clumps = withSubject(noClumps(NO_PAST), [{ pod: 'c', at: 0, requests: 20, failures: 5 }]);
+  const clumps = withSubject(noOverdispersion(NO_PAST), [{ pod: 'c', at: 0, requests: 20, failures: 5 }]);
   return phiOf(withReference(clumps, counts.flat(), 1_000), NO_PAST);
 };
 
@@ -86,7 +86,7 @@ describe('without a past', () => {
 
   test('thirty failures at once count in full, unless stable has just failed too', () => {
     const burst = [{ pod: '', at: 0, requests: 500, failures: 30 }];
-    const clumps = withSubject(noClumps(NO_PAST), burst);
+    const clumps = withSubject(noOverdispersion(NO_PAST), burst);
 
     expect([clumps, withReference(clumps, burst, 1_000)].map((one) => phiOf(one, NO_PAST))).toEqual([1, 5]);
   });

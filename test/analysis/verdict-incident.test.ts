@@ -25,7 +25,7 @@ const drawn = (random: () => number, mean: number): number => {
   return count;
 };
 
-interface Scene {
+interface Schedule {
   readonly requestsPerSecond: number;
   readonly failing: number;
   /** How many times as often both fail while there is an incident; and the canary, always. */
@@ -45,7 +45,7 @@ const isFailed = (evidence: Evidence, step: number): boolean => {
   return judge([{ spec: CEILING, state }], { ...BENCH, judgement, step })[0]?.kind === 'failed';
 };
 
-const rollsBack = (seed: number, { requestsPerSecond, failing, incident, canary }: Scene): boolean => {
+const rollsBack = (seed: number, { requestsPerSecond, failing, incident, canary }: Schedule): boolean => {
   const random = seeded(seed);
   const begins = random() * WEIGHTS.length * TICKS_A_STEP * TICK_SECONDS;
   let evidence = NO_EVIDENCE;
@@ -65,7 +65,7 @@ const rollsBack = (seed: number, { requestsPerSecond, failing, incident, canary 
   return false;
 };
 
-const share = (scene: Scene): number => {
+const share = (scene: Schedule): number => {
   const runs = Array.from({ length: 400 }, (_, index) => rollsBack(index + 1, scene));
   return runs.filter(Boolean).length / runs.length;
 };

@@ -90,7 +90,7 @@ const waysTo = (answer: Behind['answer'], namespace: string, now: () => number):
     get: async (url, { headers }) => ({ kind: 'answer', ...(await call('GET', url, '', headers)) }),
     send: async (method, url, body, { headers }) => ({ kind: 'answer', ...(await call(method, url, body, headers)) }),
   };
-  const unasked = (): never => assert.fail('no store needs this');
+  const isUnreachable = (): never => assert.fail('no store needs this');
   const cluster: SourcesOptions['cluster'] = {
     list: async () => ({
       kind: 'ok',
@@ -100,12 +100,12 @@ const waysTo = (answer: Behind['answer'], namespace: string, now: () => number):
       kind: 'ok',
       value: await call('GET', path, '', headers),
     }),
-    read: unasked,
-    podProxy: unasked,
+    read: isUnreachable,
+    podProxy: isUnreachable,
   };
-  const clock = { now, sleepUntil: unasked };
+  const clock = { now, sleepUntil: isUnreachable };
   return {
-    ...createAuthenticators({ http, clock, environment: AWS_KEYS, readFile: unasked, mask: () => undefined }),
+    ...createAuthenticators({ http, clock, environment: AWS_KEYS, readFile: isUnreachable, mask: () => undefined }),
     cluster,
     clock,
   };

@@ -7,7 +7,7 @@ import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
 import { checkMetrics } from '../../../src/preflight/validate-metrics.ts';
 import { PRESETS } from '../../../src/providers/presets/index.ts';
-import type { Ask } from '../../../src/providers/prometheus/response.ts';
+import type { RunQuery } from '../../../src/providers/prometheus/response.ts';
 import { historyOf, sampleQuery } from '../../../src/providers/prometheus/sample.ts';
 import { checkQueries } from '../../../src/providers/prometheus/validate.ts';
 import { DEFAULT_WEIGHTS, makePlan } from '../../../src/rollout/machine/make-plan.ts';
@@ -70,7 +70,7 @@ export const workloadOf = ({ replicas = 3, probePath = '/healthz', probeSeconds 
 };
 
 export const sourceOf = (samples: Samples, now: () => number): MetricsProvider => {
-  const ask: Ask = async (query, asked) => {
+  const ask: RunQuery = async (query, asked) => {
     const at = asked ?? now();
     const value = evaluate(query, samples, at);
     if (value.kind === 'matrix') return ok({ type: 'matrix', series: value.series });

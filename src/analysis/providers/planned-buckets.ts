@@ -10,9 +10,9 @@ export const awaitedProvider = ({ metrics, judgement }: Plan): PlannedProvider |
     : (metrics.find(({ store, dryRun }) => store !== undefined && !dryRun)?.store ?? null);
 
 /** How long a weight stands at least until the store has told its end: a step by its index, or one of the return to stable. */
-export const toldAfter = (plan: Plan, standing: number | 'return'): Ms => {
+export const toldAfter = (plan: Plan, hold: number | 'return'): Ms => {
   const store = awaitedProvider(plan);
-  const step = standing === 'return' ? undefined : plan.steps[standing];
+  const step = hold === 'return' ? undefined : plan.steps[hold];
   const isUnmet = step?.weight === 0 && step.mirror === undefined && !hasMatch(plan.target);
   return store === null || isUnmet ? 0 : Math.max(step?.intervalMs ?? 0, store.bucketMs) + store.delayMs;
 };

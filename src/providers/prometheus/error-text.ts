@@ -9,8 +9,9 @@ export const cut = (text: string): string => (text.length > LONGEST ? `${text.sl
  * gateways before them in `message`, or in plain words. null: nothing, or a whole page.
  */
 export const wordsOf = (body: string): string | null => {
-  const told = textIn(parseJson(body), 0) ?? /<title>([^<]*)/i.exec(body)?.[1] ?? (/^\s*[<{[]/.test(body) ? '' : body);
-  return cut(oneLine(told.slice(0, 4 * LONGEST)).replace(/\.$/, '')) || null;
+  const reason =
+    textIn(parseJson(body), 0) ?? /<title>([^<]*)/i.exec(body)?.[1] ?? (/^\s*[<{[]/.test(body) ? '' : body);
+  return cut(oneLine(reason.slice(0, 4 * LONGEST)).replace(/\.$/, '')) || null;
 };
 
 export const parseJson = (text: string): unknown => {

@@ -1,10 +1,11 @@
+// Findings for a query that fails or returns nothing, with the likely cause.
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { LabelledSeries, SelectorText } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { labelsText, MOST_EXAMPLES, whereOf } from '../../rules/metrics/shown.ts';
-import { wrongMatcher } from '../../rules/metrics/wrong-matcher.ts';
 import { nearest } from '../../util/nearest.ts';
-import type { Ask, QueryProblem } from './response.ts';
+import type { QueryProblem, RunQuery } from './response.ts';
+import { wrongMatcher } from './wrong-matcher.ts';
 
 /** Long enough for a few scrapes at the usual intervals. */
 export const RAW_RANGE = '5m';
@@ -51,7 +52,7 @@ export const notFound = (query: BoundQuery, message: string, missing: readonly M
 
 /** Why a selector matches nothing: no such metric, one without such a label, or other values of it; and what there is. */
 export const explain = async (
-  ask: Ask,
+  run: RunQuery,
   query: BoundQuery,
   { text, metric, labels }: SelectorText,
   signal: AbortSignal,
@@ -60,11 +61,11 @@ export const explain = async (
   const nothing = { text: `${text} matches nothing.`, advice: unknownMetric };
   if (metric === null) return nothing;
   const name = JSON.stringify(metric);
-  const answer = await ask(`topk(${MOST_EXAMPLES}, {__name__=${name}})`, null, signal);
+  const answer = await run(`topk(${MOST_EXAMPLES}, {__name__=${name}})`, null, signal);
   if (!answer.ok) return nothing;
   const examples = answer.value.series.map((series) => series.labels);
   if (examples.length === 0) {
-    const near = await nearMetric(ask, metric, signal);
+    const near = await nearMetric(run, metric, signal);
     const advice = near === null ? unknownMetric : `Did you mean ${JSON.stringify(near)}?`;
     return { text: `There is no metric ${name}.`, advice };
   }
@@ -74,10 +75,10 @@ export const explain = async (
       advice:
         'Let the query read one version: `max-increase`, or `requests` and `failures`, compare it with the other.',
     };
-  const respelled = await otherBound(ask, text, signal);
+  const respelled = await otherBound(run, text, signal);
   if (respelled !== null) return respelled;
   const unknown = labels.filter((label) => examples.every((example) => !Object.hasOwn(example, label)));
-  const wrong = unknown.length === 0 ? await wrongMatcher(ask, text, signal) : null;
+  const wrong = unknown.length === 0 ? await wrongMatcher(run, text, signal) : null;
   if (wrong !== null)
     return {
       text: `${text} matches nothing, but the metric exists. ${wrong.text}`,
@@ -103,13 +104,13 @@ const isOfTheOtherArm = (selector: string, query: BoundQuery): boolean => {
 const MOST_NAMES = 100;
 
 /** The metric that was probably meant: of the names that differ in one word, or go on, the nearest. */
-const nearMetric = async (ask: Ask, metric: string, signal: AbortSignal): Promise<string | null> => {
+const nearMetric = async (run: RunQuery, metric: string, signal: AbortSignal): Promise<string | null> => {
   // Anything else would have to be escaped, and is rare in a name.
   if (!/^\w{4,200}$/.test(metric)) return null;
   const words = metric.split('_');
   const alike = words.map((_, index) => words.with(index, '[^_]*').join('_'));
   const names = JSON.stringify([`${metric}_.+`, `.+_${metric}`, ...(words.length > 1 ? alike : [])].join('|'));
-  const answer = await ask(`topk(${MOST_NAMES}, count by (__name__) ({__name__=~${names}}))`, null, signal);
+  const answer = await run(`topk(${MOST_NAMES}, count by (__name__) ({__name__=~${names}}))`, null, signal);
   if (!answer.ok) return null;
   return nearest(
     metric,
@@ -121,11 +122,11 @@ const nearMetric = async (ask: Ask, metric: string, signal: AbortSignal): Promis
  * Prometheus 3 stores `le="1.0"` where earlier ones have `le="1"`:
  * https://prometheus.io/docs/prometheus/latest/migration/#le-and-quantile-label-values
  */
-const otherBound = async (ask: Ask, text: string, signal: AbortSignal): Promise<Missing | null> => {
+const otherBound = async (run: RunQuery, text: string, signal: AbortSignal): Promise<Missing | null> => {
   const [written = '', label = '', whole = '', zero] = /\b(le|quantile)\s*=\s*"(\d+)(\.0)?"/.exec(text) ?? [];
   if (written === '') return null;
   const other = `${label}="${whole}${zero === undefined ? '.0' : ''}"`;
-  const answer = await ask(
+  const answer = await run(
     text.replace(written, () => other),
     null,
     signal,

@@ -9,10 +9,17 @@ import {
 import { selectsServerErrors } from '../../promql/statuses.ts';
 import { mayBeEmpty, withoutFailures } from '../../promql/zero-fill.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { emptyFailures, isError, joined, NOTHING, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
+import {
+  checkEmptySelector,
+  type Diagnosis,
+  emptyFailures,
+  isError,
+  joined,
+  NOTHING,
+} from '../../rules/metrics/empty-selector.ts';
 import { codeOf, whereOf } from '../../rules/metrics/shown.ts';
-import { catalogueOf } from './catalogue.ts';
-import type { Ask } from './response.ts';
+import type { RunQuery } from './response.ts';
+import { seriesIndexOf } from './series-index.ts';
 
 const read = (text: string): Selector | null => {
   const selector = readSelector(text);
@@ -20,14 +27,14 @@ const read = (text: string): Selector | null => {
 };
 
 /** Why stable has no series of `failures` while it has some of `requests`, if that is more than that nothing failed. */
-export const unseenFailures = async (
-  ask: Ask,
+export const checkEmptyFailures = async (
+  run: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },
   signal: AbortSignal,
-): Promise<Unseen> => {
+): Promise<Diagnosis> => {
   const [requests, failures] = [read(query.requests), read(query.failures)];
   if (requests === null || failures === null) return NOTHING;
-  return unseen(catalogueOf(ask, signal), emptyFailures(query.metric, failures, requests));
+  return checkEmptySelector(seriesIndexOf(run, signal), emptyFailures(query.metric, failures, requests));
 };
 
 /**
@@ -37,25 +44,31 @@ export const unseenFailures = async (
 const ALERTS: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_STATE'];
 
 /** The same of an expression that has a value all the same: `or vector(0)` or a comparison hides what is not there. */
-export const unseenInside = async (
-  ask: Ask,
+export const checkEmptySelectors = async (
+  run: RunQuery,
   query: BoundQuery & { readonly kind: 'measured' },
   without: readonly SelectorText[],
   signal: AbortSignal,
-): Promise<Unseen> => {
+): Promise<Diagnosis> => {
   const texts = without.map(({ text }) => text);
   const others = selectorsIn(query.query).flatMap(({ text }) => (texts.includes(text) ? [] : (read(text) ?? [])));
-  const catalogue = catalogueOf(ask, signal);
+  const seriesIndex = seriesIndexOf(run, signal);
   const found = texts.map(async (text) => {
     const selector = mayBeEmpty(query.query, text, () => false) ? null : read(text);
     if (selector === null || ALERTS.includes(selector.metric)) return NOTHING;
     const what = `${codeOf(`${selector.metric}{…}`)} of the query`;
-    return unseen(catalogue, { metric: query.metric, what, effect: 'the query goes without it', selector, others });
+    return checkEmptySelector(seriesIndex, {
+      metric: query.metric,
+      what,
+      effect: 'the query goes without it',
+      selector,
+      others,
+    });
   });
-  const told = await Promise.all(found);
-  const canMatch = ({ text }: SelectorText): boolean => told[texts.indexOf(text)]?.findings.some(isError) !== true;
-  const standsIn = (part: string): boolean => !IS_ZERO.test(part) && selectorsIn(part).some(canMatch);
-  return joined(told.filter((_, index) => !mayBeEmpty(query.query, texts[index] ?? '', standsIn)));
+  const results = await Promise.all(found);
+  const canMatch = ({ text }: SelectorText): boolean => results[texts.indexOf(text)]?.findings.some(isError) !== true;
+  const isFallback = (part: string): boolean => !IS_ZERO.test(part) && selectorsIn(part).some(canMatch);
+  return joined(results.filter((_, index) => !mayBeEmpty(query.query, texts[index] ?? '', isFallback)));
 };
 
 /** `0 * sum(…)`: it fills in what is not there, as `vector(0)` does, and says nothing else. */

@@ -15,8 +15,8 @@ import { cut, oneLine } from './error-text.ts';
  */
 export const missingIn = (answer: Readonly<Record<string, unknown>>): string | null => {
   const warnings = listOf(answer['warnings']);
-  const told = warnings.map((one) => cut(oneLine(textOf(one) ?? 'without saying why'))).find(tellsOfMissing);
-  if (told !== undefined) return told;
+  const reason = warnings.map((one) => cut(oneLine(textOf(one) ?? 'without saying why'))).find(reportsMissingData);
+  if (reason !== undefined) return reason;
   return answer['isPartial'] === true ? 'not all of its storage nodes answered' : null;
 };
 
@@ -29,7 +29,7 @@ const DROPPED = /^PromQL warning: .*(?:\ba mix of\b|\bincompatible\b|\bis missin
 /** About a parameter that the user put into the address. */
 const DEPRECATED = /^value .* for parameter .* is deprecated\b/;
 
-const tellsOfMissing = (warning: string): boolean => {
+const reportsMissingData = (warning: string): boolean => {
   const own = warning.replace(RELAYED, '');
   return REMARK.test(own) ? DROPPED.test(own) : !DEPRECATED.test(own);
 };

@@ -5,11 +5,11 @@ import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
 import { percentDecoded } from '../../util/percent.ts';
 import { redactor } from '../../util/redact.ts';
 import type { Ms } from '../../util/units.ts';
-import { type Ask, type QueryAnswer, readAnswer } from './response.ts';
+import { type QueryAnswer, type RunQuery, readAnswer } from './response.ts';
 
 const TIMEOUT_MS = 10_000;
 
-export interface AskOptions {
+export interface QueryOptions {
   readonly spec: PrometheusSpec;
   readonly http: Pick<Http, 'get'>;
   readonly logIn?: Authenticate;
@@ -31,7 +31,7 @@ type Send = (url: URL, signal: AbortSignal) => Promise<Got>;
  * unless `nocache` is asked for (VictoriaMetrics/VictoriaMetrics, app/vmselect/prometheus/prometheus.go, `QueryHandler`, and
  * `-search.latencyOffset`). Only it is asked so: others may refuse a parameter that they do not know.
  */
-export const createAsk = (options: AskOptions): Ask => {
+export const createQueryRunner = (options: QueryOptions): RunQuery => {
   const { address, login } = options.spec;
   const http = (login && options.logIn?.(login)) ?? options.http;
   const redact = redactorOf(options.spec);
@@ -71,7 +71,7 @@ type Url = Address & { readonly kind: 'url' };
 type Service = Address & { readonly kind: 'service' };
 
 const byUrl =
-  ({ spec, http, timeoutMs = TIMEOUT_MS }: AskOptions, address: Url): Send =>
+  ({ spec, http, timeoutMs = TIMEOUT_MS }: QueryOptions, address: Url): Send =>
   async (url, signal) => {
     const answer = await http.get(url.href, { headers: spec.headers, ca: spec.ca, timeoutMs, signal });
     if (answer.kind === 'unreachable')
@@ -80,7 +80,7 @@ const byUrl =
   };
 
 const throughCluster =
-  ({ spec, cluster, timeoutMs = TIMEOUT_MS }: AskOptions, address: Service): Send =>
+  ({ spec, cluster, timeoutMs = TIMEOUT_MS }: QueryOptions, address: Service): Send =>
   async (url, signal) => {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     const answer = await cluster.proxy(address, `${url.pathname}${url.search}`, deadline, spec.headers);

@@ -20,7 +20,7 @@ export type QueryAnswer = Result<
 >;
 
 /** Asks one instant query. `at` null: the store's own now. Never rejects. */
-export type Ask = (query: string, at: Ms | null, signal: AbortSignal) => Promise<QueryAnswer>;
+export type RunQuery = (query: string, at: Ms | null, signal: AbortSignal) => Promise<QueryAnswer>;
 
 export const RANGE_MESSAGE = 'the query gives a range of values where one number is needed';
 
@@ -32,17 +32,17 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
   if (status >= 200 && status < 300) return readSuccess(body);
   const message = errorIn(body);
   const words = wordsOf(body);
-  const said = words === null ? '' : `: ${words}`;
+  const reason = words === null ? '' : `: ${words}`;
   switch (status) {
     case 400:
     case 422:
       if (message !== null) return invalid(message);
-      return unreachable(`it answered ${status}, without Prometheus's reason${said}${wayOut(body)}`);
+      return unreachable(`it answered ${status}, without Prometheus's reason${reason}${wayOut(body)}`);
     case 401:
     case 403:
       return problem({
         code: 'metrics-unreachable',
-        message: `it refused the credentials (${status})${said}`,
+        message: `it refused the credentials (${status})${reason}`,
         retryAfterMs: null,
         isUnauthorised: true,
       });
@@ -55,7 +55,7 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
     default:
       return status >= 300 && status < 400
         ? unreachable(`it answered ${status}: redirects are not followed with credentials`)
-        : unreachable(`it answered ${status}${said}`, retryAfterMs);
+        : unreachable(`it answered ${status}${reason}`, retryAfterMs);
   }
 };
 

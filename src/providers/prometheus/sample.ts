@@ -5,7 +5,7 @@ import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import { errorSample, invalidSample, noData } from '../samples.ts';
 import { sampleArrivals } from './arrivals.ts';
-import { type Ask, type QueryAnswer, RANGE_MESSAGE } from './response.ts';
+import { type QueryAnswer, RANGE_MESSAGE, type RunQuery } from './response.ts';
 import { isUnscraped } from './scrape-targets.ts';
 import { boundOf, toBuckets, toSeries, withoutReplicas } from './series.ts';
 
@@ -30,14 +30,20 @@ type Measured = BoundQuery & { readonly kind: 'measured' };
 type Raw = (selector: string) => Promise<QueryAnswer>;
 
 /** A whole tick of one query. */
-export const sampleQuery = (ask: Ask, query: BoundQuery, from: Ms, to: Ms, signal: AbortSignal): Promise<Sample> => {
+export const sampleQuery = (
+  run: RunQuery,
+  query: BoundQuery,
+  from: Ms,
+  to: Ms,
+  signal: AbortSignal,
+): Promise<Sample> => {
   if (query.kind === 'measured')
     return query.counters === true || query.points === true
-      ? sampleArrivals(ask, query, { from, to, signal })
-      : sampleWithCut(ask, query, to, signal);
+      ? sampleArrivals(run, query, { from, to, signal })
+      : sampleWithCut(run, query, to, signal);
   const lookback = query.kind === 'latency' ? HISTOGRAM_LOOKBACK_MS : LOOKBACK_MS;
   const range = `${Math.max(0, Math.round(to - from)) + lookback}ms`;
-  const raw: Raw = (selector) => ask(rangeOf(selector, range), to, signal);
+  const raw: Raw = (selector) => run(rangeOf(selector, range), to, signal);
   const sample = sampleCounters(query, raw, to - LOOKBACK_MS);
   return query.kind === 'latency' ? withSums(query, raw, sample) : sample;
 };
@@ -59,7 +65,7 @@ const withSums = async (
 
 /** Raw points from `from` to `to`, as far back as the store has them and they are not too many; nothing for a measured query. */
 export const historyOf = async (
-  ask: Ask,
+  run: RunQuery,
   query: BoundQuery,
   from: Ms,
   to: Ms,
@@ -67,11 +73,11 @@ export const historyOf = async (
 ): Promise<readonly Sample[]> =>
   query.kind === 'measured'
     ? []
-    : [await sampleCounters(query, (selector) => askBackwards(ask, selector, from, to, signal), from)];
+    : [await sampleCounters(query, (selector) => queryBackwards(run, selector, from, to, signal), from)];
 
 /** From the newest piece to the oldest. A piece that fails fails all: what is missing in between would be taken for silence. */
-const askBackwards = async (
-  ask: Ask,
+const queryBackwards = async (
+  run: RunQuery,
   selector: string,
   from: Ms,
   to: Ms,
@@ -81,7 +87,7 @@ const askBackwards = async (
   let points = 0;
   for (let end = Math.round(to); end > from && points < MOST_POINTS; end -= PIECE_MS) {
     const length = Math.min(PIECE_MS, Math.round(end - from));
-    const answer = await ask(rangeOf(selector, `${length}ms`), end, signal);
+    const answer = await run(rangeOf(selector, `${length}ms`), end, signal);
     if (!answer.ok) return answer;
     for (const series of answer.value.series) {
       found.push(series);
@@ -139,27 +145,27 @@ const missing = (
 };
 
 /** Only where the store has something to leave out: a shorter range also changes a rate, which is taken over all of it. */
-const sampleWithCut = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
+const sampleWithCut = async (run: RunQuery, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
   const { cut } = query;
-  if (query.needsTarget === true && (await isUnscraped(ask, query.targets ?? [], to, signal)))
+  if (query.needsTarget === true && (await isUnscraped(run, query.targets ?? [], to, signal)))
     return noData(query, 'empty');
-  const sample = await sampleMeasured(ask, query, to, signal);
+  const sample = await sampleMeasured(run, query, to, signal);
   if (cut === undefined || sample.kind !== 'value') return sample;
   const counts = cut.earlier.map((range) => `count(count_over_time(${range}))`);
-  const earlier = await ask(counts.join(' or '), cut.at, signal);
+  const earlier = await run(counts.join(' or '), cut.at, signal);
   if (!earlier.ok) return { ...sample, cut: errorSample(query, earlier.problem) };
   if (earlier.value.series.length === 0) return sample;
-  return { ...sample, cut: await sampleMeasured(ask, { ...query, query: cut.query }, to, signal) };
+  return { ...sample, cut: await sampleMeasured(run, { ...query, query: cut.query }, to, signal) };
 };
 
-const sampleMeasured = async (ask: Ask, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
-  const sample = await measuredOnce(ask, query, to, signal);
+const sampleMeasured = async (run: RunQuery, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
+  const sample = await measuredOnce(run, query, to, signal);
   if (sample.kind !== 'no-data' || sample.why !== 'empty') return sample;
   const filled = withoutFailures(query.query);
-  if (filled === null) return (await withoutSuccesses(ask, query, to, signal)) ?? sample;
+  if (filled === null) return (await withoutSuccesses(run, query, to, signal)) ?? sample;
   const [again, ...failures] = await Promise.all([
-    measuredOnce(ask, { ...query, query: filled.query }, to, signal),
-    ...filled.selectors.map((selector) => ask(selector, to, signal)),
+    measuredOnce(run, { ...query, query: filled.query }, to, signal),
+    ...filled.selectors.map((selector) => run(selector, to, signal)),
   ]);
   // A series that has just begun has no rate yet, and is a failure all the same.
   const isNone = failures.every((answer) => answer.ok && answer.value.series.length === 0);
@@ -192,7 +198,7 @@ const partOfAll = (query: string): { readonly part: string; readonly all: string
  * `no-data-timeout`. It is a share where all codes in place of the successes give 1, or 100. null: that is not the case.
  */
 export const withoutSuccesses = async (
-  ask: Ask,
+  run: RunQuery,
   query: Measured,
   to: Ms | null,
   signal: AbortSignal,
@@ -200,8 +206,8 @@ export const withoutSuccesses = async (
   const share = query.failsAtZero === true ? partOfAll(query.query) : null;
   if (share === null) return null;
   const [whole, successes] = await Promise.all([
-    measuredOnce(ask, { ...query, query: query.query.replaceAll(share.part, () => share.all) }, to, signal),
-    ask(share.part, to, signal),
+    measuredOnce(run, { ...query, query: query.query.replaceAll(share.part, () => share.all) }, to, signal),
+    run(share.part, to, signal),
   ]);
   const isNone = successes.ok && successes.value.series.length === 0;
   if (!isNone || whole.kind !== 'value' || ![1, 100].some((all) => Math.abs(whole.value - all) < 1e-6)) return null;
@@ -209,9 +215,9 @@ export const withoutSuccesses = async (
   return { ...whole, value: 0, assumed };
 };
 
-const measuredOnce = async (ask: Ask, query: Measured, to: Ms | null, signal: AbortSignal): Promise<Sample> => {
+const measuredOnce = async (run: RunQuery, query: Measured, to: Ms | null, signal: AbortSignal): Promise<Sample> => {
   const { metric, arm } = query;
-  const answer = await ask(query.query, to, signal);
+  const answer = await run(query.query, to, signal);
   if (!answer.ok) return errorSample(query, answer.problem);
   if (answer.value.type === 'matrix') return invalidSample(query, RANGE_MESSAGE);
   const [only, ...others] = withoutReplicas(answer.value.series, query.replicaLabels);

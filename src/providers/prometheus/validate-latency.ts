@@ -3,20 +3,20 @@ import { type LabelledSeries, rangeOf, type SelectorText, selectorsIn } from '..
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { whereOf } from '../../rules/metrics/shown.ts';
 import { type Checked, explain, failed, type Missing, notFound, RAW_RANGE } from './findings.ts';
-import type { Ask } from './response.ts';
+import type { RunQuery } from './response.ts';
 import { NO_BOUNDS_MESSAGE } from './sample.ts';
 import { boundOf, toBuckets } from './series.ts';
 
 type Latency = BoundQuery & { readonly kind: 'latency' };
 
 /** A classic histogram of stable: it has data, all its requests are counted (`+Inf`), and it has the bound that is asked for. */
-export const checkLatency = async (ask: Ask, query: Latency, signal: AbortSignal): Promise<Checked> => {
-  const answer = await ask(rangeOf(query.histogram, RAW_RANGE), null, signal);
+export const checkLatency = async (run: RunQuery, query: Latency, signal: AbortSignal): Promise<Checked> => {
+  const answer = await run(rangeOf(query.histogram, RAW_RANGE), null, signal);
   if (!answer.ok) return failed(query, answer.problem);
   const { series } = answer.value;
   if (series.length > 0) return { findings: checkBounds(query, series), raw: series };
   const missing = await Promise.all(
-    selectorsIn(query.histogram).map((selector) => explainHistogram(ask, query, selector, signal)),
+    selectorsIn(query.histogram).map((selector) => explainHistogram(run, query, selector, signal)),
   );
   return { findings: [notFound(query, '`histogram` has no data for stable.', missing)], raw: [] };
 };
@@ -80,14 +80,14 @@ const BUCKET = '_bucket';
 
 /** Beside why any selector matches nothing: a native histogram has no `_bucket` series, and the base name is easily written. */
 const explainHistogram = async (
-  ask: Ask,
+  run: RunQuery,
   query: Latency,
   selector: SelectorText,
   signal: AbortSignal,
 ): Promise<Missing> => {
   const { text, metric } = selector;
   const isAny = async (expression: string): Promise<boolean> => {
-    const answer = await ask(`count(${expression})`, null, signal);
+    const answer = await run(`count(${expression})`, null, signal);
     return answer.ok && answer.value.series.length > 0;
   };
   const named = (name: string): string => `{__name__=${JSON.stringify(name)}}`;
@@ -103,5 +103,5 @@ const explainHistogram = async (
   } else if (metric !== null && (await isAny(named(`${metric}${BUCKET}`)))) {
     return { text: `${text} matches nothing.`, advice: `Select the buckets: ${metric}${BUCKET}.` };
   }
-  return explain(ask, query, selector, signal);
+  return explain(run, query, selector, signal);
 };

@@ -1,3 +1,4 @@
+// Pre-flight checks of Prometheus queries against stable.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { SourceCheck } from '../../ports/metrics-provider.ts';
@@ -7,14 +8,14 @@ import { withoutFailures } from '../../promql/zero-fill.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { NOTHING } from '../../rules/metrics/empty-selector.ts';
 import { recordedRatesIn } from '../../rules/metrics/gauges.ts';
-import { nothingLeftOut, successesLeftIn } from '../../rules/metrics/ineffective-matcher.ts';
+import { keepsFailures, keepsSuccesses } from '../../rules/metrics/ineffective-matcher.ts';
 import { beyondLastBucket } from '../../rules/metrics/last-bucket.ts';
 import { towardsOneNumber } from '../../rules/metrics/several-series.ts';
 import { whereOf } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
 import { type Checked, errorOf, explain, failed, notFound, RAW_RANGE } from './findings.ts';
-import { onlyFailures, unseenFailures, unseenInside } from './missing-failures.ts';
-import { type Ask, type QueryAnswer, RANGE_MESSAGE } from './response.ts';
+import { checkEmptyFailures, checkEmptySelectors, onlyFailures } from './missing-failures.ts';
+import { type QueryAnswer, RANGE_MESSAGE, type RunQuery } from './response.ts';
 import { withoutSuccesses } from './sample.ts';
 import { firstSeries } from './scrape-targets.ts';
 import { withoutReplicas } from './series.ts';
@@ -27,17 +28,17 @@ const PACE_MS = 5_000;
 
 /** Asks every query once at the store's own now. An unreachable store is one finding, however many queries there are. */
 export const checkQueries = async (
-  ask: Ask,
+  run: RunQuery,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<SourceCheck> => {
-  const checked = await Promise.all(queries.map((query) => checkQuery(ask, query, signal)));
+  const checked = await Promise.all(queries.map((query) => checkQuery(run, query, signal)));
   const intervals = checked.flatMap(({ raw }) => scrapeInterval(raw) ?? []);
-  const vain = queries.flatMap((query, index) =>
+  const ineffective = queries.flatMap((query, index) =>
     beyondLastBucket(query, checked[index]?.raw ?? [], queries.length === 1),
   );
   return {
-    findings: withoutRepeats([...checked.flatMap(({ findings }) => findings), ...vain]),
+    findings: withoutRepeats([...checked.flatMap(({ findings }) => findings), ...ineffective]),
     notices: checked.flatMap(({ notices = [] }) => notices),
     // The slowest of them: no query may look at less than four scrapes.
     scrapeIntervalMs: intervals.length === 0 ? null : Math.max(...intervals),
@@ -45,12 +46,12 @@ export const checkQueries = async (
   };
 };
 
-const checkQuery = async (ask: Ask, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
-  const checked = await checkKind(ask, query, signal);
+const checkQuery = async (run: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
+  const checked = await checkKind(run, query, signal);
   if (query.kind === 'measured') {
     const others = checked.raw.length === 0 ? (query.targets ?? []) : [];
     const scraped = await firstSeries(
-      ask,
+      run,
       others.map((one) => rangeOf(one, RAW_RANGE)),
       null,
       signal,
@@ -60,14 +61,14 @@ const checkQuery = async (ask: Ask, query: BoundQuery, signal: AbortSignal): Pro
   return { ...checked, findings: [...checked.findings, ...recordedRatesIn(query)] };
 };
 
-const checkKind = (ask: Ask, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
+const checkKind = (run: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
   switch (query.kind) {
     case 'counted':
-      return checkCounted(ask, query, signal);
+      return checkCounted(run, query, signal);
     case 'latency':
-      return checkLatency(ask, query, signal);
+      return checkLatency(run, query, signal);
     case 'measured':
-      return checkMeasured(ask, query, signal);
+      return checkMeasured(run, query, signal);
   }
 };
 
@@ -77,29 +78,29 @@ const withoutRepeats = (findings: readonly Finding[]): readonly Finding[] => [
 
 /** Failures that match nothing are no finding where they could: there may have been none yet. */
 const checkCounted = async (
-  ask: Ask,
+  run: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },
   signal: AbortSignal,
 ): Promise<Checked> => {
   const [requests, failures] = await Promise.all([
-    ask(rangeOf(query.requests, RAW_RANGE), null, signal),
-    ask(rangeOf(query.failures, RAW_RANGE), null, signal),
+    run(rangeOf(query.requests, RAW_RANGE), null, signal),
+    run(rangeOf(query.failures, RAW_RANGE), null, signal),
   ]);
   const problems = [requests, failures].flatMap((answer) => (answer.ok ? [] : [errorOf(query, answer.problem)]));
   if (!requests.ok || problems.length > 0) return { findings: problems, raw: [] };
   const raw = requests.value.series;
-  if (raw.length > 0) return { ...(isEmpty(failures) ? await unseenFailures(ask, query, signal) : NOTHING), raw };
+  if (raw.length > 0) return { ...(isEmpty(failures) ? await checkEmptyFailures(run, query, signal) : NOTHING), raw };
   const missing = await Promise.all(
-    selectorsIn(query.requests).map((selector) => explain(ask, query, selector, signal)),
+    selectorsIn(query.requests).map((selector) => explain(run, query, selector, signal)),
   );
   return { findings: [notFound(query, '`requests` has no data for stable.', missing)], raw: [] };
 };
 
-const checkMeasured = async (ask: Ask, query: Measured, signal: AbortSignal): Promise<Checked> => {
+const checkMeasured = async (run: RunQuery, query: Measured, signal: AbortSignal): Promise<Checked> => {
   const selectors = selectorsIn(query.query);
   const [answer, ...raw] = await Promise.all([
-    askMeasured(ask, query.query, signal),
-    ...selectors.map((selector) => ask(rangeOf(selector.text, RAW_RANGE), null, signal)),
+    queryMeasured(run, query.query, signal),
+    ...selectors.map((selector) => run(rangeOf(selector.text, RAW_RANGE), null, signal)),
   ]);
   if (!answer.ok) return failed(query, answer.problem);
   const { type } = answer.value;
@@ -110,34 +111,34 @@ const checkMeasured = async (ask: Ask, query: Measured, signal: AbortSignal): Pr
   const value = series[0]?.points[0]?.[1];
   const without = selectors.filter((_, index) => isEmpty(raw[index]));
   if (value !== undefined) {
-    const hidden = without.length === 0 ? NOTHING : await unseenInside(ask, query, without, signal);
+    const hidden = without.length === 0 ? NOTHING : await checkEmptySelectors(run, query, without, signal);
     const read = raw.map((one) => (one.ok ? one.value.series : []));
     const failures = onlyFailures(
       query,
       selectors.map((selector, index) => ({ selector, found: read[index] ?? [] })),
     );
-    const ofMatchers = value > (query.limits?.max ?? value) ? [nothingLeftOut, successesLeftIn] : [nothingLeftOut];
-    const vain = selectors.flatMap(({ text }, at) =>
+    const ofMatchers = value > (query.limits?.max ?? value) ? [keepsFailures, keepsSuccesses] : [keepsFailures];
+    const ineffective = selectors.flatMap(({ text }, at) =>
       ofMatchers.flatMap((of) => of(whereOf(query), text, read[at] ?? [])),
     );
     const odd = Number.isFinite(value)
       ? [...beyondLimits(query, value), ...nothingToIncrease(query, value)]
-      : [(await scalarOfSeveral(ask, query, signal)) ?? notANumber(query, value)];
-    return { ...hidden, findings: [...odd, ...hidden.findings, ...failures, ...vain], raw: found };
+      : [(await scalarOfSeveral(run, query, signal)) ?? notANumber(query, value)];
+    return { ...hidden, findings: [...odd, ...hidden.findings, ...failures, ...ineffective], raw: found };
   }
-  const missing = await Promise.all(without.map((selector) => explain(ask, query, selector, signal)));
+  const missing = await Promise.all(without.map((selector) => explain(run, query, selector, signal)));
   const message = 'The query has no data for stable.';
   if (missing.length > 0)
-    return { findings: [await orFailing(ask, query, notFound(query, message, missing), signal)], raw: found };
+    return { findings: [await orFailing(run, query, notFound(query, message, missing), signal)], raw: found };
   const isNew = found.length > 0 && found.every(({ points }) => points.length < 2);
   const short = isNew ? null : shortRange(query, found);
   return { findings: [isNew ? tooNew(query, message) : (short ?? nothingJoined(query, message))], raw: found };
 };
 
 /** A stable without any success looks like a code that is mistyped. Either way no canary passes without successes. */
-const orFailing = async (ask: Ask, query: Measured, found: Finding, signal: AbortSignal): Promise<Finding> => {
+const orFailing = async (run: RunQuery, query: Measured, found: Finding, signal: AbortSignal): Promise<Finding> => {
   if ((query.limits?.min ?? 0) <= 0) return found;
-  if ((await withoutSuccesses(ask, { ...query, failsAtZero: true }, null, signal)) === null) return found;
+  if ((await withoutSuccesses(run, { ...query, failsAtZero: true }, null, signal)) === null) return found;
   return {
     ...found,
     message: `${found.message} Either stable fails every request, or that is not how its successes are told.`,
@@ -147,11 +148,11 @@ const orFailing = async (ask: Ask, query: Measured, found: Finding, signal: Abor
 };
 
 /** Without failures there may be no value, and yet requests: as it is sampled later. */
-const askMeasured = async (ask: Ask, query: string, signal: AbortSignal): Promise<QueryAnswer> => {
-  const answer = await ask(query, null, signal);
+const queryMeasured = async (run: RunQuery, query: string, signal: AbortSignal): Promise<QueryAnswer> => {
+  const answer = await run(query, null, signal);
   const filled = isEmpty(answer) ? withoutFailures(query) : null;
   if (filled === null) return answer;
-  const again = await ask(filled.query, null, signal);
+  const again = await run(filled.query, null, signal);
   return again.ok ? again : answer;
 };
 
@@ -202,8 +203,8 @@ const nothingToIncrease = (query: Measured, value: number): readonly Finding[] =
 };
 
 /** It is NaN whatever the traffic: https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar */
-const scalarOfSeveral = async (ask: Ask, query: Measured, signal: AbortSignal): Promise<Finding | null> => {
-  const answers = await Promise.all(scalarsIn(query.query).map((inner) => ask(inner, null, signal)));
+const scalarOfSeveral = async (run: RunQuery, query: Measured, signal: AbortSignal): Promise<Finding | null> => {
+  const answers = await Promise.all(scalarsIn(query.query).map((inner) => run(inner, null, signal)));
   const most = Math.max(...answers.map((answer) => (answer.ok ? answer.value.series.length : 0)));
   if (most < 2) return null;
   return finding(

@@ -1,12 +1,13 @@
+// Pre-flight checks of selectors against the pods' metrics endpoints.
 import { closest } from 'fastest-levenshtein';
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { Selector } from '../../promql/selectors.ts';
-import { emptyFailures, type Unseen, unseen } from '../../rules/metrics/empty-selector.ts';
+import { checkEmptySelector, type Diagnosis, emptyFailures } from '../../rules/metrics/empty-selector.ts';
 import { gaugesIn } from '../../rules/metrics/gauges.ts';
 import { LONGEST_EXAMPLE, labelsText, MOST_EXAMPLES, whereOf } from '../../rules/metrics/shown.ts';
-import { catalogueOf } from './catalogue.ts';
 import { type CounterQuery, matchesIn, type Selectors } from './counters.ts';
 import type { Reading, Round } from './rounds.ts';
+import { seriesIndexOf } from './series-index.ts';
 
 const MOST_NAMES = 2_000;
 
@@ -17,7 +18,7 @@ const OF_PROMETHEUS: readonly string[] = ['job', 'instance'];
 const neededBy = (query: CounterQuery): { readonly key: string; readonly text: string } =>
   query.kind === 'latency' ? { key: 'histogram', text: query.histogram } : { key: 'requests', text: query.requests };
 
-export interface Surveyed {
+export interface MetricDiscovery {
   readonly metric: string;
   readonly has: boolean;
   readonly findings: readonly Finding[];
@@ -26,7 +27,11 @@ export interface Surveyed {
 }
 
 /** What is to be said about one query after the pods were read, and whether they have it. */
-export const surveyOne = async (query: CounterQuery, round: Round | null, selectors: Selectors): Promise<Surveyed> => {
+export const discoverMetric = async (
+  query: CounterQuery,
+  round: Round | null,
+  selectors: Selectors,
+): Promise<MetricDiscovery> => {
   const { metric } = query;
   const all = query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures];
   const wrong = all.map(selectors).flatMap((selector) => (selector.ok ? [] : [selector.problem]));
@@ -37,7 +42,7 @@ export const surveyOne = async (query: CounterQuery, round: Round | null, select
   if (!selector.ok) return { metric, has: false, findings: [] };
   const has = round.readings.some((reading) => matchesIn(selector.value, reading).length > 0);
   if (!has) return { metric, has, findings: [notFound(query, selector.value, round.readings)] };
-  const { findings, notices } = await unseenFailures(query, selector.value, round.readings, selectors);
+  const { findings, notices } = await checkEmptyFailures(query, selector.value, round.readings, selectors);
   return { metric, has, findings: [...gaugesIn(query, typeIn(round.readings)), ...findings], notices };
 };
 
@@ -50,16 +55,16 @@ const typeIn =
       ? "is a gauge by the pods' own `# TYPE`"
       : null;
 
-const unseenFailures = async (
+const checkEmptyFailures = async (
   query: CounterQuery,
   requests: Selector,
   readings: readonly Reading[],
   selectors: Selectors,
-): Promise<Unseen> => {
+): Promise<Diagnosis> => {
   const failures = query.kind === 'counted' ? selectors(query.failures) : null;
   const isThere = failures?.ok !== true || readings.some((reading) => matchesIn(failures.value, reading).length > 0);
   if (isThere) return { findings: [], notices: [] };
-  return unseen(catalogueOf(readings), emptyFailures(query.metric, failures.value, requests));
+  return checkEmptySelector(seriesIndexOf(readings), emptyFailures(query.metric, failures.value, requests));
 };
 
 const invalid = (query: CounterQuery, why: string): Finding =>

@@ -33,7 +33,7 @@ export const hasEnded = (pod: KubeObject): boolean =>
 export const endpointOf = (pod: KubeObject, spec: Where): Result<Endpoint, string> => {
   const { metadata } = pod;
   const ports = podPorts(pod);
-  const asked = spec.kind === 'port' ? ok({ scheme: 'http', ...spec }) : askedByAnnotations(pod, ports);
+  const asked = spec.kind === 'port' ? ok({ scheme: 'http', ...spec }) : endpointByAnnotations(pod, ports);
   if (!asked.ok) return asked;
   const { port: wanted, path, scheme } = asked.value;
   const found = /^\d+$/.test(wanted) ? Number(wanted) : (ports.find(({ name }) => name === wanted)?.port ?? null);
@@ -48,7 +48,7 @@ export const endpointOf = (pod: KubeObject, spec: Where): Result<Endpoint, strin
 };
 
 /** https://prometheus.io/docs/prometheus/latest/configuration/configuration/#kubernetes_sd_config has them as an example; most charts follow it. */
-const askedByAnnotations = (
+const endpointByAnnotations = (
   { metadata }: KubeObject,
   ports: readonly PodPort[],
 ): Result<{ readonly port: string; readonly path: string; readonly scheme: string }, string> => {

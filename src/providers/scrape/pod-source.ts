@@ -9,7 +9,7 @@ import { whereOf } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
 import { errorSample, invalidSample, noData } from '../samples.ts';
 import { createBudget } from './budget.ts';
-import { type Surveyed, surveyOne } from './check.ts';
+import { discoverMetric, type MetricDiscovery } from './check.ts';
 import { type CounterQuery, type Counters, createCounters, createSelectors } from './counters.ts';
 import type { Where } from './endpoint.ts';
 import { findingsOf, intervalOf, ROUND_EVERY_MS, silenceText } from './pods-check.ts';
@@ -41,14 +41,14 @@ export interface PodSet {
 /** A source that reads pods, and can tell which metrics they have. */
 export interface PodSource extends MetricsProvider {
   /** As `check`, told apart: what stable's pods have, and what is to be said of them. */
-  survey(queries: readonly BoundQuery[], signal: AbortSignal): Promise<Discovery>;
+  discover(queries: readonly BoundQuery[], signal: AbortSignal): Promise<Discovery>;
 }
 
 export interface Discovery extends Pick<SourceCheck, 'scrapeIntervalMs'> {
   /** About the pods, whatever is asked. */
   readonly about: readonly Finding[];
   /** About each metric that was asked for. */
-  readonly metrics: readonly Surveyed[];
+  readonly metrics: readonly MetricDiscovery[];
 }
 
 /**
@@ -68,7 +68,7 @@ export const createPodSource = (options: PodSourceOptions): PodSource => {
     sets.set(key, rounds);
     return rounds.next(signal);
   };
-  const survey: PodSource['survey'] = async (queries, signal) => {
+  const discover: PodSource['discover'] = async (queries, signal) => {
     const rounds = await Promise.all(queries.map((query) => (isOfCounters(query) ? roundOf(query, signal) : null)));
     const asked = [...new Set(rounds)].filter((round) => round !== null);
     return {
@@ -76,7 +76,7 @@ export const createPodSource = (options: PodSourceOptions): PodSource => {
       metrics: await Promise.all(
         queries.map((query, index) =>
           isOfCounters(query)
-            ? surveyOne(query, rounds[index] ?? null, selectors)
+            ? discoverMetric(query, rounds[index] ?? null, selectors)
             : { metric: query.metric, has: false, findings: [needsPrometheus(query)] },
         ),
       ),
@@ -84,9 +84,9 @@ export const createPodSource = (options: PodSourceOptions): PodSource => {
     };
   };
   return {
-    survey,
+    discover,
     check: async (queries, signal) => {
-      const { about, metrics, scrapeIntervalMs } = await survey(queries, signal);
+      const { about, metrics, scrapeIntervalMs } = await discover(queries, signal);
       const findings = [...about, ...metrics.flatMap((one) => one.findings)];
       const notices = metrics.flatMap((one) => one.notices ?? []);
       return { findings, notices, scrapeIntervalMs, paceMs: ROUND_EVERY_MS };

@@ -1,3 +1,4 @@
+// Pre-flight findings about pods that cannot be scraped.
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { Ms } from '../../util/units.ts';
 import { PODS_PER_ROUND, type Round } from './rounds.ts';

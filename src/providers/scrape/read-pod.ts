@@ -46,13 +46,13 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
   if (http === null)
     return {
       way: () => 'proxied',
-      read: (endpoint, signal) => askProxied(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
+      read: (endpoint, signal) => scrapeByProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
     };
   let way: Way | null = null;
   const both = async (endpoint: Endpoint, signal: AbortSignal): Promise<PodAnswer> => {
     const [near, far] = await Promise.all([
-      askDirectly(http, endpoint, FIRST_TIMEOUT_MS.direct, signal),
-      askProxied(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
+      scrapeDirectly(http, endpoint, FIRST_TIMEOUT_MS.direct, signal),
+      scrapeByProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
     ]);
     const isNear =
       near.kind === 'answer' && near.series.length > 0 && (far.kind !== 'answer' || areOfOnePod(near, far));
@@ -63,10 +63,10 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
     way: () => way,
     read: async (endpoint, signal) => {
       if (way === null) return both(endpoint, signal);
-      const near = way === 'direct' ? await askDirectly(http, endpoint, TIMEOUT_MS.direct, signal) : null;
+      const near = way === 'direct' ? await scrapeDirectly(http, endpoint, TIMEOUT_MS.direct, signal) : null;
       // What is too large at one place is so at the other.
       if (near?.kind === 'answer' || near?.bytes === LARGEST_BODY_BYTES) return near;
-      return askProxied(cluster, endpoint, TIMEOUT_MS.proxied, signal);
+      return scrapeByProxy(cluster, endpoint, TIMEOUT_MS.proxied, signal);
     },
   };
 };
@@ -83,7 +83,7 @@ const areOfOnePod = (one: Answer, other: Answer): boolean => {
   return started(one) === started(other) && both * 2 > Math.max(mine.size, theirs.size);
 };
 
-const askDirectly = async (
+const scrapeDirectly = async (
   http: Pick<Http, 'get'>,
   { ip, scheme, port, path }: Endpoint,
   timeoutMs: Ms,
@@ -103,7 +103,7 @@ const askDirectly = async (
   return read(answer.status, answer.body);
 };
 
-const askProxied = async (
+const scrapeByProxy = async (
   cluster: PodReaderOptions['cluster'],
   { namespace, pod: name, scheme, port, path }: Endpoint,
   timeoutMs: Ms,

@@ -35,13 +35,13 @@ const settled = (sides: Sides, bucketMs: Ms): Sides => {
   return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };
 };
 
-export interface Told {
+export interface Sampled {
   readonly sample: Sample;
   readonly totals: Totals;
 }
 
 /** An answer as a sample, going on from the totals so far. */
-export const toldBy = ({ query, answer }: Polled, before: Totals, bucketMs: Ms): Told => {
+export const toSample = ({ query, answer }: Polled, before: Totals, bucketMs: Ms): Sampled => {
   if (!answer.ok) return { sample: errorOf(query, answer.problem), totals: before };
   if (query.kind === 'measured') return { sample: newestValue(query, answer.value.values, bucketMs), totals: before };
   const totals = withAnswer(before, settled(answer.value, bucketMs), bucketMs);

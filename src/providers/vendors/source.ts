@@ -5,13 +5,13 @@ import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import { noData } from '../samples.ts';
 import { look, type Polled } from './poll.ts';
-import { errorOf, type Told, toldBy } from './samples.ts';
+import { errorOf, type Sampled, toSample } from './samples.ts';
 import type { ProviderProblem, SendOptions } from './send.ts';
 import { NO_TOTALS } from './totals.ts';
 import { findingsOf } from './validate.ts';
 
 /** So many buckets are asked for again with each look, for what came late. */
-const ASKED_AGAIN = 10;
+const REQUERIED = 10;
 const CHECKED_MS: Ms = 15 * 60_000;
 
 export type StoreOptions = SendOptions & { readonly clock: Pick<Clock, 'now'> };
@@ -25,7 +25,7 @@ export const createVendorProvider = (options: StoreOptions): MetricsProvider => 
     const span = { from: trustedUntil(spec, from), to: trustedUntil(spec, to) };
     const counted = queries.filter(({ kind }) => kind === 'counted');
     if (span.from >= span.to) return counted.map((query) => noData(query, 'empty'));
-    return (await look(options, counted, span, signal)).map((one) => toldBy(one, NO_TOTALS, spec.bucketMs).sample);
+    return (await look(options, counted, span, signal)).map((one) => toSample(one, NO_TOTALS, spec.bucketMs).sample);
   },
 });
 
@@ -39,11 +39,11 @@ const check = async (
   const { spec, clock } = options;
   const span = { from: trustedUntil(spec, clock.now() - CHECKED_MS), to: trustedUntil(spec, clock.now()) };
   const together = await look(options, queries, span, signal);
-  const looked: Polled[] = [];
+  const polled: Polled[] = [];
   // One wrong query spoils a request for all: only alone does each tell whether it is the one.
   for (const one of together)
-    looked.push(...(isInvalid(one) && queries.length > 1 ? await look(options, [one.query], span, signal) : [one]));
-  const findings = looked.flatMap((one) => findingsOf(options, one, span));
+    polled.push(...(isInvalid(one) && queries.length > 1 ? await look(options, [one.query], span, signal) : [one]));
+  const findings = polled.flatMap((one) => findingsOf(options, one, span));
   const once = new Map(findings.map((finding) => [`${finding.where} ${finding.message}`, finding]));
   return { findings: [...once.values()], scrapeIntervalMs: null, paceMs: spec.bucketMs };
 };
@@ -58,7 +58,7 @@ const isRaw = (query: BoundQuery): boolean => query.kind === 'measured' && (quer
 /** However often it is called, the store is asked once for each bucket, and not while it has asked for peace. */
 const sampler = (options: StoreOptions): MetricsProvider['sample'] => {
   const { spec } = options;
-  const known = new Map<string, Told & { readonly askedFor: Ms }>();
+  const known = new Map<string, Sampled & { readonly askedFor: Ms }>();
   let peace: (ProviderProblem & { readonly until: Ms }) | null = null;
   return async (queries, since, now, signal): Promise<readonly Sample[]> => {
     const waiting = peace;
@@ -66,11 +66,11 @@ const sampler = (options: StoreOptions): MetricsProvider['sample'] => {
     const to = trustedUntil(spec, now);
     const due = queries.filter((query) => !isRaw(query) && known.get(keyOf(query))?.askedFor !== to);
     const ends = due.map((query) => known.get(keyOf(query))?.totals.until ?? trustedUntil(spec, since));
-    const from = Math.min(to, ...ends) - ASKED_AGAIN * spec.bucketMs;
-    const looked = await look(options, due, { from, to }, signal);
-    for (const one of looked) {
+    const from = Math.min(to, ...ends) - REQUERIED * spec.bucketMs;
+    const polled = await look(options, due, { from, to }, signal);
+    for (const one of polled) {
       const key = keyOf(one.query);
-      known.set(key, { ...toldBy(one, known.get(key)?.totals ?? NO_TOTALS, spec.bucketMs), askedFor: to });
+      known.set(key, { ...toSample(one, known.get(key)?.totals ?? NO_TOTALS, spec.bucketMs), askedFor: to });
       if (!one.answer.ok && one.answer.problem.retryAfterMs !== null)
         peace = { ...one.answer.problem, until: now + one.answer.problem.retryAfterMs };
     }

@@ -4,11 +4,11 @@ import { whereOf } from '../../rules/metrics/shown.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Polled, Sides, Span } from './poll.ts';
-import { toldBy } from './samples.ts';
+import { toSample } from './samples.ts';
 import type { SendOptions } from './send.ts';
 import { NO_TOTALS, sumsByBucket } from './totals.ts';
 
-type Said = readonly [rule: RuleId, message: string, advice: string];
+type Warning = readonly [rule: RuleId, message: string, advice: string];
 
 /** Traffic does not rise so many times in a row by chance. */
 const RISING_BUCKETS = 10;
@@ -16,15 +16,15 @@ const RISING_BUCKETS = 10;
 const BUSY = 20;
 
 /** What stable's last minutes say about one query. */
-export const findingsOf = ({ vendor, spec }: SendOptions, looked: Polled, span: Span): readonly Finding[] => {
-  const { query, answer } = looked;
+export const findingsOf = ({ vendor, spec }: SendOptions, polled: Polled, span: Span): readonly Finding[] => {
+  const { query, answer } = polled;
   const where = whereOf(query);
   if (!answer.ok) {
     const { code, message } = answer.problem;
     const [rule, advice] = problemRule(code, vendor.title);
     return [finding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code })];
   }
-  const { sample } = toldBy(looked, NO_TOTALS, spec.bucketMs);
+  const { sample } = toSample(polled, NO_TOTALS, spec.bucketMs);
   if (sample.kind === 'no-data' && sample.why === 'several')
     return [
       finding(
@@ -46,8 +46,8 @@ export const findingsOf = ({ vendor, spec }: SendOptions, looked: Polled, span: 
       ),
     ];
   }
-  const doubts = query.kind === 'measured' ? [] : doubtsOf(answer.value, span, spec.bucketMs);
-  return doubts.map(([rule, message, advice]) => finding(rule, where, message, advice));
+  const warnings = query.kind === 'measured' ? [] : warningsOf(answer.value, span, spec.bucketMs);
+  return warnings.map(([rule, message, advice]) => finding(rule, where, message, advice));
 };
 
 const problemRule = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
@@ -61,34 +61,34 @@ const problemRule = (code: Finding['code'], vendor: string): readonly [rule: Rul
     : ['metrics-provider-unreachable', 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`'];
 };
 
-const doubtsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs: Ms): readonly Said[] => {
+const warningsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs: Ms): readonly Warning[] => {
   const buckets = [...sumsByBucket(requests, bucketMs)].filter(([, sum]) => sum > 0).sort(([a], [b]) => a - b);
   const sums = buckets.map(([, sum]) => sum);
   const behind = to - bucketMs - (buckets.at(-1)?.[0] ?? 0);
-  const doubts: Said[] = [];
+  const warnings: Warning[] = [];
   if (!failures.some(({ value }) => value > 0))
-    doubts.push([
+    warnings.push([
       'counter-no-failures',
       `\`failures\` found nothing of stable in ${formatDuration(to - from)}: either nothing failed, or it never finds anything, and then every release passes.`,
       'Try it in the store over a time in which requests failed',
     ]);
   if (sums.length >= RISING_BUCKETS && sums.every((sum, index) => sum > (sums[index - 1] ?? 0)))
-    doubts.push([
+    warnings.push([
       'counter-running-total',
       '`requests` rose from each bucket to the next, as a running total does: the same requests would count again and again.',
       'Ask for the increase within a bucket',
     ]);
   if (2 * sums.filter((sum) => Math.abs(sum - Math.round(sum)) > 0.01).length > sums.length)
-    doubts.push([
+    warnings.push([
       'counter-fractions',
       '`requests` gives fractions, as a rate or an average does: evidence needs counts.',
       'Ask for the number of requests',
     ]);
   if (behind > 0 && (sums.toSorted((a, b) => a - b)[Math.floor(sums.length / 2)] ?? 0) >= BUSY)
-    doubts.push([
+    warnings.push([
       'metrics-provider-delay',
       `The newest count of stable is ${formatDuration(behind)} older than \`delay\` allows for: steps will take longer than planned.`,
       'Raise `delay` in `store-settings` by as much',
     ]);
-  return doubts;
+  return warnings;
 };

@@ -17,19 +17,14 @@ const WEB_EVERY_MS: Ms = 2_000;
 /** An adapter that stamps its values with the time of the question still has them from a store's last scrape. */
 const EXTERNAL_LATE_MS: Ms = 15_000;
 /** Before the start, to see whether several pods take turns in answering. */
-const FURTHER_LOOKS = 4;
+const FURTHER_POLLS = 4;
 
 type Read = readonly [BoundQuery, Reading];
-type PollResult = (
-  queries: readonly BoundQuery[],
-  at: Ms,
-  counts: Counts,
-  signal: AbortSignal,
-) => Promise<readonly Read[]>;
+type Poller = (queries: readonly BoundQuery[], at: Ms, counts: Counts, signal: AbortSignal) => Promise<readonly Read[]>;
 
 /** One request for each address, however many metrics and arms read it. */
-const looking =
-  (options: EndpointOptions): PollResult =>
+const pollerOf =
+  (options: EndpointOptions): Poller =>
   (queries, at, counts, signal) => {
     const pages = new Map<string, Promise<Page>>();
     const read = async (query: BoundQuery): Promise<Reading> => {
@@ -62,17 +57,17 @@ const lateOf = ([query, reading]: Read, now: Ms): Ms => {
 };
 
 const check = async (
-  look: PollResult,
+  poll: Poller,
   queries: readonly BoundQuery[],
   now: Ms,
   signal: AbortSignal,
 ): Promise<SourceCheck> => {
   const counts: Counts = new Map();
-  const first = await look(queries, now, counts, signal);
+  const first = await poll(queries, now, counts, signal);
   let last: readonly Read[] = first;
-  for (let turn = 1; turn <= FURTHER_LOOKS; turn += 1) {
+  for (let turn = 1; turn <= FURTHER_POLLS; turn += 1) {
     const counted = last.flatMap(([query, reading]) => (reading.ok && query.kind === 'counted' ? [query] : []));
-    last = await look(counted, now + turn, counts, signal);
+    last = await poll(counted, now + turn, counts, signal);
   }
   const found = first.flatMap(([query, reading]) => (reading.ok ? [] : [findingOf(query, reading.problem)]));
   const once = found.filter(
@@ -87,14 +82,14 @@ const check = async (
 
 /** Web endpoints and the External Metrics API: they tell what is now, and remember nothing. */
 export const createEndpoints = (options: EndpointOptions): MetricsProvider => {
-  const look = looking(options);
+  const poll = pollerOf(options);
   const counts: Counts = new Map();
   return {
-    check: (queries, signal) => check(look, queries, options.clock.now(), signal),
+    check: (queries, signal) => check(poll, queries, options.clock.now(), signal),
     sample: async (queries, _from, to, signal) => {
       // Stable alone is asked before the start. Counted from then, it would have minutes that the canary has not.
       const kept = queries.some(({ arm }) => arm === 'canary') ? counts : new Map();
-      return (await look(queries, to, kept, signal)).map((one) => sampleOf(...one));
+      return (await poll(queries, to, kept, signal)).map((one) => sampleOf(...one));
     },
     history: async (queries) =>
       queries.filter(({ kind }) => kind !== 'measured').map((query) => noData(query, 'empty')),

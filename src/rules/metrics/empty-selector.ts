@@ -1,3 +1,4 @@
+// Whether a selector without series can ever match.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { Matcher } from '../../promql/matcher.ts';
@@ -5,20 +6,20 @@ import type { Selector } from '../../promql/selectors.ts';
 import { comesWithFailure, isStatus, prospectOf } from '../../promql/statuses.ts';
 import { codeOf, listed, MOST_SHOWN, shown, whereOf } from './shown.ts';
 
-export type ObjectCache = 'now' | 'past' | 'never' | 'unknown';
-export type Asked = Pick<Matcher, 'text' | 'label' | 'matches'>;
+export type Presence = 'now' | 'past' | 'never' | 'unknown';
+export type LabelTest = Pick<Matcher, 'text' | 'label' | 'matches'>;
 
 /**
  * What a source tells of all series of a metric, whosever they are: those of stable alone would say nothing about what only
  * a failure brings.
  */
-export interface Catalogue {
+export interface SeriesIndex {
   /** When any series satisfied these matchers: `past` is not long ago. `unknown`: not now, and the past is not known. */
-  has(metric: string, matchers: readonly Asked[]): Promise<ObjectCache>;
+  has(metric: string, matchers: readonly LabelTest[]): Promise<Presence>;
   /** Labels as some of the series have them that satisfy the matchers, each with one of its values. */
-  labels(metric: string, matchers: readonly Asked[]): Promise<ReadonlyMap<string, string>>;
+  labels(metric: string, matchers: readonly LabelTest[]): Promise<ReadonlyMap<string, string>>;
   /** Of the series that satisfy the matchers, most frequent first; null: not all of them are known. */
-  values(metric: string, label: string, matchers: readonly Asked[]): Promise<readonly string[] | null>;
+  values(metric: string, label: string, matchers: readonly LabelTest[]): Promise<readonly string[] | null>;
 }
 
 /** A selector without series of stable, beside others that have some. */
@@ -40,46 +41,46 @@ export const emptyFailures = (metric: string, selector: Selector, requests: Sele
   others: [requests],
 });
 
-export interface Unseen {
+export interface Diagnosis {
   readonly findings: readonly Finding[];
   /** True, and no trouble: for who reads a plan. */
   readonly notices: readonly Finding[];
 }
 
-export const NOTHING: Unseen = { findings: [], notices: [] };
+export const NOTHING: Diagnosis = { findings: [], notices: [] };
 
 /**
  * Whether what a selector asks for can come at all. A series that is not there counts as nothing, which is right before
  * the first failure and hides every failure where the selector is wrong.
  */
-export const unseen = async (catalogue: Catalogue, about: Empty): Promise<Unseen> => {
+export const checkEmptySelector = async (seriesIndex: SeriesIndex, about: Empty): Promise<Diagnosis> => {
   const { selector, others } = about;
   const { metric } = selector;
   if (metric === null) return NOTHING;
   const siblings = others.filter((one) => one.metric === metric);
-  const asked = askedOf(selector);
-  const there = new Set(siblings.flatMap((one) => askedOf(one).map(({ label }) => label)));
-  const labels = asked.filter(({ label }) => !there.has(label));
+  const required = requiredOf(selector);
+  const there = new Set(siblings.flatMap((one) => requiredOf(one).map(({ label }) => label)));
+  const labels = required.filter(({ label }) => !there.has(label));
   // What others are found by too says whose series they are: of stable there may be none yet.
   const known = others.flatMap(({ matchers }) => matchers);
-  const own = asked.filter((one) => !known.some((other) => isAlike(one, other)));
-  const seen = await catalogue.has(metric, [...own, ...labels.filter((one) => !own.includes(one)).map(anyOf)]);
+  const own = required.filter((one) => !known.some((other) => isAlike(one, other)));
+  const presence = await seriesIndex.has(metric, [...own, ...labels.filter((one) => !own.includes(one)).map(anyOf)]);
   const ownLabels = labels.filter((one) => own.includes(one));
-  const foreign = await onlyOfOthers(catalogue, about, metric, siblings, own);
+  const foreign = await onlyOfOthers(seriesIndex, about, metric, siblings, own);
   if (foreign.length > 0) return { ...NOTHING, findings: foreign };
-  if (seen === 'now') return NOTHING;
-  if (seen === 'past') return goneLabels(catalogue, about, metric, ownLabels);
-  if (siblings.length === 0 && !isSeen(await catalogue.has(metric, [])))
-    return { ...NOTHING, findings: [await noMetric(catalogue, about, metric)] };
+  if (presence === 'now') return NOTHING;
+  if (presence === 'past') return goneLabels(seriesIndex, about, metric, ownLabels);
+  if (siblings.length === 0 && !isPresent(await seriesIndex.has(metric, [])))
+    return { ...NOTHING, findings: [await noMetric(seriesIndex, about, metric)] };
   const found = await Promise.all(
-    [...new Set([...labels, ...own])].map(async (matcher): Promise<Unseen> => {
-      const rest = asked.filter((one) => one !== matcher);
-      const isOfStable = siblings.length > 0 || isSeen(await catalogue.has(metric, rest));
-      const doubt = { metric, matcher, isOfStable };
-      const has = labels.includes(matcher) ? await catalogue.has(metric, [anyOf(matcher)]) : 'now';
-      if (!isSeen(has) && (isOfStable || others.length > 0))
-        return { ...NOTHING, findings: [await noLabel(catalogue, about, doubt, has)] };
-      const value = isSeen(has) && own.includes(matcher) ? await noValue(catalogue, about, doubt) : NOTHING;
+    [...new Set([...labels, ...own])].map(async (matcher): Promise<Diagnosis> => {
+      const rest = required.filter((one) => one !== matcher);
+      const isOfStable = siblings.length > 0 || isPresent(await seriesIndex.has(metric, rest));
+      const unmatched = { metric, matcher, isOfStable };
+      const has = labels.includes(matcher) ? await seriesIndex.has(metric, [anyOf(matcher)]) : 'now';
+      if (!isPresent(has) && (isOfStable || others.length > 0))
+        return { ...NOTHING, findings: [await noLabel(seriesIndex, about, unmatched, has)] };
+      const value = isPresent(has) && own.includes(matcher) ? await noValue(seriesIndex, about, unmatched) : NOTHING;
       // Nothing tells whose pods or Service a matcher names: these may have had no failure yet.
       return others.length > 0 ? value : { ...value, findings: value.findings.filter(isError) };
     }),
@@ -88,21 +89,21 @@ export const unseen = async (catalogue: Catalogue, about: Empty): Promise<Unseen
 };
 
 /** A matcher that no series satisfies. */
-interface Doubt {
+interface Unmatched {
   readonly metric: string;
   readonly matcher: Matcher;
   /** There are series that satisfy all the others. What only other apps have says little: they may use other labels. */
   readonly isOfStable: boolean;
 }
 
-const isSeen = (seen: ObjectCache): boolean => seen === 'now' || seen === 'past';
+const isPresent = (presence: Presence): boolean => presence === 'now' || presence === 'past';
 
 /**
  * What only other apps of the store count by: their failures are found, and those of this one never. A label that others
  * have on what went well too would be on stable's requests, if it had it.
  */
 const onlyOfOthers = async (
-  catalogue: Catalogue,
+  seriesIndex: SeriesIndex,
   about: Empty,
   metric: string,
   siblings: readonly Selector[],
@@ -111,27 +112,28 @@ const onlyOfOthers = async (
   const found = await Promise.all(
     own.map(async (matcher): Promise<readonly Finding[]> => {
       const { label } = matcher;
-      const isOfAll = siblings.length > 0 && isSeen(await catalogue.has(metric, [anyOf(matcher), opposite(matcher)]));
+      const isOfAll =
+        siblings.length > 0 && isPresent(await seriesIndex.has(metric, [anyOf(matcher), opposite(matcher)]));
       if (!isOfAll) return [];
       const ofStable = await Promise.all(
         siblings.map(async ({ matchers }) => {
-          const has = await catalogue.has(metric, [...matchers, anyOf(matcher)]);
-          return { has, values: (has === 'now' ? await catalogue.values(metric, label, matchers) : null) ?? [] };
+          const has = await seriesIndex.has(metric, [...matchers, anyOf(matcher)]);
+          return { has, values: (has === 'now' ? await seriesIndex.values(metric, label, matchers) : null) ?? [] };
         }),
       );
       if (ofStable.every(({ has }) => has === 'never')) {
         if (comesWithFailure(matcher)) return [];
-        const there = await theyHave(catalogue, about, metric);
+        const there = await theyHave(seriesIndex, about, metric);
         const message = `can match nothing: of ${shown(metric)} only other apps have the label ${shown(label)}, not stable's series.${there}`;
         return [selectorFinding('label', about, 'error', message, 'Ask for a label that they have')];
       }
       // Only where it is clear what was meant: the pods before these may have had any value.
-      const meant = ofStable.flatMap(({ values }) => {
+      const corrections = ofStable.flatMap(({ values }) => {
         const prospect = prospectOf(matcher, values);
         const isClear = prospect.kind === 'never' && prospect.instead !== null;
         return isClear ? [neverHas(about, metric, matcher, values, prospect.instead)] : [];
       });
-      return meant.slice(0, 1);
+      return corrections.slice(0, 1);
     }),
   );
   return found.flat();
@@ -139,16 +141,16 @@ const onlyOfOthers = async (
 
 /** Series that had the label although they did not match: not only failures have it, so all would have it now. */
 const goneLabels = async (
-  catalogue: Catalogue,
+  seriesIndex: SeriesIndex,
   about: Empty,
   metric: string,
-  asked: readonly Matcher[],
-): Promise<Unseen> => {
+  required: readonly Matcher[],
+): Promise<Diagnosis> => {
   const gone = await Promise.all(
-    asked.map(async (matcher) => {
-      if ((await catalogue.has(metric, [anyOf(matcher)])) !== 'past') return [];
-      const had = await catalogue.has(metric, [anyOf(matcher), opposite(matcher)]);
-      return had === 'past' ? [await noLabel(catalogue, about, { metric, matcher, isOfStable: true }, had)] : [];
+    required.map(async (matcher) => {
+      if ((await seriesIndex.has(metric, [anyOf(matcher)])) !== 'past') return [];
+      const had = await seriesIndex.has(metric, [anyOf(matcher), opposite(matcher)]);
+      return had === 'past' ? [await noLabel(seriesIndex, about, { metric, matcher, isOfStable: true }, had)] : [];
     }),
   );
   return { ...NOTHING, findings: gone.flat() };
@@ -156,7 +158,7 @@ const goneLabels = async (
 
 export const isError = ({ severity }: Finding): boolean => severity === 'error';
 
-export const joined = (found: readonly Unseen[]): Unseen => ({
+export const joined = (found: readonly Diagnosis[]): Diagnosis => ({
   findings: found.flatMap(({ findings }) => findings),
   notices: found.flatMap(({ notices }) => notices),
 });
@@ -174,13 +176,13 @@ const selectorFinding = (
   });
 
 /** A series without a label has it empty: a matcher that takes this asks for no label. */
-const askedOf = ({ matchers }: Selector): readonly Matcher[] => matchers.filter(({ matches }) => !matches(''));
+const requiredOf = ({ matchers }: Selector): readonly Matcher[] => matchers.filter(({ matches }) => !matches(''));
 
 /** Two metrics may have a pod's name under different labels. */
 const isAlike = (one: Matcher, other: Matcher): boolean => one.operator === other.operator && one.value === other.value;
 
 /** That the label is there, whatever it says. */
-const anyOf = ({ label }: Matcher): Asked => ({
+const anyOf = ({ label }: Matcher): LabelTest => ({
   text: `${/^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label)}!=""`,
   label,
   matches: (value) => value !== '',
@@ -189,7 +191,7 @@ const anyOf = ({ label }: Matcher): Asked => ({
 const OPPOSITES: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
 
 /** Of the matcher as it is written, whose value may have any quotes. */
-const opposite = ({ text, label, operator, matches }: Matcher): Asked => {
+const opposite = ({ text, label, operator, matches }: Matcher): LabelTest => {
   const at = text.indexOf(operator, text.indexOf(label) + label.length);
   const opposed = `${text.slice(0, at)}${OPPOSITES[operator]}${text.slice(at + operator.length)}`;
   return { text: opposed, label, matches: (value) => !matches(value) };
@@ -197,10 +199,10 @@ const opposite = ({ text, label, operator, matches }: Matcher): Asked => {
 
 const TOTAL = '_total';
 
-const noMetric = async (catalogue: Catalogue, about: Empty, metric: string): Promise<Finding> => {
+const noMetric = async (seriesIndex: SeriesIndex, about: Empty, metric: string): Promise<Finding> => {
   // OpenMetrics writes counters with it, and some stores drop it.
   const other = metric.endsWith(TOTAL) ? metric.slice(0, -TOTAL.length) : `${metric}${TOTAL}`;
-  const isOther = (await catalogue.has(other, [])) === 'now';
+  const isOther = (await seriesIndex.has(other, [])) === 'now';
   return selectorFinding(
     'metric',
     about,
@@ -213,10 +215,10 @@ const noMetric = async (catalogue: Catalogue, about: Empty, metric: string): Pro
 };
 
 const noLabel = async (
-  catalogue: Catalogue,
+  seriesIndex: SeriesIndex,
   about: Empty,
-  { metric, matcher, isOfStable }: Doubt,
-  has: ObjectCache,
+  { metric, matcher, isOfStable }: Unmatched,
+  has: Presence,
 ): Promise<Finding> => {
   const { label } = matcher;
   const isForFailures = comesWithFailure(matcher);
@@ -225,7 +227,7 @@ const noLabel = async (
     const message = `matches nothing yet: no series of ${shown(metric)} has the label ${shown(label)}${why}. Until one does, ${about.effect}.`;
     return selectorFinding('label', about, 'warning', message, isForFailures ? null : 'See that the label is right.');
   }
-  const there = await theyHave(catalogue, about, metric);
+  const there = await theyHave(seriesIndex, about, metric);
   return selectorFinding(
     'label',
     about,
@@ -236,14 +238,14 @@ const noLabel = async (
 };
 
 /** What to ask for instead: the labels of stable's own series, if it has any, those of statuses first. */
-const theyHave = async (catalogue: Catalogue, { others }: Empty, metric: string): Promise<string> => {
+const theyHave = async (seriesIndex: SeriesIndex, { others }: Empty, metric: string): Promise<string> => {
   const matchers = others.find((one) => one.metric === metric)?.matchers ?? [];
-  const labels = [...(await catalogue.labels(metric, matchers))]
+  const labels = [...(await seriesIndex.labels(metric, matchers))]
     .filter(([one]) => one !== '__name__')
     .sort(([, one], [, other]) => Number(isStatus(other)) - Number(isStatus(one)));
   const described = await Promise.all(
     labels.slice(0, MOST_SHOWN).map(async ([one, value]) => {
-      const values = isStatus(value) ? await catalogue.values(metric, one, matchers) : null;
+      const values = isStatus(value) ? await seriesIndex.values(metric, one, matchers) : null;
       return values === null ? shown(one) : `${shown(one)} (${listed(values)})`;
     }),
   );
@@ -251,9 +253,13 @@ const theyHave = async (catalogue: Catalogue, { others }: Empty, metric: string)
   return described.length === 0 ? '' : ` They have: ${described.join(', ')}${more}.`;
 };
 
-const noValue = async (catalogue: Catalogue, about: Empty, { metric, matcher, isOfStable }: Doubt): Promise<Unseen> => {
-  if ((await catalogue.has(metric, [matcher])) !== 'never') return NOTHING;
-  const values = await catalogue.values(metric, matcher.label, []);
+const noValue = async (
+  seriesIndex: SeriesIndex,
+  about: Empty,
+  { metric, matcher, isOfStable }: Unmatched,
+): Promise<Diagnosis> => {
+  if ((await seriesIndex.has(metric, [matcher])) !== 'never') return NOTHING;
+  const values = await seriesIndex.values(metric, matcher.label, []);
   const prospect = values === null ? ({ kind: 'open' } as const) : prospectOf(matcher, values);
   if (prospect.kind === 'never' && isOfStable)
     return { ...NOTHING, findings: [neverHas(about, metric, matcher, values ?? [], prospect.instead)] };

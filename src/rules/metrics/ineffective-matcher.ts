@@ -1,3 +1,4 @@
+// Negative matchers that exclude nothing.
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { Matcher } from '../../promql/matcher.ts';
@@ -9,17 +10,17 @@ import { codeOf, listed, shown } from './shown.ts';
  * `code!~"5.."` takes every series that has no such label, or spells its failures otherwise: a share of successes is then
  * always whole. `found`: what the selector matches of stable.
  */
-export const nothingLeftOut = (
+export const keepsFailures = (
   where: string,
   selector: string,
   found: readonly LabelledSeries[],
 ): readonly Finding[] => {
   const read = readSelector(selector);
   const matchers = read.ok && found.length > 0 ? read.value.matchers.filter(excludesFailures) : [];
-  const doubts = matchers.flatMap((matcher) => doubtOf(matcher, found) ?? []);
+  const problems = matchers.flatMap((matcher) => problemOf(matcher, found) ?? []);
   // One query may be written for apps with either of two labels.
-  if (doubts.length < matchers.length) return [];
-  return doubts.map(({ text, why, advice }) =>
+  if (problems.length < matchers.length) return [];
+  return problems.map(({ text, why, advice }) =>
     finding(
       'selector-keeps-failures',
       where,
@@ -30,7 +31,7 @@ export const nothingLeftOut = (
   );
 };
 
-const doubtOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
+const problemOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
   const { text, label, matches } = matcher;
   const values = [...new Set(found.flatMap(({ labels }) => labels[label] ?? []))];
   if (values.length === 0) {
@@ -56,7 +57,7 @@ const doubtOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
  * `status!="OK"` takes every request where a success is `200`. Only for a query that is above its `max` on stable: another may
  * mean all requests by it.
  */
-export const successesLeftIn = (
+export const keepsSuccesses = (
   where: string,
   selector: string,
   found: readonly LabelledSeries[],
@@ -64,10 +65,10 @@ export const successesLeftIn = (
   const read = readSelector(selector);
   return (read.ok ? read.value.matchers : []).flatMap(({ text, label, operator, matches }): readonly Finding[] => {
     const values = [...new Set(found.flatMap(({ labels }) => labels[label] ?? []))];
-    const theirs = SUCCESS_SPELLINGS.find((spelling) => spelling.some((one) => values.includes(one)));
+    const spelled = SUCCESS_SPELLINGS.find((spelling) => spelling.some((one) => values.includes(one)));
     const isAgainstSuccesses = operator.startsWith('!') && !SUCCESS_SPELLINGS.flat().every(matches);
-    if (!isAgainstSuccesses || theirs === undefined || !theirs.every(matches)) return [];
-    const instead = theirs.length === 1 ? `${label}!="${theirs[0]}"` : `${label}=~"5.."`;
+    if (!isAgainstSuccesses || spelled === undefined || !spelled.every(matches)) return [];
+    const instead = spelled.length === 1 ? `${label}!="${spelled[0]}"` : `${label}=~"5.."`;
     return [
       finding(
         'selector-keeps-successes',

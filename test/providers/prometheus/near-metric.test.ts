@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { listRef, POD } from '../../../src/kube/objects/objects.ts';
 import { explain } from '../../../src/providers/prometheus/findings.ts';
-import type { Ask } from '../../../src/providers/prometheus/response.ts';
+import type { RunQuery } from '../../../src/providers/prometheus/response.ts';
 
 const QUERY = {
   arm: 'stable',
@@ -14,7 +14,7 @@ const QUERY = {
 
 /** A store with these metrics and a series of each, which answers by the names that a selector asks for. */
 const storeWith =
-  (...names: readonly string[]): Ask =>
+  (...names: readonly string[]): RunQuery =>
   async (query) => {
     const [, operator, pattern = ''] = /\{__name__=(~?)"(.*)"\}/.exec(query) ?? [];
     const matching = names.filter((name) =>
@@ -26,7 +26,7 @@ const storeWith =
     };
   };
 
-const adviceOn = async (metric: string, store: Ask): Promise<string> => {
+const adviceOn = async (metric: string, store: RunQuery): Promise<string> => {
   const missing = await explain(store, QUERY, { text: metric, metric, labels: [] }, AbortSignal.timeout(1_000));
   return missing.advice;
 };

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import { createAsk } from '../../../src/providers/prometheus/query.ts';
+import { createQueryRunner } from '../../../src/providers/prometheus/query.ts';
 import type { PrometheusSpec } from '../../../src/rollout/model/providers-spec.ts';
 import { createHttp } from '../../../src/util/http/http.ts';
 import { startServer } from '../../util/http/server.ts';
@@ -20,7 +20,7 @@ const asking = async (status: number, body: string, spec: Partial<PrometheusSpec
   const server = await startServer((_request, response) => response.writeHead(status).end(body));
   closing.push(server.close);
   const address = { kind: 'url', url: `${server.origin}${behind}` } as const;
-  const ask = createAsk({
+  const ask = createQueryRunner({
     spec: { address, headers: [], ca: null, ...spec },
     http: createHttp({ environment: {} }),
     cluster: noProxy,
@@ -99,7 +99,7 @@ test.each([
   ['http://prometheus.istio-system:9090', 'service://istio-system/prometheus:9090'],
   ['https://mimir.mimir.svc.cluster.local/prometheus', 'service://mimir/https:mimir:443/prometheus'],
 ])('a name that only pods can resolve gets the form for a runner: %s', async (url, form) => {
-  const ask = createAsk({
+  const ask = createQueryRunner({
     spec: { address: { kind: 'url', url }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'getaddrinfo ENOTFOUND prometheus' }) },
     cluster: noProxy,
@@ -109,7 +109,7 @@ test.each([
 });
 
 test('nothing behind localhost says whose machine that is', async () => {
-  const ask = createAsk({
+  const ask = createQueryRunner({
     spec: { address: { kind: 'url', url: 'http://localhost:9090' }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'connect ECONNREFUSED 127.0.0.1:9090' }) },
     cluster: noProxy,
@@ -122,7 +122,7 @@ test('nothing behind localhost says whose machine that is', async () => {
 
 test('a Service gets the headers, and TLS where it wants it', async () => {
   const calls: unknown[] = [];
-  const ask = createAsk({
+  const ask = createQueryRunner({
     spec: {
       address: {
         kind: 'service',

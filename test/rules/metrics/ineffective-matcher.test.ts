@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { nothingLeftOut } from '../../../src/rules/metrics/ineffective-matcher.ts';
+import { keepsFailures } from '../../../src/rules/metrics/ineffective-matcher.ts';
 import { naming } from '../../providers/findings.ts';
 
 const adviceFor = (matchers: string, labels: Record<string, string>) =>
-  nothingLeftOut('metric', `r{${matchers}}`, [{ labels, points: [] }]).map(({ rule, advice }) => `${rule} ${advice}`);
+  keepsFailures('metric', `r{${matchers}}`, [{ labels, points: [] }]).map(({ rule, advice }) => `${rule} ${advice}`);
 
 describe('a matcher that should leave failures out', () => {
   test.each([

@@ -29,7 +29,7 @@ export const agree = (query: CounterQuery, stored: Told, read: Told): boolean =>
   const twins = twinsOf(theirs, own);
   const paired = new Set(twins.values());
   const values = new Map(own.map((one) => [one.id, lastOf(one)[1]]));
-  const asked = labelsAsked(query);
+  const asked = labelsMatched(query);
   const isAlike = (one: Series): boolean => {
     const twin = twins.get(one.id);
     if (twin === undefined || (values.get(twin) ?? 0) < lastOf(one)[1]) return false;
@@ -52,7 +52,7 @@ const hasFailures = (stored: Told, read: Told, isShared: (series: Series) => boo
   return theirs.length === 0 || twinsOf(theirs, read.failures).size > 0;
 };
 
-const labelsAsked = (query: CounterQuery): readonly string[] =>
+const labelsMatched = (query: CounterQuery): readonly string[] =>
   (query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures])
     .map(readSelector)
     .flatMap((selector) => (selector.ok ? selector.value.matchers.map(({ label }) => label) : []));

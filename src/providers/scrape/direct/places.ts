@@ -15,7 +15,7 @@ export interface Place {
   readonly endpoint: Endpoint;
 }
 
-type Said = Omit<Place, 'endpoint'>;
+type Candidate = Omit<Place, 'endpoint'>;
 
 const MOST_PLACES = 3;
 /** `metrics`, `http-metrics`, `http-prom`, `prometheus` */
@@ -34,7 +34,7 @@ export const placesOf = async (
   };
   const [ofPods, ofServices] = await Promise.all([all(COPIED.PodMonitor), all(COPIED.ServiceMonitor)]);
   const services = ofServices.length === 0 ? [] : (await all(SERVICE)).filter((service) => selects(service, labels));
-  const said: readonly Said[] = [
+  const candidates: readonly Candidate[] = [
     { where: { kind: 'auto' }, by: 'their annotations' },
     ...ofPods.flatMap((monitor) => byMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name)),
     ...ofServices.flatMap((monitor) =>
@@ -42,7 +42,7 @@ export const placesOf = async (
     ),
     ...(annotations['prometheus.io/scrape'] === 'false' ? [] : byName(pod)),
   ];
-  const places = said.flatMap((one): readonly Place[] => {
+  const places = candidates.flatMap((one): readonly Place[] => {
     const endpoint = endpointOf(pod, one.where);
     return endpoint.ok ? [{ ...one, endpoint: endpoint.value }] : [];
   });
@@ -50,7 +50,7 @@ export const placesOf = async (
   return [...alike.values()].flatMap((same) => same.slice(0, 1)).slice(0, MOST_PLACES);
 };
 
-const byName = (pod: KubeObject): readonly Said[] =>
+const byName = (pod: KubeObject): readonly Candidate[] =>
   podPorts(pod)
     .filter(({ name }) => PORT_NAME.test(name))
     .map(({ name }) => ({ where: { kind: 'port', port: name, path: '/metrics' }, by: 'the name of the port' }));
@@ -64,11 +64,11 @@ const byMonitor = (
   selected: KubeObject,
   key: string,
   portOf: (name: string) => unknown,
-): readonly Said[] => {
+): readonly Candidate[] => {
   if (!matches(selectorOf(fieldsOf(monitor['spec'])['selector']), selected.metadata.labels ?? {})) return [];
   return listOf(fieldsOf(monitor['spec'])[key])
     .map(fieldsOf)
-    .flatMap((one): readonly Said[] => {
+    .flatMap((one): readonly Candidate[] => {
       const name = textOf(one['port']);
       const port = name ? portOf(name) : (one['portNumber'] ?? one['targetPort']);
       if (typeof port !== 'string' && typeof port !== 'number') return [];

@@ -1,7 +1,7 @@
 import type { LabelledSeries } from '../../promql/selectors.ts';
-import type { Catalogue } from '../../rules/metrics/empty-selector.ts';
+import type { SeriesIndex } from '../../rules/metrics/empty-selector.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Ask } from './response.ts';
+import type { RunQuery } from './response.ts';
 
 /** For all questions about one selector together: who answers slowly is not waited for. */
 const TIMEOUT_MS: Ms = 8_000;
@@ -11,10 +11,10 @@ const MOST_VALUES = 100;
 const EXAMPLES = 3;
 
 /** What the store has of a metric, whosever it is. Asks for counts and a few examples, never for all series. */
-export const catalogueOf = (ask: Ask, signal: AbortSignal): Catalogue => {
+export const seriesIndexOf = (run: RunQuery, signal: AbortSignal): SeriesIndex => {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
   const seriesOf = async (query: string): Promise<readonly LabelledSeries[] | null> => {
-    const answer = await ask(query, null, deadline);
+    const answer = await run(query, null, deadline);
     // A query that a store refuses may be one that finds too much, or looks back too far: that is not nothing.
     return answer.ok ? answer.value.series : null;
   };

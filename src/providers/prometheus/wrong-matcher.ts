@@ -1,8 +1,8 @@
 import type { Matcher } from '../../promql/matcher.ts';
 import { readSelector } from '../../promql/selectors.ts';
-import type { Ask } from '../../providers/prometheus/response.ts';
+import { listed } from '../../rules/metrics/shown.ts';
 import { nearest } from '../../util/nearest.ts';
-import { listed } from './shown.ts';
+import type { RunQuery } from './response.ts';
 
 /** Each costs a question. */
 const MOST_MATCHERS = 8;
@@ -15,7 +15,11 @@ export interface WrongMatcher {
 }
 
 /** The one matcher without which a selector has series, and what their label holds instead; null: no single one is to blame. */
-export const wrongMatcher = async (ask: Ask, selector: string, signal: AbortSignal): Promise<WrongMatcher | null> => {
+export const wrongMatcher = async (
+  run: RunQuery,
+  selector: string,
+  signal: AbortSignal,
+): Promise<WrongMatcher | null> => {
   const read = readSelector(selector);
   if (!read.ok || read.value.metric === null || read.value.matchers.length > MOST_MATCHERS) return null;
   const { metric, matchers } = read.value;
@@ -23,7 +27,7 @@ export const wrongMatcher = async (ask: Ask, selector: string, signal: AbortSign
     if (!/^\w+$/.test(matcher.label)) return [];
     const others = matchers.filter((one) => one !== matcher).map(({ text }) => text);
     const rest = [`__name__=${JSON.stringify(metric)}`, ...others].join(', ');
-    const answer = await ask(`topk(${MOST_VALUES}, count by (${matcher.label}) ({${rest}}))`, null, signal);
+    const answer = await run(`topk(${MOST_VALUES}, count by (${matcher.label}) ({${rest}}))`, null, signal);
     return answer.ok ? answer.value.series.flatMap(({ labels }) => labels[matcher.label] ?? []).sort() : [];
   };
   const tried = await Promise.all(matchers.map(async (matcher) => ({ matcher, values: await valuesWithout(matcher) })));

@@ -1,14 +1,14 @@
-import type { Asked, Catalogue } from '../../rules/metrics/empty-selector.ts';
+import type { LabelTest, SeriesIndex } from '../../rules/metrics/empty-selector.ts';
 import { type Found, matchesIn } from './counters.ts';
 import type { Reading } from './rounds.ts';
 
 const MOST_VALUES = 100;
 
-const isOf = (labels: ReadonlyMap<string, string>, matchers: readonly Asked[]): boolean =>
+const isOf = (labels: ReadonlyMap<string, string>, matchers: readonly LabelTest[]): boolean =>
   matchers.every(({ label, matches }) => matches(labels.get(label) ?? ''));
 
 /** What the pods that answered show of a metric. They have no memory: what failed before they began is not there. */
-export const catalogueOf = (readings: readonly Reading[]): Catalogue => {
+export const seriesIndexOf = (readings: readonly Reading[]): SeriesIndex => {
   const seriesOf = (metric: string): readonly Found[] => {
     const all = { metric, matchers: [], matchesName: (name: string) => name === metric, matchesLabels: () => true };
     return readings.flatMap((reading) => matchesIn(all, reading));
