@@ -7,15 +7,7 @@ import { deserialise, LARGEST_STATE_BYTES, serialise } from '../../../src/rollou
 import type { Arm } from '../../../src/util/units.ts';
 import { baking, evidenceOf, fold, inStep, metricOf, START } from '../folding.ts';
 import { ERRORS, JUDGEMENT } from '../plan.ts';
-
-const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [] };
-const HOLDER = { id: 'run-1', runUrl: null };
-
-const readBack = (rollout: Rollout): Rollout => {
-  const saved = deserialise(serialise(rollout, HOLDER), BOUNDS);
-  if (saved.kind === 'unreadable') throw new Error(saved.why);
-  return saved.rollout;
-};
+import { BOUNDS, HOLDER, readBack } from '../state/store-fixture.ts';
 
 const LIMITED = { ...ERRORS, ceiling: 0.2, floor: 0.001 };
 

@@ -4,10 +4,7 @@ import { transition } from '../../../src/rollout/machine/decide.ts';
 import { NEVER, type Rollout } from '../../../src/rollout/model/rollout.ts';
 import { deserialise, LARGEST_STATE_BYTES, serialise, stepText } from '../../../src/rollout/state/saved-rollout.ts';
 import { anObservation, aPlan, aRollout, aStep, counted } from '../../fakes/rollout.ts';
-
-const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
-const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [HTTP_ROUTE] };
-const HOLDER = { id: 'run-1', runUrl: null };
+import { BOUNDS, HOLDER, readBack } from './store-fixture.ts';
 
 const anAsked = (index: number, changes: Partial<Rollout['asked'][number]> = {}): Rollout['asked'][number] => ({
   name: 'pause',
@@ -20,12 +17,6 @@ const anAsked = (index: number, changes: Partial<Rollout['asked'][number]> = {})
   acknowledged: true,
   ...changes,
 });
-
-const readBack = (rollout: Rollout): Rollout => {
-  const saved = deserialise(serialise(rollout, HOLDER), BOUNDS);
-  if (saved.kind === 'unreadable') throw new Error(saved.why);
-  return saved.rollout;
-};
 
 /** Every kind of field has a value. */
 const full = (): Rollout =>

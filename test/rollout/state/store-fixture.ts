@@ -2,6 +2,8 @@ import { expect } from 'vitest';
 import { CONFIG_MAP, LEASE, objectRef } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import type { StateStore } from '../../../src/ports/state-store.ts';
+import type { Rollout } from '../../../src/rollout/model/rollout.ts';
+import { deserialise, serialise } from '../../../src/rollout/state/saved-rollout.ts';
 import { createStateStore, type StoreOptions } from '../../../src/rollout/state/state-store.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
@@ -12,6 +14,14 @@ export const LOCK = objectRef(LEASE, 'shop', NAME);
 export const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 export const ours = { id: 'run-1', runUrl: 'https://example.invalid/runs/1' };
 export const theirs = { id: 'run-2', runUrl: null };
+export const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [HTTP_ROUTE] };
+export const HOLDER = { id: 'run-1', runUrl: null };
+
+export const readBack = (rollout: Rollout): Rollout => {
+  const saved = deserialise(serialise(rollout, HOLDER), BOUNDS);
+  if (saved.kind === 'unreadable') throw new Error(saved.why);
+  return saved.rollout;
+};
 
 export const lostTo = (holder: string) => ({ kind: 'lost', how: expect.stringContaining(holder) });
 
@@ -23,14 +33,12 @@ export const setUp = () => {
   const store = (changes: Partial<StoreOptions> = {}): StateStore =>
     createStateStore({
       cluster,
-      namespace: 'shop',
-      deployment: 'checkout',
+      ...BOUNDS,
       clock,
       randomToken: () => {
         tokens += 1;
         return `token-${tokens}`;
       },
-      routeKinds: [HTTP_ROUTE],
       ...changes,
     });
   return { cluster, clock, store };
