@@ -1,8 +1,10 @@
+import { listOf, textOf } from '../../util/shape.ts';
+
 const LONGEST = 200;
 const CONTROL = /[\s\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
 
-export const oneLine = (text: string): string => text.replace(CONTROL, ' ').trim();
-export const cut = (text: string): string => (text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text);
+const oneLine = (text: string): string => text.replace(CONTROL, ' ').trim();
+const cut = (text: string): string => (text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text);
 
 /**
  * What a store says beside a refusal, on one line and cut: others wrote it. Prometheus and its kin say it in `error`, the
@@ -29,4 +31,37 @@ const textIn = (value: unknown, depth: number): string | null => {
   return (
     ['error', 'message', 'detail'].map((key) => textIn(fields.get(key), depth + 1)).find((one) => one !== null) ?? null
   );
+};
+
+/**
+ * A store may answer 200 and leave out what it could not reach. Taken as complete, that would be pods without failures.
+ *
+ * - Prometheus (web/api/v1/api.go, storage/secondary.go, v0.315.0): a remote store that fails, or a result cut by `limit`,
+ *   is in `warnings`. What PromQL itself remarks stands there too; up to v0.50.1 also its infos, which have a field of their
+ *   own today.
+ * - Thanos (pkg/store/proxy_merge.go, pkg/api/query/v1.go, v0.42.0): each store that fails is in `warnings`, and so are
+ *   PromQL's infos.
+ * - Cortex (pkg/querier/partialdata, v1.20.0): `query result may contain partial data` is in `warnings`. Mimir's answers
+ *   have the same fields.
+ * - VictoriaMetrics' cluster (docs/victoriametrics/Cluster-VictoriaMetrics.md, v1.154.1): `isPartial` is true.
+ */
+export const missingIn = (answer: Readonly<Record<string, unknown>>): string | null => {
+  const warnings = listOf(answer['warnings']);
+  const reason = warnings.map((one) => cut(oneLine(textOf(one) ?? 'without saying why'))).find(reportsMissingData);
+  if (reason !== undefined) return reason;
+  return answer['isPartial'] === true ? 'not all of its storage nodes answered' : null;
+};
+
+/** What Thanos puts before a remark that a remote engine made (pkg/query/remote_engine.go). */
+const RELAYED = /^(?:remote query warning \([^)]*\): )+/;
+/** About the query, never about the stores (util/annotations/annotations.go). */
+const REMARK = /^PromQL (?:info|warning): /;
+/** Of these remarks, those with which series are dropped from the result (promql/functions.go, promql/engine.go). */
+const DROPPED = /^PromQL warning: .*(?:\ba mix of\b|\bincompatible\b|\bis missing or has a malformed value\b)/;
+/** About a parameter that the user put into the address. */
+const DEPRECATED = /^value .* for parameter .* is deprecated\b/;
+
+const reportsMissingData = (warning: string): boolean => {
+  const own = warning.replace(RELAYED, '');
+  return REMARK.test(own) ? DROPPED.test(own) : !DEPRECATED.test(own);
 };

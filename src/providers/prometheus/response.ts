@@ -2,8 +2,7 @@ import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { isFields } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { parseJson, wordsOf } from './error-text.ts';
-import { missingIn } from './partial-response.ts';
+import { missingIn, parseJson, wordsOf } from './error-text.ts';
 
 export interface QueryProblem {
   readonly code: ReasonCode & ('metrics-unreachable' | 'metric-invalid');

@@ -1,25 +1,41 @@
 // Pre-flight checks of Prometheus queries against stable.
+
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { SourceCheck } from '../../ports/metrics-provider.ts';
 import { shortestRange } from '../../promql/ranges.ts';
-import { type LabelledSeries, rangeOf, scalarsIn, selectorsIn } from '../../promql/selectors.ts';
-import { withoutFailures } from '../../promql/zero-fill.ts';
+import {
+  type LabelledSeries,
+  rangeOf,
+  readSelector,
+  type Selector,
+  type SelectorText,
+  scalarsIn,
+  selectorsIn,
+} from '../../promql/selectors.ts';
+import { selectsServerErrors } from '../../promql/statuses.ts';
+import { mayBeEmpty, withoutFailures } from '../../promql/zero-fill.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { NOTHING } from '../../rules/metrics/empty-selector.ts';
+import {
+  checkEmptySelector,
+  type Diagnosis,
+  emptyFailures,
+  isError,
+  joined,
+  NOTHING,
+} from '../../rules/metrics/empty-selector.ts';
 import { recordedRatesIn } from '../../rules/metrics/gauges.ts';
 import { keepsFailures, keepsSuccesses } from '../../rules/metrics/ineffective-matcher.ts';
 import { beyondLastBucket } from '../../rules/metrics/last-bucket.ts';
 import { towardsOneNumber } from '../../rules/metrics/several-series.ts';
-import { whereOf } from '../../rules/metrics/shown.ts';
+import { codeOf, whereOf } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
-import { type Checked, errorOf, explain, failed, notFound, RAW_RANGE } from './findings.ts';
-import { checkEmptyFailures, checkEmptySelectors, onlyFailures } from './missing-failures.ts';
+import { type Checked, errorOf, explain, failed, type Missing, notFound, RAW_RANGE } from './findings.ts';
 import { type QueryAnswer, RANGE_MESSAGE, type RunQuery } from './response.ts';
-import { withoutSuccesses } from './sample.ts';
+import { NO_BOUNDS_MESSAGE, withoutSuccesses } from './sample.ts';
 import { firstSeries } from './scrape-targets.ts';
-import { withoutReplicas } from './series.ts';
-import { checkLatency } from './validate-latency.ts';
+import { boundOf, toBuckets, withoutReplicas } from './series.ts';
+import { seriesIndexOf } from './series-index.ts';
 
 type Measured = BoundQuery & { readonly kind: 'measured' };
 
@@ -273,4 +289,183 @@ const scrapeInterval = (series: readonly LabelledSeries[]): Ms | null => {
 const gapsOf = (points: LabelledSeries['points']): readonly Ms[] => {
   const gaps = points.slice(1).map(([at], index) => at - (points[index]?.[0] ?? at));
   return gaps.filter((gap) => gap > 0).sort((a, b) => a - b);
+};
+
+type Latency = BoundQuery & { readonly kind: 'latency' };
+
+/** A classic histogram of stable: it has data, all its requests are counted (`+Inf`), and it has the bound that is asked for. */
+const checkLatency = async (run: RunQuery, query: Latency, signal: AbortSignal): Promise<Checked> => {
+  const answer = await run(rangeOf(query.histogram, RAW_RANGE), null, signal);
+  if (!answer.ok) return failed(query, answer.problem);
+  const { series } = answer.value;
+  if (series.length > 0) return { findings: checkBounds(query, series), raw: series };
+  const missing = await Promise.all(
+    selectorsIn(query.histogram).map((selector) => explainHistogram(run, query, selector, signal)),
+  );
+  return { findings: [notFound(query, '`histogram` has no data for stable.', missing)], raw: [] };
+};
+
+const checkBounds = (query: Latency, series: readonly LabelledSeries[]): readonly Finding[] => {
+  if (series.some(({ labels }) => boundOf(labels) === null)) {
+    return [
+      finding(
+        'histogram-missing-buckets',
+        whereOf(query),
+        `The query cannot be used: ${NO_BOUNDS_MESSAGE}.`,
+        'Select `NAME_bucket` series only.',
+      ),
+    ];
+  }
+  const bounds = boundsOf(query, series);
+  if (bounds.some((all) => !all.has(Number.POSITIVE_INFINITY))) {
+    return [
+      finding(
+        'histogram-missing-buckets',
+        whereOf(query),
+        'The histogram has no bucket le="+Inf", so nobody knows how many requests there were.',
+        'See that neither the selector nor relabelling leaves it out.',
+      ),
+    ];
+  }
+  const { bound = null } = query;
+  if (bound === null || bounds.every((all) => all.has(bound))) return [];
+  const message = `The histogram has no bound ${bound}, so nobody knows how many requests took longer.`;
+  return [finding('histogram-unknown-bound', whereOf(query), message, nearestTo(bound, bounds))];
+};
+
+/** The bounds of each histogram that the selector matches: one for each pod, code, … */
+const boundsOf = (query: Latency, series: readonly LabelledSeries[]): readonly ReadonlySet<number>[] => {
+  const found = new Map<string, Set<number>>();
+  for (const { id, bound } of toBuckets(series, query.replicaLabels)) {
+    found.set(id, (found.get(id) ?? new Set<number>()).add(bound));
+  }
+  return [...found.values()];
+};
+
+/** Those that all have: the next below and the next above. */
+const nearestTo = (bound: number, bounds: readonly ReadonlySet<number>[]): string => {
+  // Milliseconds for seconds, or the other way round.
+  const meant = [bound / 1000, bound * 1000].find((one) => bounds.every((all) => all.has(one)));
+  if (meant !== undefined) return `It counts in ${meant < bound ? 'seconds' : 'milliseconds'}: write ${meant}.`;
+  const common = [...(bounds[0] ?? [])].filter((one) => bounds.every((all) => all.has(one)) && Number.isFinite(one));
+  const below = common
+    .filter((one) => one < bound)
+    .reduce<number | null>((best, one) => Math.max(best ?? one, one), null);
+  const above = common
+    .filter((one) => one > bound)
+    .reduce<number | null>((best, one) => Math.min(best ?? one, one), null);
+  const nearest = [below, above].filter((one) => one !== null);
+  return nearest.length === 0
+    ? 'It has none that all its series share.'
+    : `Write one that it has. The nearest: ${nearest.join(' and ')}.`;
+};
+
+const BUCKET = '_bucket';
+
+/** Beside why any selector matches nothing: a native histogram has no `_bucket` series, and the base name is easily written. */
+const explainHistogram = async (
+  run: RunQuery,
+  query: Latency,
+  selector: SelectorText,
+  signal: AbortSignal,
+): Promise<Missing> => {
+  const { text, metric } = selector;
+  const isAny = async (expression: string): Promise<boolean> => {
+    const answer = await run(`count(${expression})`, null, signal);
+    return answer.ok && answer.value.series.length > 0;
+  };
+  const named = (name: string): string => `{__name__=${JSON.stringify(name)}}`;
+  if (metric?.endsWith(BUCKET) === true) {
+    const base = metric.slice(0, -BUCKET.length);
+    // The function gives nothing for numbers, and is an error where the store knows no native histograms.
+    if (!(await isAny(named(metric))) && (await isAny(`histogram_count(${named(base)})`))) {
+      return {
+        text: `${text} matches nothing: ${base} is a native histogram, which has no \`${BUCKET}\` series.`,
+        advice: 'Let the store keep the classic buckets too, or judge a quantile by `query`.',
+      };
+    }
+  } else if (metric !== null && (await isAny(named(`${metric}${BUCKET}`)))) {
+    return { text: `${text} matches nothing.`, advice: `Select the buckets: ${metric}${BUCKET}.` };
+  }
+  return explain(run, query, selector, signal);
+};
+
+const read = (text: string): Selector | null => {
+  const selector = readSelector(text);
+  return selector.ok ? selector.value : null;
+};
+
+/** Why stable has no series of `failures` while it has some of `requests`, if that is more than that nothing failed. */
+const checkEmptyFailures = async (
+  run: RunQuery,
+  query: BoundQuery & { readonly kind: 'counted' },
+  signal: AbortSignal,
+): Promise<Diagnosis> => {
+  const [requests, failures] = [read(query.requests), read(query.failures)];
+  if (requests === null || failures === null) return NOTHING;
+  return checkEmptySelector(seriesIndexOf(run, signal), emptyFailures(query.metric, failures, requests));
+};
+
+/**
+ * Alerts have series while they are active, each with the labels of its own rule:
+ * https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/#inspecting-alerts-during-runtime
+ */
+const ALERTS: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_STATE'];
+
+/** The same of an expression that has a value all the same: `or vector(0)` or a comparison hides what is not there. */
+const checkEmptySelectors = async (
+  run: RunQuery,
+  query: BoundQuery & { readonly kind: 'measured' },
+  without: readonly SelectorText[],
+  signal: AbortSignal,
+): Promise<Diagnosis> => {
+  const texts = without.map(({ text }) => text);
+  const others = selectorsIn(query.query).flatMap(({ text }) => (texts.includes(text) ? [] : (read(text) ?? [])));
+  const seriesIndex = seriesIndexOf(run, signal);
+  const found = texts.map(async (text) => {
+    const selector = mayBeEmpty(query.query, text, () => false) ? null : read(text);
+    if (selector === null || ALERTS.includes(selector.metric)) return NOTHING;
+    const what = `${codeOf(`${selector.metric}{…}`)} of the query`;
+    return checkEmptySelector(seriesIndex, {
+      metric: query.metric,
+      what,
+      effect: 'the query goes without it',
+      selector,
+      others,
+    });
+  });
+  const results = await Promise.all(found);
+  const canMatch = ({ text }: SelectorText): boolean => results[texts.indexOf(text)]?.findings.some(isError) !== true;
+  const isFallback = (part: string): boolean => !IS_ZERO.test(part) && selectorsIn(part).some(canMatch);
+  return joined(results.filter((_, index) => !mayBeEmpty(query.query, texts[index] ?? '', isFallback)));
+};
+
+/** `0 * sum(…)`: it fills in what is not there, as `vector(0)` does, and says nothing else. */
+const IS_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
+
+/**
+ * Selectors of failures that nothing fills in, nor can be. Stable has such series because it failed; a new version that never does
+ * gives no value, and would be rolled back for it. Series at zero are there from the beginning, on the canary too.
+ */
+const onlyFailures = (
+  query: BoundQuery & { readonly kind: 'measured' },
+  series: readonly { readonly selector: SelectorText; readonly found: readonly LabelledSeries[] }[],
+): readonly Finding[] => {
+  const filled = withoutFailures(query.query)?.selectors ?? [];
+  const open = series.filter(
+    ({ selector, found }) =>
+      found.length > 0 &&
+      !filled.includes(selector.text) &&
+      found.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
+      read(selector.text)?.matchers.some(selectsServerErrors) === true &&
+      !mayBeEmpty(query.query, selector.text, () => true),
+  );
+  return open.map(({ selector }) =>
+    finding(
+      'query-failures-only',
+      whereOf(query),
+      `${codeOf(`${selector.metric}{…}`)} of the query selects failures only. A new version that never fails has none, so the query gives no value for it, and that is no pass.`,
+      'Fill it in: `(… or vector(0))`.',
+    ),
+  );
 };

@@ -1,13 +1,19 @@
 // Pre-flight checks of selectors against the pods' metrics endpoints.
+
 import { closest } from 'fastest-levenshtein';
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { Selector } from '../../promql/selectors.ts';
-import { checkEmptySelector, type Diagnosis, emptyFailures } from '../../rules/metrics/empty-selector.ts';
+import {
+  checkEmptySelector,
+  type Diagnosis,
+  emptyFailures,
+  type LabelTest,
+  type SeriesIndex,
+} from '../../rules/metrics/empty-selector.ts';
 import { gaugesIn } from '../../rules/metrics/gauges.ts';
 import { LONGEST_EXAMPLE, labelsText, MOST_EXAMPLES, whereOf } from '../../rules/metrics/shown.ts';
-import { type CounterQuery, matchesIn, type Selectors } from './counters.ts';
+import { type CounterQuery, type Found, matchesIn, type Selectors } from './counters.ts';
 import type { Reading, Round } from './rounds.ts';
-import { seriesIndexOf } from './series-index.ts';
 
 const MOST_NAMES = 2_000;
 
@@ -106,4 +112,32 @@ const explain = (text: string, selector: Selector, readings: readonly Reading[])
 const nearest = (metric: string, readings: readonly Reading[]): string | null => {
   const names = [...new Set(readings.flatMap(({ series }) => series.map(({ name }) => name)))];
   return names.length === 0 ? null : closest(metric, names.slice(0, MOST_NAMES)).slice(0, LONGEST_EXAMPLE);
+};
+
+const MOST_VALUES = 100;
+
+const isOf = (labels: ReadonlyMap<string, string>, matchers: readonly LabelTest[]): boolean =>
+  matchers.every(({ label, matches }) => matches(labels.get(label) ?? ''));
+
+/** What the pods that answered show of a metric. They have no memory: what failed before they began is not there. */
+export const seriesIndexOf = (readings: readonly Reading[]): SeriesIndex => {
+  const seriesOf = (metric: string): readonly Found[] => {
+    const all = { metric, matchers: [], matchesName: (name: string) => name === metric, matchesLabels: () => true };
+    return readings.flatMap((reading) => matchesIn(all, reading));
+  };
+  return {
+    has: async (metric, matchers) => (seriesOf(metric).some(({ labels }) => isOf(labels, matchers)) ? 'now' : 'never'),
+    labels: async (metric, matchers) =>
+      new Map(seriesOf(metric).flatMap(({ labels }) => (isOf(labels, matchers) ? [...labels] : []))),
+    values: async (metric, label, matchers) => {
+      const counts = new Map<string, number>();
+      for (const { labels } of seriesOf(metric)) {
+        if (!isOf(labels, matchers)) continue;
+        const value = labels.get(label);
+        if (value !== undefined) counts.set(value, (counts.get(value) ?? 0) + 1);
+      }
+      const frequent = [...counts].sort(([, a], [, b]) => b - a).map(([value]) => value);
+      return frequent.length < MOST_VALUES ? frequent : null;
+    },
+  };
 };

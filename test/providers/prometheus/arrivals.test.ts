@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { listRef, POD } from '../../../src/kube/objects/objects.ts';
-import { sampleArrivals } from '../../../src/providers/prometheus/arrivals.ts';
 import type { QueryAnswer } from '../../../src/providers/prometheus/response.ts';
+import { sampleArrivals } from '../../../src/providers/prometheus/sample.ts';
 
 const { signal } = new AbortController();
 const span = { from: 0, to: 10_000, signal };

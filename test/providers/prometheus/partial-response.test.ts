@@ -11,7 +11,7 @@ const messageOf = (more: object): string | null => {
 };
 
 describe('an answer that is not all', () => {
-  // The words of the stores themselves, from the sources that src/providers/prometheus/partial-response.ts names.
+  // The words of the stores themselves, from the sources that src/providers/prometheus/error-text.ts names.
   test.each([
     ['Thanos, with a store that is down', 'receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable'],
     [
