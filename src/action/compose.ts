@@ -42,6 +42,7 @@ import { proxyFor } from '../util/http/proxy.ts';
 import { problem } from '../util/units.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
 import { askedIn, configureAs } from './configure.ts';
+import { type EarlyWarnings, earlyWarnings } from './early-warnings.ts';
 import { createFleet, type Fleet } from './fleet.ts';
 import { readJobFile } from './runner/job-file.ts';
 import { saveRun } from './runner/state.ts';
@@ -53,6 +54,7 @@ interface Named {
 }
 
 export interface Reporting {
+  readonly early: EarlyWarnings;
   readonly journal: Journal;
   readonly reporters: Reporters;
   readonly reports: FanOut;
@@ -94,7 +96,12 @@ const reportSettingsOf = (run: Process, settings: Settings, asked: Asked | null,
   };
 };
 
-export const reportingOf = (run: Process, settings: Settings, asked: Asked | null): Reporting => {
+export const reportingOf = (
+  run: Process,
+  settings: Settings,
+  asked: Asked | null,
+  allow: readonly string[] = [],
+): Reporting => {
   const { context, log } = run;
   const waits = createWaits();
   const github =
@@ -126,6 +133,7 @@ export const reportingOf = (run: Process, settings: Settings, asked: Asked | nul
     fleet.connected(cluster);
   };
   return {
+    early: earlyWarnings(run, allow),
     journal: createJournal(),
     reporters,
     reports,
@@ -156,7 +164,11 @@ export const token = (): string => randomBytes(12).toString('hex');
 const hideWritten = ({ inputs }: Process) =>
   hiderOf({ inputs: inputs.values, unknownInputs: inputs.unknown, file: null });
 
-export const connectTo = (run: Process, settings: Settings, holder: string): ReturnType<typeof connect> => {
+export const connectTo = (
+  run: Process,
+  { settings, early }: Pick<Reporting, 'settings' | 'early'>,
+  holder: string,
+): ReturnType<typeof connect> => {
   const { environment, log } = run;
   const connected = connect({
     kubeconfig: settings.kubeconfig,
@@ -169,7 +181,7 @@ export const connectTo = (run: Process, settings: Settings, holder: string): Ret
   // It names the context that was asked for, whatever that is.
   if (!connected.ok) return problem({ ...connected.problem, message: hideWritten(run)(connected.problem.message) });
   log.headline(`canary-rollout: ${connected.value.chosenBy}`);
-  for (const warning of connected.value.warnings) log.warning(warning);
+  early.warn(connected.value.warnings);
   return connected;
 };
 

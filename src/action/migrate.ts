@@ -4,7 +4,7 @@ import type { Settings } from '../config/settings.ts';
 import { pathProblem } from '../config/text/path.ts';
 import { inputTree, piecesOf } from '../config/text/tree.ts';
 import { quote } from '../config/text/words.ts';
-import { atInput, type ConfigFinding, findingAt } from '../findings/position.ts';
+import { atInput, type ConfigFinding, findingAt, renderFinding } from '../findings/position.ts';
 import { createSummaryFile } from '../github/summary.ts';
 import { headlineOf, logOf, summaryOf } from '../migrate/print/report.ts';
 import { readCluster } from '../migrate/read/cluster.ts';
@@ -20,6 +20,7 @@ import { systemClock } from '../util/clock.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { connectTo, token } from './compose.ts';
 import { CATALOGUE, withinWorkspace } from './configure.ts';
+import { earlyWarnings } from './early-warnings.ts';
 import { annotate } from './runner/annotations.ts';
 import { attempt, printLine } from './runner/log.ts';
 import { writeOutputs } from './runner/outputs.ts';
@@ -70,7 +71,7 @@ const fromCluster = async (
   settings: Settings,
   namespace: string | null,
 ): Promise<Result<Found, Outcome>> => {
-  const cluster = connectTo(run, settings, token());
+  const cluster = connectTo(run, { settings, early: earlyWarnings(run) }, token());
   if (!cluster.ok) return problem(unconnected(cluster.problem));
   const where = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
   const found = await readCluster(
@@ -97,7 +98,7 @@ const translated = async (run: Process): Promise<Result<Translation, Outcome>> =
   const { values, unknown } = run.inputs;
   // A config file is of a release that has come over already: its `deployment` would hide the others.
   const read = readSpec({ inputs: values, unknownInputs: unknown, file: null }, CATALOGUE);
-  for (const warning of read.warnings) run.log.warning(warning);
+  for (const warning of read.warnings) run.log.warning(renderFinding(warning));
   if (!('control' in read)) return problem(misconfigured('issues' in read ? read.issues : []));
   const { namespace, deployment } = read.control;
   const paths = piecesOf(inputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);

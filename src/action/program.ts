@@ -1,5 +1,5 @@
 import { finishRun, runControl, runRelease } from '../commands/dispatch.ts';
-import { NO_METRICS } from '../config/release/followed.ts';
+import { hasPosition } from '../findings/position.ts';
 import { findActor, mayNotRelease } from '../github/actor.ts';
 import { fitsRollout } from '../github/chatops.ts';
 import { openThread, type Thread } from '../github/command-reply.ts';
@@ -38,9 +38,9 @@ const runMain = async (run: Process): Promise<number> => {
   if (isMigration(run)) return (await import('./migrate.ts')).migrate(run);
   const read = configure(run);
   const asked = askedIn(read);
-  const reporting = reportingOf(run, read.settings, asked);
+  const reporting = reportingOf(run, read.settings, asked, read.allow);
   // That one is true only once it is known that no controller analyses the canary.
-  for (const warning of read.warnings) if (warning !== NO_METRICS) run.log.warning(warning);
+  reporting.early.warn(read.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
   if ('control' in read) return conclude(run, reporting, await command(run, reporting, read.control), read.control);
   const ended =
     'spec' in read
@@ -60,7 +60,7 @@ const releaseOrReject = async (run: Process, reporting: Reporting, spec: Spec): 
   const stranger = spec.command === 'run' ? await mayNotRelease(context, github) : null;
   if (stranger !== null) return released(rejection(stranger.code, stranger.text));
   const ids = newIds();
-  const cluster = connectTo(run, reporting.settings, ids.holder);
+  const cluster = connectTo(run, reporting, ids.holder);
   if (!cluster.ok && spec.followed?.isKindNamed === false) return released(misconfigured(spec.followed.otherwise));
   if (!cluster.ok) return released(unconnected(cluster.problem));
   const namespace = spec.namespace ?? cluster.value.defaultNamespace;
@@ -112,7 +112,7 @@ const commanded = async (
   if (!('ok' in actor)) return released(rejection(actor.refused.code, actor.refused.text));
   proven();
   const ids = newIds();
-  const cluster = connectTo(run, reporting.settings, ids.holder);
+  const cluster = connectTo(run, reporting, ids.holder);
   if (!cluster.ok) return released(unconnected(cluster.problem));
   const { by, comment } = actor.ok;
   return runControl(
@@ -147,7 +147,12 @@ const conclude = async (
   if (waitedMs >= WORTH_TELLING_MS)
     run.log.headline(`waited ${(waitedMs / 1000).toFixed(1)} s for GitHub, without an answer`);
   const { commentUrl, reportPath } = reporting.reporters;
-  const places = { ...reporting.named, commentUrl: commentUrl(), reportPath: reportPath() };
+  const places = {
+    ...reporting.named,
+    commentUrl: commentUrl(),
+    reportPath: reportPath(),
+    logged: reporting.early.logged,
+  };
   attempt(run.log, 'outputs', () => writeOutputs(outputsOf(outcome, places)));
   run.log.headline(statusDescription(outcome, systemClock.now(), reporting.named.cluster));
   const left = loadRunOfThis(outcome);
@@ -160,7 +165,7 @@ const conclude = async (
 
 /** What has no story to tell line by line is on the console as a whole: the plan, and why a rollout was refused. */
 const showText = ({ log }: Process, outcome: Outcome, { named }: Reporting): void => {
-  if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.length === 0)) return;
+  if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasPosition))) return;
   log.block(
     outcome.kind === 'planned' ? 'the plan' : 'what was found',
     plainText(renderSummary(outcome, { ...named, now: systemClock.now(), journal: [], pods: [], podLines: false })),
@@ -208,8 +213,8 @@ const finishRollout = async (run: Process): Promise<number> => {
   const read = configureAgain(run);
   const asked = askedIn(read);
   if (asked === null) return 1;
-  const reporting = reportingOf(run, read.settings, asked);
-  const cluster = connectTo(run, read.settings, saved.holder);
+  const reporting = reportingOf(run, read.settings, asked, read.allow);
+  const cluster = connectTo(run, reporting, saved.holder);
   if (!cluster.ok) {
     run.log.error(cluster.problem.message);
     return 1;

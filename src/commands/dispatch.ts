@@ -1,10 +1,12 @@
 // The entry points of a front end. Each goes to our own reconciler, or to the controller that owns the workload.
+
 import { NO_METRICS } from '../config/release/followed.ts';
 import { finishFollowed, steerFollowed } from '../external/commands.ts';
 import type { Following } from '../external/context.ts';
 import { withFollowed } from '../external/overview.ts';
 import { findOwner, withPermissionHints } from '../external/owner.ts';
 import { followRelease } from '../external/release.ts';
+import { isAllowed } from '../findings/allow.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { Host, SavedRun, Sender } from '../ports/host.ts';
 import { misconfigured } from '../rollout/model/rejection.ts';
@@ -55,7 +57,8 @@ export const runRelease = async (
   const store = adapters.storeOf({ namespace, deployment });
   const input = { ...dependenciesOf(host, adapters), ...request, rolloutId: host.identity.rolloutId, store };
   const native = (ended: Released): Released => {
-    if (metrics.length === 0) host.log.warning(NO_METRICS);
+    if (metrics.length === 0 && !isAllowed('metrics-not-configured', request.spec.surroundings.allow))
+      host.log.warning(NO_METRICS);
     return ended;
   };
   const settled = followed === undefined ? await settleEarlier(input) : undefined;

@@ -1,4 +1,3 @@
-import { problemFinding } from '../findings/cluster-errors.ts';
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import { imagesAsked, manifestHash } from '../kube/objects/manifest.ts';
@@ -16,6 +15,7 @@ import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Held, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 import { olderRunWarning, overtaken } from './run-order.ts';
 

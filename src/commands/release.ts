@@ -1,6 +1,5 @@
 import { withoutAcknowledged } from '../findings/allow.ts';
-import { problemFinding, warningText } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, warningText } from '../findings/finding.ts';
 import { savedFindings } from '../findings/saved.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
@@ -27,6 +26,7 @@ import { type FirstReady, firstRelease, settleFirst } from '../rollout/reconcile
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 import { lockHeld, recoverOpenRollout } from './recovery.ts';
 import { olderRunWarning, overtaken, repeatedRollback } from './run-order.ts';

@@ -33,5 +33,5 @@ export const olderRunWarning = (input: Arriving, newer: RunAttempt): Finding | n
 export const repeatedRollback = ({ spec, run }: Arriving, last: LastRelease, subject: Subject): Outcome | null => {
   if (spec.command !== 'rollback' || last.isRollback !== true || !repeats(run, last)) return null;
   const text = 'an earlier attempt of this job has already rolled stable back; to roll back again, start a new run';
-  return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, doubts: [] };
+  return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
 };

@@ -1,5 +1,4 @@
 import { missingProvider } from '../analysis/providers/planned-buckets.ts';
-import { problemFinding } from '../findings/cluster-errors.ts';
 import type { Sender } from '../ports/host.ts';
 import type { ListOpen, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
 import { refusal } from '../rollout/machine/commands.ts';
@@ -17,6 +16,7 @@ import { readLastRelease } from '../rollout/reconciler/last-release.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { lackingInputs } from '../rollout/reconciler/sampling.ts';
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 
 /** Everything a command on open rollouts works with. */
@@ -127,7 +127,7 @@ const promotedBefore = ({ input }: Steer): Released => {
     text: 'the release of this run was promoted already',
     metric: null,
   } as const;
-  return released({ kind: 'unchanged', reason, subject: subjectOf(input), doubts: [] });
+  return released({ kind: 'unchanged', reason, subject: subjectOf(input), findings: [] });
 };
 
 /** A newer run may abort a halted rollout, as its release would. */

@@ -1,6 +1,6 @@
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, finding } from '../findings/finding.ts';
-import { asWarning, atInput, type ConfigFinding, findingAt, renderFinding } from '../findings/position.ts';
+import { asWarning, atInput, type ConfigFinding, findingAt } from '../findings/position.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { concernsPage, concernsTarget, controlSpec, isEverywhere } from './control-spec.ts';
 import { type ConfigFile, readFile } from './file.ts';
@@ -46,13 +46,11 @@ export interface ConfigText {
 }
 
 /** The settings are there in every case, with defaults for what is wrong: a rejection is reported too. */
-type Read = (
+export type ConfigRead = (
   | { readonly spec: Spec }
   | { readonly control: ControlSpec }
   | { readonly issues: readonly ConfigFinding[] }
-) & { readonly settings: Settings; readonly warningFindings: readonly Finding[]; readonly allow: readonly string[] };
-
-export type ConfigRead = Read & { readonly warnings: readonly string[] };
+) & { readonly settings: Settings; readonly warnings: readonly Finding[]; readonly allow: readonly string[] };
 
 /** YAML inside an input has positions of its own. */
 const YAML_INPUTS = ['metrics', 'steps', 'checks'];
@@ -63,13 +61,12 @@ const YAML_INPUTS = ['metrics', 'steps', 'checks'];
  */
 export const readSpec = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   const read = withoutCredentials(withOthers(readAll(text, catalogue), text, catalogue), text);
-  const warningFindings = withoutAcknowledged(read.warningFindings, read.allow);
-  return { ...read, warningFindings, warnings: warningFindings.map(renderFinding) };
+  return { ...read, warnings: withoutAcknowledged(read.warnings, read.allow) };
 };
 
-const issuesIn = (read: Read): readonly ConfigFinding[] => ('issues' in read ? read.issues : []);
+const issuesIn = (read: ConfigRead): readonly ConfigFinding[] => ('issues' in read ? read.issues : []);
 
-const withOthers = (read: Read, text: ConfigText, catalogue: Catalogue): Read => {
+const withOthers = (read: ConfigRead, text: ConfigText, catalogue: Catalogue): ConfigRead => {
   const command = 'spec' in read ? read.spec.command : 'control' in read ? read.control.command : 'run';
   const others = otherEnvironments(text, { command, known: issuesIn(read) }, (inputs) =>
     issuesIn(
@@ -79,17 +76,17 @@ const withOthers = (read: Read, text: ConfigText, catalogue: Catalogue): Read =>
       ),
     ),
   );
-  const warningFindings = [...read.warningFindings, ...others.warnings];
-  if (others.issues.length === 0) return { ...read, warningFindings };
+  const warnings = [...read.warnings, ...others.warnings];
+  if (others.issues.length === 0) return { ...read, warnings };
   return {
     issues: inOrder([...issuesIn(read), ...others.issues]),
     settings: read.settings,
     allow: read.allow,
-    warningFindings,
+    warnings,
   };
 };
 
-const readAll = (text: ConfigText, catalogue: Catalogue): Read => {
+const readAll = (text: ConfigText, catalogue: Catalogue): ConfigRead => {
   const issues: ConfigFinding[] = [];
   const warnings: Finding[] = [];
   const texts = readTexts(text, issues, (rule, message) => warnings.push(asWarning(finding(rule, '', message))));
@@ -111,7 +108,7 @@ const readAll = (text: ConfigText, catalogue: Catalogue): Read => {
     isRelease ? reading : { ...reading, warn: () => undefined, reportBlind: () => undefined },
     catalogue,
   );
-  const common = { settings: readSettings(reading), allow: parts.surroundings.allow, warningFindings: warnings };
+  const common = { settings: readSettings(reading), allow: parts.surroundings.allow, warnings };
   if (isRelease) {
     const spec = releaseSpec(reading, parts, command);
     return spec === null || issues.length > 0 ? { issues: inOrder(issues), ...common } : { spec, ...common };
@@ -124,7 +121,7 @@ const readAll = (text: ConfigText, catalogue: Catalogue): Read => {
   const ignored = harmless.map((issue) =>
     asWarning({ ...issue, message: `${issue.message} (\`${word}\` does without it)` }),
   );
-  return { control, ...common, warningFindings: [...warnings, ...ignored] };
+  return { control, ...common, warnings: [...warnings, ...ignored] };
 };
 
 const sorted = (issues: readonly ConfigFinding[], text: ConfigText, reading: Reading, command: CommandWord | null) => {

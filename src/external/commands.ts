@@ -1,4 +1,3 @@
-import { problemFinding } from '../findings/cluster-errors.ts';
 import { refText } from '../kube/objects/objects.ts';
 import type { Sender } from '../ports/host.ts';
 import { checkRbac } from '../preflight/rbac.ts';
@@ -11,6 +10,7 @@ import { isOfAnotherRun } from '../rollout/model/run-order.ts';
 import type { ControlSpec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { lackingInputs } from '../rollout/reconciler/sampling.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 import { deadline, type Following, type PollResult, type Track } from './context.ts';
 import { reasonOf } from './controllers/shared.ts';
@@ -134,7 +134,7 @@ const steer = async (
   const isOwnOver = track === null || foreignText(input, track) !== null;
   if (isOwnOver && (name === 'resume' || name === 'promote') && wasPromoted(input, snapshot)) {
     const reason = reasonOf('already-running', 'the release of this run was promoted already');
-    return released({ kind: 'unchanged', reason, subject, doubts: [] });
+    return released({ kind: 'unchanged', reason, subject, findings: [] });
   }
   if (track === null)
     return released(

@@ -1,6 +1,8 @@
 // Who releases a workload: this action, Flagger or Argo Rollouts.
+
 import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
+import { hasPosition } from '../findings/position.ts';
 import { DEPLOYMENT } from '../kube/objects/objects.ts';
 import { checkRbac } from '../preflight/rbac.ts';
 import type { ReasonCode } from '../rollout/model/reason.ts';
@@ -58,8 +60,8 @@ export const withPermissionHints = async (
   namespace: string,
 ): Promise<Released | null> => {
   if (outcome.kind !== 'rejected' || unread.length === 0) return null;
-  const { issues, findings, reason } = outcome;
-  if (issues.length === 0 && (findings.length === 0 || !LIKE_A_CONTROLLER.includes(reason.code))) return null;
+  const { findings, reason } = outcome;
+  if (!findings.some(hasPosition) && (findings.length === 0 || !LIKE_A_CONTROLLER.includes(reason.code))) return null;
   const permissions = unread.flatMap(({ controller }) => controller.permissions);
   const titles = unread.map(({ controller }) => controller.title).join(' or ');
   const hints = (await checkRbac(cluster, permissions, namespace, deadline())).map(

@@ -1,6 +1,5 @@
 import { allowing, withoutAcknowledged } from '../findings/allow.ts';
-import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
-import { type Finding, finding } from '../findings/finding.ts';
+import { type Finding, finding, hasErrors } from '../findings/finding.ts';
 import { type Permission, refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
@@ -10,6 +9,7 @@ import { checkRbac } from '../preflight/rbac.ts';
 import { checkTemplate } from '../preflight/validate-template.ts';
 import { NOTE, type Note, REVISION } from '../rollout/model/external-note.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { deploymentOf, toJson } from '../workloads/deployment/read/shape.ts';
 import { isSameVersion } from '../workloads/deployment/read/template.ts';

@@ -1,7 +1,7 @@
+import type { ConfigFinding } from '../findings/position.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { unchanged } from '../preflight/unchanged.ts';
-import type { Issue } from '../rollout/model/outcome.ts';
 import { misconfigured, refused, rejection } from '../rollout/model/rejection.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
@@ -11,7 +11,7 @@ import type { FollowedRelease } from './prepare.ts';
 import { follow, POLL_MS } from './reconcile.ts';
 import { start } from './start.ts';
 
-const controllerIssues = ({ followed }: Spec, { controller, ref }: PollResult): readonly Issue[] =>
+const controllerIssues = ({ followed }: Spec, { controller, ref }: PollResult): readonly ConfigFinding[] =>
   (followed?.foreign ?? []).map((issue) => ({
     ...issue,
     message: `${controller.title} releases this, as ${refText(ref)} says: ${issue.message}`,

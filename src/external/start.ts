@@ -1,12 +1,12 @@
 import { withoutAcknowledged } from '../findings/allow.ts';
-import { problemFinding, warningText } from '../findings/cluster-errors.ts';
-import { type Finding, finding } from '../findings/finding.ts';
+import { type Finding, finding, warningText } from '../findings/finding.ts';
 import { savedFindings } from '../findings/saved.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { isOver, isUnderWay, UNNOTICED } from '../rollout/model/external.ts';
 import { isSameRelease, memosOf, type Note, type Revision } from '../rollout/model/external-note.ts';
 import { commandIn } from '../rollout/state/command-text.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { ownerIn } from './arms.ts';

@@ -4,6 +4,8 @@ import { type Finding, finding, type Position, withRuleId } from './finding.ts';
 
 export type ConfigFinding = Finding & { readonly rule: RuleId; readonly at: Position };
 
+export const hasPosition = (found: Finding): found is ConfigFinding => found.at !== undefined;
+
 /** `.github/canary.yml:14:9`, or the input's name. */
 export const positionText = ({ file, line, column }: Position): string =>
   [file, ...(line === null ? [] : [line, ...(column === null ? [] : [column])])].join(':');

@@ -1,5 +1,8 @@
 import type { KubeObject, ListRef, ObjectRef, Request, ResourceKind } from '../kube/objects/objects.ts';
 
+/** What failed on the runner, before the API server was called. */
+export type LocalFault = 'credential-plugin' | 'kubeconfig-file';
+
 /** Why a call did not do what it was asked; the same words for every verb. Messages carry no credentials. */
 export type CallProblem =
   | { readonly kind: 'conflict'; readonly message: string }
@@ -8,7 +11,7 @@ export type CallProblem =
   | { readonly kind: 'unauthorised'; readonly message: string }
   | { readonly kind: 'throttled'; readonly message: string; readonly retryAfterMs: number | null }
   /** `isLasting`: asking again cannot help. */
-  | { readonly kind: 'unreachable'; readonly message: string; readonly isLasting?: true }
+  | { readonly kind: 'unreachable'; readonly message: string; readonly isLasting?: true; readonly local?: LocalFault }
   | {
       readonly kind: 'invalid';
       readonly message: string;

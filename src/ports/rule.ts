@@ -2,7 +2,6 @@ import type { Finding } from '../findings/finding.ts';
 import type { KubeObject, ListRef, ObjectCache, Permission, ResourceKind } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
-import type { ReasonCode } from '../rollout/model/reason.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { TrafficRouter } from './traffic-router.ts';
 
@@ -31,18 +30,6 @@ export interface Situation {
   readonly paths: readonly PathKind[];
 }
 
-/** What the table of checks says of one. */
-export interface CheckRow {
-  /** As in `a NetworkPolicy that selects stable's pods, and not the canary's`. */
-  readonly found: string;
-  /** What the rollout does about it, as in `refuses before the first write`. */
-  readonly handling: string;
-  /** The `reason-code` of the refusal; null: it is handled or warned of. */
-  readonly code: ReasonCode | null;
-  /** What turns the refusal into a warning, or into work: "`allow: NetworkPolicy/NAME`"; null: nothing does. */
-  readonly override: string | null;
-}
-
 /**
  * Something that is usually in a cluster, and in the way of a rollout. Pure, like a router. Its lists are read one by one: a
  * kind that is not served is an empty list, and one that may not be read is reported as not checked and is no key of `seen.lists`.
@@ -50,7 +37,6 @@ export interface CheckRow {
 export interface ClusterRule {
   /** kebab-case; one word per check, as the e2e suite `clusters` names it too. */
   readonly name: string;
-  readonly rows: readonly CheckRow[];
   /** Whether it is looked for where something else than a Deployment is released, too. */
   readonly ofAll?: true;
   /** Whether its errors hold with any route: they are told beside an earlier refusal too, when there is no plan and no router. */

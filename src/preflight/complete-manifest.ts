@@ -1,9 +1,9 @@
-import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, hasErrors } from '../findings/finding.ts';
 import { asKind } from '../kube/objects/built-in.ts';
 import { type ObjectCache, type Request, refText } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Json } from '../util/units.ts';
 
 export interface Completed {

@@ -1,5 +1,5 @@
 // Sends every write of a rollout with `dryRun=All`.
-import { problemFinding } from '../findings/cluster-errors.ts';
+
 import { type Finding, finding } from '../findings/finding.ts';
 import { changedPaths } from '../kube/objects/changed-paths.ts';
 import type { Guard } from '../kube/objects/fencing-tokens.ts';
@@ -16,6 +16,7 @@ import { weightOnly } from '../rollout/model/traffic.ts';
 import { claimRequest, withoutMarkTests } from '../rollout/reconciler/fencing.ts';
 import { madeRefs, sendableDry } from '../rollout/reconciler/router-objects.ts';
 import { watchdogCreation } from '../rollout/reconciler/watchdog.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { canonical, type Fields, isFields } from '../util/shape.ts';
 
 /** For plans that are only ever sent dry. */

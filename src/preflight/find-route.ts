@@ -1,5 +1,5 @@
 // Route discovery: finds the route that leads to the Service when `route` does not name one.
-import { problemFinding } from '../findings/cluster-errors.ts';
+
 import { type Finding, finding } from '../findings/finding.ts';
 import {
   groupOf,
@@ -16,6 +16,7 @@ import { namesService } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Routing } from '../rollout/reconciler/context.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { type NamedService, refusedIn, unknownVersions } from './refused-routes.ts';
 

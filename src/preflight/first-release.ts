@@ -1,11 +1,11 @@
 import { allowing } from '../findings/allow.ts';
-import { hasErrors, problemFinding } from '../findings/cluster-errors.ts';
-import type { Finding } from '../findings/finding.ts';
+import { type Finding, hasErrors } from '../findings/finding.ts';
 import { fitName } from '../kube/objects/fencing-tokens.ts';
 import { objectRef, POD, refText } from '../kube/objects/objects.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
 import type { FirstRelease, Subject } from '../rollout/model/outcome.ts';
 import type { FirstReady } from '../rollout/reconciler/first-release.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { fieldsOf } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
 import { runningAlready } from './running-already.ts';

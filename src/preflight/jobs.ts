@@ -1,7 +1,6 @@
 // Validates the Jobs in `checks`.
 
 import { withoutAcknowledged } from '../findings/allow.ts';
-import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { asKind } from '../kube/objects/built-in.ts';
 import { checkJobCreation } from '../kube/objects/check-job.ts';
@@ -10,6 +9,7 @@ import type { Cluster } from '../ports/cluster.ts';
 import type { JobCheck, PlannedWorkflow } from '../rollout/model/checks.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { jobValues } from '../rollout/reconciler/jobs.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { type Fields, fieldsOf } from '../util/shape.ts';
 import type { Preflight } from './preflight.ts';
 

@@ -1,6 +1,5 @@
 import type { FirstReady } from '../commands/first-release/create.ts';
 import { allowing, unusedAllowances, withoutAcknowledged } from '../findings/allow.ts';
-import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, hasErrors } from '../findings/finding.ts';
 import { copyPermissions } from '../kube/objects/copied-kinds.ts';
 import { type Guard, guardOf } from '../kube/objects/fencing-tokens.ts';
@@ -18,6 +17,7 @@ import type { Plan, Run, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies, Routing } from '../rollout/reconciler/context.ts';
 import { madeRefs, occupiedNames } from '../rollout/reconciler/router-objects.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { credentialsEnd, sourceCredentialsEnd } from '../rules/cluster/credentials-expiry.ts';
 import { unlikelyImages } from '../rules/cluster/manifest-pods.ts';
 import { discoverWhenStable } from './await-stable.ts';

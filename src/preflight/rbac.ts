@@ -1,5 +1,5 @@
 // Checks RBAC permissions, and prints the Role for missing ones.
-import { problemFinding } from '../findings/cluster-errors.ts';
+
 import { type Finding, finding } from '../findings/finding.ts';
 import { copiedKindOf, copyPermissions } from '../kube/objects/copied-kinds.ts';
 import { DEPLOYMENT, groupOf, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
@@ -8,6 +8,7 @@ import type { AccessQuestion, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { nearest } from '../util/nearest.ts';
 import type { Chosen } from './find-route.ts';
 import { actorOf, NOBODY } from './self-subject-review.ts';

@@ -1,5 +1,5 @@
 // Detects unsupported route kinds, API versions and meshes, to explain why no route was found.
-import { problemFinding } from '../findings/cluster-errors.ts';
+
 import { type Finding, finding } from '../findings/finding.ts';
 import { groupOf, type KubeObject, listRef, type ObjectRef, refText } from '../kube/objects/objects.ts';
 import { namesService } from '../kube/objects/service-host.ts';
@@ -7,6 +7,7 @@ import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 
 /** Objects whose name and namespace lead to the pods. */
 export interface NamedService extends Pick<Target, 'subsets'> {

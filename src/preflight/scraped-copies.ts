@@ -1,4 +1,3 @@
-import { problemFinding } from '../findings/cluster-errors.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { asKind } from '../kube/objects/built-in.ts';
 import { COPIED, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
@@ -18,6 +17,7 @@ import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { CopiedResource, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
+import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { DRY_TOKEN } from './dry-run.ts';
 
 interface CopiesInput {

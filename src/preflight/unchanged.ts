@@ -1,16 +1,17 @@
-import type { Finding } from '../findings/finding.ts';
+import { withoutAcknowledged } from '../findings/allow.ts';
+import { type Finding, finding } from '../findings/finding.ts';
 import { isMoving } from '../kube/objects/image-name.ts';
 import { imagesAsked } from '../kube/objects/manifest.ts';
-import type { Doubt, Outcome, Subject } from '../rollout/model/outcome.ts';
+import type { Outcome, Subject } from '../rollout/model/outcome.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 
 /** The cluster knows an image by its name: another one under the same name changes nothing that could be rolled out. */
-const pushedAgain = (spec: Spec): readonly Doubt[] => {
+const pushedAgain = (spec: Spec): readonly Finding[] => {
   const image = imagesAsked(spec).find(isMoving);
   if (image === undefined) return [];
   const text = `if ${image} was pushed again, that build was NOT released`;
   const next = 'give each build a tag of its own, such as the commit, or name its digest';
-  return [{ text, next }];
+  return [finding('image-mutable-tag', 'image', text, next)];
 };
 
 /** Stable already runs what was requested. `left`: differences that a release would not apply. */
@@ -22,5 +23,5 @@ export const unchanged = (spec: Spec, subject: Subject, left: readonly Finding[]
     metric: null,
   },
   subject,
-  doubts: [...pushedAgain(spec), ...left.map(({ message, advice }) => ({ text: message, next: advice ?? '' }))],
+  findings: withoutAcknowledged([...pushedAgain(spec), ...left], spec.surroundings.allow),
 });

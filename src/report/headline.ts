@@ -1,3 +1,4 @@
+import { hasPosition } from '../findings/position.ts';
 import { allTrafficOf } from '../rollout/machine/bypass-traffic.ts';
 import { startTrouble } from '../rollout/machine/describe-pods.ts';
 import { isInPlace } from '../rollout/machine/phases/in-place.ts';
@@ -270,7 +271,7 @@ const firstLine = ({ status, subject, reason }: FirstRelease, cluster: string | 
 
 const rejectedLine = (outcome: Outcome & { readonly kind: 'rejected' }, now: Ms, cluster: string | null): Inline => {
   const name = deploymentIn(outcome.subject?.deployment ?? 'canary-rollout', cluster);
-  const mistakes = outcome.issues.length;
+  const mistakes = outcome.findings.filter(hasPosition).length;
   if (mistakes > 0) {
     return say`⚪ ${name}: nothing was touched: ${mistakes === 1 ? '1 mistake' : `${mistakes} mistakes`} in the configuration`;
   }

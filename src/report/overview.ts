@@ -1,5 +1,7 @@
 // The report of `status` and `sweep`.
+
 import { markdownTable } from 'markdown-table';
+import { withRuleId } from '../findings/finding.ts';
 import { allTrafficOf } from '../rollout/machine/bypass-traffic.ts';
 import type { Outcome, RolloutEntry } from '../rollout/model/outcome.ts';
 import type { Rollout, Wait } from '../rollout/model/rollout.ts';
@@ -290,12 +292,12 @@ const driver = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): Inline => {
 
 /** The line of a release that had nothing to do, for this reason. */
 export const unchangedLine = (
-  { subject, doubts }: Extract<Outcome, { kind: 'unchanged' }>,
+  { subject, findings }: Extract<Outcome, { kind: 'unchanged' }>,
   why: Inline,
   cluster: string | null,
 ): Inline => {
   const name = deploymentIn(subject.deployment, cluster);
-  return doubts.length === 0
+  return findings.length === 0
     ? say`🟢 ${name}: nothing to do: ${why}`
-    : say`⚠️ ${name}: nothing to do: ${why}; ${doubts.map(({ text, next }) => `${text}: ${next.replace(/\.$/, '')}`).join('; ')}`;
+    : say`⚠️ ${name}: nothing to do: ${why}; ${findings.map(({ message, rule, advice }) => `${withRuleId(message, rule)}: ${(advice ?? '').replace(/\.$/, '')}`).join('; ')}`;
 };

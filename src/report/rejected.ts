@@ -2,7 +2,7 @@ import { markdownTable } from 'markdown-table';
 import { adviceOf } from '../findings/advice-by-reason.ts';
 import type { Finding } from '../findings/finding.ts';
 import { withRuleId } from '../findings/finding.ts';
-import { positionText } from '../findings/position.ts';
+import { type ConfigFinding, hasPosition } from '../findings/position.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
 import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
@@ -14,8 +14,8 @@ const ADVICE_LIMIT = 20_000;
 
 /** Why nothing was touched: every mistake with its place, every check that failed with what to do. */
 export const rejectedSections = (outcome: Outcome & { readonly kind: 'rejected' }): readonly (Section | null)[] => [
-  section(null, issueBlocks(outcome.issues)),
-  ...findingSections(outcome.findings),
+  section(null, configBlocks(outcome.findings.filter(hasPosition))),
+  ...findingSections(outcome.findings.filter((one) => !hasPosition(one))),
   section(null, [outcome.reason.code === 'lock-held' ? LOCK_HELD : null]),
   section(null, [`<sub>${toMarkdown(say`reason code ${code(outcome.reason.code)}`)}</sub>`]),
 ];
@@ -23,14 +23,11 @@ export const rejectedSections = (outcome: Outcome & { readonly kind: 'rejected' 
 const LOCK_HELD =
   'To wait for the other run, set `lock-wait`. To see or steer it: a job with `command: status`, `pause`, `promote` or `abort`, outside of the concurrency group of the releases.';
 
-const issueBlocks = (issues: (Outcome & { readonly kind: 'rejected' })['issues']): readonly (string | null)[] => {
+const configBlocks = (issues: readonly ConfigFinding[]): readonly (string | null)[] => {
   if (issues.length === 0) return [];
   const rows = issues.slice(0, ISSUES).map((issue) => {
-    const path = issue.path === '' || issue.path === issue.file ? say`` : say` in ${code(issue.path)}`;
-    return [
-      toMarkdown(say`${code(positionText(issue))}${path}`),
-      toMarkdown(prose(withRuleId(issue.message, issue.rule))),
-    ];
+    const path = issue.at.path === '' || issue.at.path === issue.at.file ? say`` : say` in ${code(issue.at.path)}`;
+    return [toMarkdown(say`${code(issue.where)}${path}`), toMarkdown(prose(withRuleId(issue.message, issue.rule)))];
   });
   const more = issues.length > ISSUES ? `and ${issues.length - ISSUES} more` : null;
   return [markdownTable([['where', 'what'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), more];

@@ -1,4 +1,3 @@
-import { positionText } from '../findings/position.ts';
 import type { Forecast, Known, MetricForecast } from '../analysis/forecast.ts';
 import type { Worse } from '../analysis/power.ts';
 import { type Finding, withRuleId } from '../findings/finding.ts';
@@ -197,14 +196,11 @@ const harmPart = (rollout: Rollout | null): ResultJson['harm'] => {
 const findingsOf = (outcome: Outcome): readonly (Omit<ResultFinding, 'rule'> & { readonly rule?: string })[] => {
   if (outcome.kind === 'finished')
     return (outcome.rollout.findings ?? []).map((one) => ({ ...one, severity: 'warning' }));
-  if (outcome.kind === 'accepted' || outcome.kind === 'unchanged') return [];
-  if (outcome.kind !== 'rejected') return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
-  const issues = outcome.issues.map((one) => ({ ...one, severity: 'error' as const, where: positionText(one) }));
-  return [...issues, ...outcome.findings];
+  if (outcome.kind === 'accepted') return [];
+  return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
 };
 
 const warningsOf = (outcome: Outcome): readonly string[] => {
-  if (outcome.kind === 'unchanged') return outcome.doubts.map(({ text }) => text);
   const findings = findingsOf(outcome).filter(({ severity }) => severity === 'warning');
   if (outcome.kind !== 'finished') return findings.map(({ message }) => message);
   // A rollout keeps its warnings as they are printed.
@@ -213,8 +209,8 @@ const warningsOf = (outcome: Outcome): readonly string[] => {
   );
 };
 
-/** `cluster`: what this run calls it; a rollout knows its own. */
-export const resultOf = (outcome: Outcome, cluster?: string): ResultJson => {
+/** `cluster`: what this run calls it; a rollout knows its own. `logged`: warnings from before there was an outcome. */
+export const resultOf = (outcome: Outcome, cluster?: string, logged: readonly Finding[] = []): ResultJson => {
   const rollout = outcome.kind === 'finished' ? outcome.rollout : null;
   const { code, text } = reasonOf(outcome);
   return {
@@ -226,7 +222,7 @@ export const resultOf = (outcome: Outcome, cluster?: string): ResultJson => {
     steps: (rollout?.steps ?? []).map(stepPart),
     harm: harmPart(rollout),
     warnings: warningsOf(outcome),
-    findings: findingsOf(outcome).map(({ rule = '', severity, where, message }) => ({
+    findings: [...logged, ...findingsOf(outcome)].map(({ rule = '', severity, where, message }) => ({
       rule,
       severity,
       where,
@@ -262,7 +258,12 @@ const isHeldToItsEnd = ({ verdict, heldMs, intervalMs }: StepRecord, status: Sta
 /** All outputs as strings; what is not known is empty. */
 export const outputsOf = (
   outcome: Outcome,
-  places: { readonly commentUrl: string | null; readonly reportPath: string | null; readonly cluster?: string },
+  places: {
+    readonly commentUrl: string | null;
+    readonly reportPath: string | null;
+    readonly cluster?: string;
+    readonly logged?: readonly Finding[];
+  },
 ): Outputs => {
   const { code, text, metric } = reasonOf(outcome);
   const steps = outcome.kind === 'finished' ? outcome.rollout.steps : [];
@@ -275,7 +276,7 @@ export const outputsOf = (
     'failed-metric': metric ?? '',
     'comment-url': places.commentUrl ?? '',
     'report-path': places.reportPath ?? '',
-    result: JSON.stringify(resultOf(outcome, places.cluster)),
+    result: JSON.stringify(resultOf(outcome, places.cluster, places.logged)),
   };
 };
 

@@ -9,6 +9,7 @@ import { attempt, createLog, outliveReaders } from '../../src/action/runner/log.
 import { onCancel } from '../../src/action/runner/signals.ts';
 import { readInputs } from '../../src/action/runner/toolkit.ts';
 import { command, neutralised } from '../../src/action/runner/workflow-commands.ts';
+import { atInput, findingAt } from '../../src/findings/position.ts';
 import { readContext } from '../../src/github/context.ts';
 import { latestOnly } from '../../src/github/latest-only.ts';
 import { podLogsIn } from '../../src/github/reporters.ts';
@@ -241,17 +242,19 @@ describe('annotations', () => {
   test('stand at their place in the config file; those of inputs have the name as title; the log has it too', () => {
     const lines = annotated(STORIES['rejected-by-config']?.situation as Outcome);
 
-    expect(lines[0]).toBe('::error title=weights::weights: `10, 5`: weights must rise; did you mean `5, 10`?');
+    expect(lines[0]).toBe(
+      '::error title=weights::weights: `10, 5`: weights must rise; did you mean `5, 10`? [invalid-steps]',
+    );
     expect(lines[1]).toMatch(
       /^::error file=\.github\/canary\.yml,line=14,col=9,title=\.github\/canary\.yml%3A14%3A9::\.github\/canary\.yml:14:9: unknown key/,
     );
   });
 
   test('are at most ten, the last saying how many more there are', () => {
-    const issue = { file: 'a', line: null, column: null, path: '', message: 'm' };
+    const issue = findingAt('invalid-steps', atInput('a'), 'm');
     const reason = { code: 'invalid-config', text: 't', metric: null } as const;
     const issues = Array.from({ length: 30 }, () => issue);
-    const lines = annotated({ kind: 'rejected', reason, issues, findings: [], subject: null });
+    const lines = annotated({ kind: 'rejected', reason, findings: issues, subject: null });
 
     expect(lines).toHaveLength(10);
     expect(lines[9]).toMatch(/^::error::\D*21\D*$/);
@@ -276,7 +279,7 @@ describe('annotations', () => {
       { ...finding, advice: null },
     ];
 
-    expect(annotated({ kind: 'rejected', reason, issues: [], findings, subject: null })).toEqual([
+    expect(annotated({ kind: 'rejected', reason, findings, subject: null })).toEqual([
       '::error title=w::m → Apply this (what to paste stands in the job summary)',
       '::error title=w::m → Ask',
       '::error title=w::m → Give the account of the kubeconfig this right, and run again',

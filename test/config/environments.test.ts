@@ -87,7 +87,7 @@ describe('an environment of the config file', () => {
     expect(mistakes(fileWith('{}'), { environment: 'prodution' })).toMatchObject([
       error('invalid-environment', 'environment', 'prodution', 'production'),
     ]);
-    expect(read(fileWith('{}'), {}).warningFindings.at(-1)?.rule).toBe('environment-not-chosen');
+    expect(read(fileWith('{}'), {}).warnings.at(-1)?.rule).toBe('environment-not-chosen');
   });
 
   test.each([
@@ -139,7 +139,7 @@ describe("production's mistake", () => {
     const found = read(fileWith('hold: long'), { ...STAGING, command, image: '' });
 
     expect('issues' in found).toBe(false);
-    expect(found.warningFindings.at(-1)).toMatchObject(error('invalid-duration', 'canary.yml:7:11', 'production'));
+    expect(found.warnings.at(-1)).toMatchObject(error('invalid-duration', 'canary.yml:7:11', 'production'));
   });
 });
 

@@ -19,6 +19,6 @@ export const readGate = (query: string, keys: Readonly<Record<string, string | n
   return {
     metric: metric?.kind === 'measured' ? metric : null,
     errors: 'issues' in read ? read.issues.map(({ at }) => at.path) : [],
-    warnings: read.warningFindings,
+    warnings: read.warnings,
   };
 };

@@ -22,7 +22,7 @@ const CASE = z.strictObject({
 const FOLDER = join(import.meta.dirname, 'cases');
 
 const shown = (read: ConfigRead): string => {
-  const warnings = read.warningFindings.map((warning) => `warning: ${renderFinding(warning)}`);
+  const warnings = read.warnings.map((warning) => `warning: ${renderFinding(warning)}`);
   if ('issues' in read)
     return [...read.issues.map((issue) => `${renderFinding(issue)}  [${issue.at.path}]`), ...warnings, ''].join('\n');
   const asked = 'spec' in read ? { spec: read.spec } : { control: read.control };

@@ -33,8 +33,8 @@ const readFile = (text: string, path = 'web.yaml') => read({ image: '', manifest
 
 const expectAccepted = (result: ReturnType<typeof read>, value: string, ...rules: readonly string[]): void => {
   expect(result).not.toHaveProperty('issues');
-  expect(JSON.stringify({ ...result, warnings: [], warningFindings: [] })).toContain(value);
-  expect(result.warningFindings.map(({ rule }) => rule)).toEqual(rules);
+  expect(JSON.stringify({ ...result, warnings: [] })).toContain(value);
+  expect(result.warnings.map(({ rule }) => rule)).toEqual(rules);
 };
 
 describe('valid input that looks like a mistake is used as written, with one warning', () => {
@@ -53,7 +53,7 @@ describe('valid input that looks like a mistake is used as written, with one war
     const result = read({ 'prometheus-headers': `X-Api-Key: ${value}` });
 
     expectAccepted(result, JSON.stringify(['X-Api-Key', value]), 'headers-suspect');
-    expect(JSON.stringify(result.warningFindings)).not.toContain(value);
+    expect(JSON.stringify(result.warnings)).not.toContain(value);
   });
 
   test('a header that clients send anyway, in `match`', () => {

@@ -47,7 +47,7 @@ const anyWhole = fc
   .chain(([name, forms]) => fc.record({ name: fc.constant(name), form: fc.constantFrom(...forms) }));
 
 const textsOf = (read: ConfigRead): readonly string[] =>
-  [...read.warningFindings, ...('issues' in read ? read.issues : [])].flatMap((one) => [
+  [...read.warnings, ...('issues' in read ? read.issues : [])].flatMap((one) => [
     renderFinding(one),
     one.where,
     one.at?.path ?? '',

@@ -112,7 +112,7 @@ describe('any text beside a target that is given as inputs', () => {
         const urgent = readSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
         const strict = readSpec({ ...text, inputs: { ...text.inputs, ...target, command: 'promote' } }, CATALOGUE);
 
-        const ignored = urgent.warningFindings.filter(({ at }) => at !== undefined);
+        const ignored = urgent.warnings.filter(({ at }) => at !== undefined);
         expect('issues' in strict ? strict.issues.length : 0).toBe(ignored.length);
       }),
       SOME,

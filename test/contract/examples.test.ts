@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readSpec } from '../../src/config/read.ts';
-import { renderIssue } from '../../src/config/text/render.ts';
+import { renderFinding } from '../../src/findings/position.ts';
 import { groupOf } from '../../src/kube/objects/objects.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
 import { VENDORS } from '../../src/providers/vendors/index.ts';
@@ -65,7 +65,7 @@ const mistakes = (inputs: Readonly<Record<string, string>>, file: string | null)
     },
     catalogue,
   );
-  return 'issues' in read ? read.issues.map(renderIssue) : [];
+  return 'issues' in read ? read.issues.map(renderFinding) : [];
 };
 
 const isConfigFile = ({ document }: Example): boolean => 'deployment' in mapOf(document);

@@ -1,3 +1,4 @@
+import { findingAt } from '../../src/findings/position.ts';
 import type { PodNote } from '../../src/ports/reporter.ts';
 import type { Entry } from '../../src/rollout/model/journal.ts';
 import type { Outcome } from '../../src/rollout/model/outcome.ts';
@@ -239,30 +240,23 @@ export const STORIES: Readonly<Record<string, Story>> = {
     situation: {
       kind: 'rejected',
       reason: { code: 'invalid-config', text: '3 mistakes in the configuration', metric: null },
-      findings: [],
       subject,
-      issues: [
-        {
-          file: 'weights',
-          line: null,
-          column: null,
-          path: '',
-          message: '`10, 5`: weights must rise; did you mean `5, 10`?',
-        },
-        {
-          file: '.github/canary.yml',
-          line: 14,
-          column: 9,
-          path: 'metrics[1]',
-          message: 'unknown key `max-incerase`; did you mean `max-increase`?',
-        },
-        {
-          file: '.github/canary.yml',
-          line: 15,
-          column: 12,
-          path: 'metrics[1].query',
-          message: 'unknown placeholder `{{pod}}`; known: `{{pods}}`, `{{namespace}}`',
-        },
+      findings: [
+        findingAt(
+          'invalid-steps',
+          { file: 'weights', line: null, column: null, path: '' },
+          '`10, 5`: weights must rise; did you mean `5, 10`?',
+        ),
+        findingAt(
+          'invalid-metric',
+          { file: '.github/canary.yml', line: 14, column: 9, path: 'metrics[1]' },
+          'unknown key `max-incerase`; did you mean `max-increase`?',
+        ),
+        findingAt(
+          'invalid-metric',
+          { file: '.github/canary.yml', line: 15, column: 12, path: 'metrics[1].query' },
+          'unknown placeholder `{{pod}}`; known: `{{pods}}`, `{{namespace}}`',
+        ),
       ],
     },
   },
@@ -275,7 +269,6 @@ export const STORIES: Readonly<Record<string, Story>> = {
         text: 'A right is missing in the cluster: `patch` `httproutes` in `shop`',
         metric: null,
       },
-      issues: [],
       subject,
       findings: [
         {
@@ -300,7 +293,6 @@ export const STORIES: Readonly<Record<string, Story>> = {
     situation: {
       kind: 'rejected',
       reason: { code: 'lock-held', text: 'another rollout has held the lock since 10:01 UTC (run 811)', metric: null },
-      issues: [],
       findings: [],
       subject,
     },
@@ -309,7 +301,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
     now: at('10:02:00'),
     situation: {
       kind: 'unchanged',
-      doubts: [],
+      findings: [],
       reason: {
         code: 'already-running',
         text: 'stable already runs `ghcr.io/acme/checkout:1.4.2` and is ready',

@@ -64,7 +64,6 @@ describe('a Deployment that does not exist', () => {
 describe('checks', () => {
   const looking: ClusterRule = {
     name: 'looking',
-    rows: [],
     reads: () => [],
     optional: () => [NODES],
     permissions: [],

@@ -20,7 +20,6 @@ const SITUATION: Situation = { spec: aSpec(), target: PLAN.target, plan: PLAN, f
 /** Tells the names of the guards that it sees. */
 const check: ClusterRule = {
   name: 'guards',
-  rows: [],
   reads: () => [listRef(GUARD, 'shop')],
   permissions: [],
   find: (_situation, seen) =>

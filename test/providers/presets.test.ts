@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { promqlProblems, tellsArmsApart } from '../../src/config/metrics/syntax.ts';
+import { promqlProblems, selectsByVersion } from '../../src/config/metrics/syntax.ts';
 import type { Selected } from '../../src/ports/preset.ts';
 import { readSelector } from '../../src/promql/selectors.ts';
 import { prospectOf } from '../../src/promql/statuses.ts';
@@ -71,7 +71,7 @@ describe('presets', () => {
     const histograms = variant.histogram === null ? [] : [variant.histogram];
     expect(counters.flatMap((selector) => promqlProblems(selector, 'counter'))).toEqual([]);
     expect(histograms.flatMap((selector) => promqlProblems(selector, 'histogram'))).toEqual([]);
-    expect([...counters, ...histograms].every(tellsArmsApart)).toBe(true);
+    expect([...counters, ...histograms].every(selectsByVersion)).toBe(true);
   });
 
   test.each(variants)('$title counts as failures some of its requests', ({ variant }) => {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { atInput, findingAt } from '../../src/findings/position.ts';
 import { renderComment, renderSummary } from '../../src/report/comment.ts';
 import { statusDescription } from '../../src/report/headline.ts';
 import { type OtherCluster, otherClusterWarning } from '../../src/report/other-cluster.ts';
@@ -17,7 +18,7 @@ const said = (situation: Situation | undefined): string =>
 describe('the name of a cluster', () => {
   test('stands in the first line of a run that began no rollout', () => {
     const subject = { namespace: 'shop', deployment: 'checkout', images: [] };
-    const issue = { file: 'weights', line: null, column: null, path: '', message: 'no' };
+    const issue = findingAt('invalid-steps', atInput('weights'), 'no');
 
     expect(
       [
@@ -27,7 +28,7 @@ describe('the name of a cluster', () => {
           kind: 'unchanged',
           reason: { code: 'already-running', text: 'it runs', metric: null },
           subject,
-          doubts: [],
+          findings: [],
         }),
         said(STORIES['first-release']?.situation),
         said(OPEN_STORIES['status']?.situation),

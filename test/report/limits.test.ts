@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { atInput, findingAt } from '../../src/findings/position.ts';
 import { renderComment, renderSummary } from '../../src/report/comment.ts';
 import { statusDescription } from '../../src/report/headline.ts';
 import type { Entry } from '../../src/rollout/model/journal.ts';
@@ -54,13 +55,12 @@ describe('size limits', () => {
   });
 
   test('thousands of issues, findings and warnings are bounded', () => {
-    const issue = { file: 'weights', line: null, column: null, path: '', message: 'x'.repeat(300) };
+    const issue = findingAt('invalid-steps', atInput('weights'), 'x'.repeat(300));
     const finding = { severity: 'error', code: 'forbidden', message: 'y', where: 'z', advice: 'a\nb' } as const;
     const rejected = {
       kind: 'rejected',
       reason: { code: 'invalid-config', text: 'many', metric: null },
-      issues: Array.from({ length: 5000 }, () => issue),
-      findings: Array.from({ length: 5000 }, () => finding),
+      findings: [...Array.from({ length: 5000 }, () => issue), ...Array.from({ length: 5000 }, () => finding)],
       subject: null,
     } as const;
 

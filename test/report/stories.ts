@@ -110,7 +110,6 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
     situation: {
       kind: 'rejected',
       reason: { code: 'command-refused', text: 'it is neither paused nor waiting for an approval', metric: null },
-      issues: [],
       findings: [],
       subject: { namespace: 'shop', deployment: 'checkout', images: [] },
     },
@@ -267,7 +266,6 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
         text: 'another rollout has held the lock since 2026-03-01T10:01:12.123456Z (https://github.example.com/acme/shop/actions/runs/811, step 2 of 5)',
         metric: null,
       },
-      issues: [],
       findings: [],
       subject: { namespace: 'shop', deployment: 'checkout', images: [] },
     },

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, sep } from 'node:path';
 import type { PageSettings } from '../../config/fleet/settings.ts';
-import { missing } from '../../config/text/fields.ts';
 import { quote } from '../../config/text/words.ts';
+import { atInput, findingAt } from '../../findings/position.ts';
 import type { GitHubClient } from '../../github/client.ts';
 import type { RunContext } from '../../github/context.ts';
 import { shortHash } from '../../kube/objects/fencing-tokens.ts';
@@ -84,7 +84,7 @@ const onDisk = <Value>(folder: string, act: () => Value): Result<Value, Outcome>
   } catch (error) {
     const why = errorText(error);
     const message = `the page cannot be written into ${quote(folder)}: ${why}; name another folder`;
-    return problem(misconfigured([{ ...missing('page'), message }]));
+    return problem(misconfigured([findingAt('invalid-input', atInput('page'), message)]));
   }
 };
 

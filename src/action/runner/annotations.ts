@@ -1,6 +1,6 @@
 import { adviceLine, adviceOf, nextStep, nextStepAfter } from '../../findings/advice-by-reason.ts';
 import { findingLine, withRuleId } from '../../findings/finding.ts';
-import { positionText } from '../../findings/position.ts';
+import { hasPosition } from '../../findings/position.ts';
 import { plain } from '../../report/escape.ts';
 import { headline } from '../../report/headline.ts';
 import { toPlain } from '../../report/inline.ts';
@@ -25,7 +25,8 @@ export interface Annotated {
 export const annotate = (outcome: Outcome, how: Annotated, print: Sink): void => {
   if (outcome.kind === 'rejected') annotateRejected(outcome, print);
   else if (outcome.kind === 'unchanged')
-    for (const { text, next } of outcome.doubts) print(command('warning', withNext(text, next)));
+    for (const one of outcome.findings)
+      print(command('warning', plain(findingLine(one, one.advice ?? ''), TEXT_LIMIT)));
   else if (['rolled-back', 'aborted', 'halted'].includes(statusOf(outcome))) annotateEnd(outcome, how, print);
 };
 
@@ -39,20 +40,17 @@ const after = (code: ReasonCode): string => nextStep(code) ?? '';
  * the title. The job log has the message alone, so the place stands in that too.
  */
 const annotateRejected = (outcome: Outcome & { readonly kind: 'rejected' }, print: Sink): void => {
-  const configFile = outcome.issues.find(({ line }) => line !== null)?.file ?? null;
-  const issues = outcome.issues.map((issue) => {
-    const isInFile = configFile !== null && issue.file === configFile;
-    const place = isInFile ? { file: issue.file, line: issue.line, col: issue.column } : {};
-    const isNamed = issue.line === null && issue.message.startsWith(`\`${issue.file}\``);
-    const message = isNamed ? issue.message : `${positionText(issue)}: ${issue.message}`;
-    return command('error', withRuleId(plain(message, TEXT_LIMIT), issue.rule), {
-      ...place,
-      title: plain(positionText(issue)),
-    });
+  const ofConfig = outcome.findings.filter(hasPosition);
+  const configFile = ofConfig.find(({ at }) => at.line !== null)?.at.file;
+  const issues = ofConfig.map(({ at, where, message, rule }) => {
+    const place = at.file === configFile ? { file: at.file, line: at.line, col: at.column } : {};
+    const isNamed = at.line === null && message.startsWith(`\`${at.file}\``);
+    const text = plain(isNamed ? message : `${where}: ${message}`, TEXT_LIMIT);
+    return command('error', withRuleId(text, rule), { ...place, title: plain(where) });
   });
   const findings = (severity: 'error' | 'warning'): readonly string[] =>
     outcome.findings
-      .filter((finding) => finding.severity === severity)
+      .filter((finding) => finding.severity === severity && !hasPosition(finding))
       .map((finding) =>
         command(severity, plain(findingLine(finding, adviceLine(adviceOf(finding))), TEXT_LIMIT), {
           title: plain(finding.where),

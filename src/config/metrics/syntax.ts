@@ -215,5 +215,3 @@ export const metricNameOf = (selector: string): string | null => {
 /** Whether a query can tell the arms apart: one of its placeholders has another value for each. */
 export const selectsByVersion = (query: string): boolean =>
   placeholdersIn(query).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));
-
-export { selectsByVersion as tellsArmsApart };

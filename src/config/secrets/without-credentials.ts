@@ -12,7 +12,7 @@ interface Written {
 
 interface Findings {
   readonly issues?: readonly ConfigFinding[];
-  readonly warningFindings: readonly Finding[];
+  readonly warnings: readonly Finding[];
 }
 
 /**
@@ -20,12 +20,12 @@ interface Findings {
  * everybody who may read the pull request: it is taken out again, and so is all that looks like one.
  */
 export const withoutCredentials = <Read extends Findings>(read: Read, written: Written): Read => {
-  if (read.warningFindings.length === 0 && read.issues === undefined) return read;
+  if (read.warnings.length === 0 && read.issues === undefined) return read;
   const hide = hiderOf(written);
   const issues = read.issues?.map((issue) => hidden(issue, hide));
   return {
     ...read,
-    warningFindings: read.warningFindings.map((one) => hidden(one, hide)),
+    warnings: read.warnings.map((one) => hidden(one, hide)),
     ...(issues === undefined ? {} : { issues }),
   };
 };

@@ -193,5 +193,3 @@ export const requireInput = (reading: Reading, name: string, hint = ''): void =>
       'missing-input',
     );
 };
-
-export { atInput as missing };

@@ -1,5 +1,5 @@
 // The `Cluster` port over HTTP.
-import { warningText } from '../../findings/finding.ts';
+import type { Finding } from '../../findings/finding.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import { type Json, ok, type Result } from '../../util/units.ts';
 import { shown } from '../kubeconfig/context.ts';
@@ -31,7 +31,7 @@ export interface ConnectedCluster extends Cluster {
   /** Which server it is and who says so, for the log. */
   readonly chosenBy: string;
   /** Why another may have been meant. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Finding[];
 }
 
 /** A client of the API server that the kubeconfig names. Sends nothing yet; its calls never reject. */
@@ -44,7 +44,7 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
     defaultNamespace: sender.session().loaded.namespace,
     server: sender.session().loaded.server,
     chosenBy: chosenBy(sender.session().loaded),
-    warnings: sender.session().loaded.warnings.map(warningText),
+    warnings: sender.session().loaded.warnings,
     read: async (ref, signal) =>
       nameOf(asObject(await requestJson(get(objectPath(ref), acceptFor(ref)), signal), ref), ref),
     list: (ref, signal) => listAll(requestJson, ref, signal),

@@ -1,6 +1,6 @@
 // Sends API requests with retries, and reloads the kubeconfig when credentials expire.
 
-import type { LocalFault } from '../../findings/cluster-errors.ts';
+import type { LocalFault } from '../../ports/cluster.ts';
 import { tokenExpiresAt } from '../../util/jwt.ts';
 import { redactor } from '../../util/redact.ts';
 import { ok, type Result } from '../../util/units.ts';

@@ -2,7 +2,7 @@
 
 import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
 import { type RequestOptions, request as requestHttps } from 'node:https';
-import type { LocalFault } from '../../findings/cluster-errors.ts';
+import type { LocalFault } from '../../ports/cluster.ts';
 import { retryAfterMs } from '../../util/retry-after.ts';
 import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
 import { CredentialError } from './credentials.ts';

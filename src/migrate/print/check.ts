@@ -2,6 +2,7 @@ import { Document, isSeq, visit } from 'yaml';
 import { readSpec } from '../../config/read.ts';
 import type { Catalogue } from '../../config/release/routes.ts';
 import type { ConfigFinding } from '../../findings/position.ts';
+import { renderFinding } from '../../findings/position.ts';
 import type { Inputs, Keys } from '../row.ts';
 
 export const CONFIG_PATH = '.github/canary.yml';
@@ -39,5 +40,5 @@ export const check = (config: Keys, given: Inputs, catalogue: Catalogue): Checke
   );
   const file = { path: CONFIG_PATH, text: yamlOf(config) };
   const read = readSpec({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
-  return { issues: 'issues' in read ? read.issues : [], warnings: read.warnings };
+  return { issues: 'issues' in read ? read.issues : [], warnings: read.warnings.map(renderFinding) };
 };

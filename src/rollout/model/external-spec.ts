@@ -1,4 +1,4 @@
-import type { Issue } from '../../findings/issue.ts';
+import type { ConfigFinding } from '../../findings/position.ts';
 import type { Ms } from '../../util/units.ts';
 
 /** What a specification says about controllers that release by themselves. */
@@ -8,11 +8,11 @@ export interface FollowedSpec {
   /** Present where the inputs were read for such a release. */
   readonly followed?: {
     /** Inputs that are the engine's. */
-    readonly foreign: readonly Issue[];
+    readonly foreign: readonly ConfigFinding[];
     /** The engine's object is meant, whatever else has its name. */
     readonly isKindNamed: boolean;
     /** What is wrong with the inputs if no engine has the workload. */
-    readonly otherwise: readonly Issue[];
+    readonly otherwise: readonly ConfigFinding[];
   };
 }
 

@@ -1,6 +1,5 @@
 import type { Forecast } from '../../analysis/forecast.ts';
-import type { Finding, Position } from '../../findings/finding.ts';
-import type { Issue } from '../../findings/issue.ts';
+import type { Finding } from '../../findings/finding.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Plan } from './plan.ts';
 import type { PodDiagnostics } from './pod-diagnostics.ts';
@@ -18,15 +17,12 @@ export type Status =
   | 'halted'
   | 'rejected';
 
-export type { Issue };
-
 /** How a run ended: what the outputs, the exit code and the last report are made from. */
 export type Outcome =
-  /** Nothing was touched. Issues are mistakes in the configuration; findings are what the checks found. */
+  /** Nothing was touched. Findings with a position (`at`) are errors in the configuration. */
   | {
       readonly kind: 'rejected';
       readonly reason: Reason;
-      readonly issues: readonly (Position & Pick<Finding, 'message' | 'rule'>)[];
       readonly findings: readonly Finding[];
       readonly subject: Subject | null;
     }
@@ -34,7 +30,8 @@ export type Outcome =
       readonly kind: 'unchanged';
       readonly reason: Reason;
       readonly subject: Subject;
-      readonly doubts: readonly Doubt[];
+      /** Warnings: changes that may have been meant, and were not released. */
+      readonly findings: readonly Finding[];
     }
   /** `status`, `sweep`, and a command that was handed to the run that holds the lock. `failed`: a sweep could not make one safe. */
   | {
@@ -118,10 +115,4 @@ export interface PodNote {
   readonly pod: string;
   readonly state: string;
   readonly lines: readonly string[];
-}
-
-/** What may have been meant by a release that had nothing to do, and how it gets into the cluster. */
-export interface Doubt {
-  readonly text: string;
-  readonly next: string;
 }

@@ -1,5 +1,5 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding, type Position } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { ConfigFinding } from '../../findings/position.ts';
 import type { Outcome, Subject } from './outcome.ts';
 import type { ReasonCode } from './reason.ts';
@@ -8,7 +8,6 @@ import type { ReasonCode } from './reason.ts';
 export const rejection = (code: ReasonCode, text: string, subject: Subject | null = null): Outcome => ({
   kind: 'rejected',
   reason: { code, text, metric: null },
-  issues: [],
   findings: [],
   subject,
 });
@@ -21,18 +20,9 @@ export const unconnected = (problem: {
 }): Outcome => refused([finding(problem.rule, 'kubeconfig', problem.message, problem.advice)], null);
 
 /** Mistakes in what the user wrote. */
-export const misconfigured = (
-  issues: readonly (ConfigFinding | (Position & { readonly message: string }))[],
-): Outcome => {
-  const text =
-    issues.length === 1 ? '1 mistake in the configuration' : `${issues.length} mistakes in the configuration`;
-  return {
-    kind: 'rejected',
-    reason: { code: 'invalid-config', text, metric: null },
-    issues: issues.map((one) => ('at' in one ? { ...one.at, message: one.message, rule: one.rule } : one)),
-    findings: [],
-    subject: null,
-  };
+export const misconfigured = (findings: readonly ConfigFinding[]): Outcome => {
+  const text = `${findings.length} ${findings.length === 1 ? 'mistake' : 'mistakes'} in the configuration`;
+  return { kind: 'rejected', reason: { code: 'invalid-config', text, metric: null }, findings, subject: null };
 };
 
 /** What the checks found; the first error gives the reason. */
@@ -42,7 +32,6 @@ export const refused = (findings: readonly Finding[], subject: Subject | null): 
   return {
     kind: 'rejected',
     reason: { code: first?.code ?? 'internal-error', text, metric: null },
-    issues: [],
     findings,
     subject,
   };

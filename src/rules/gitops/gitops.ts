@@ -11,13 +11,12 @@ import {
   refText,
 } from '../../kube/objects/objects.ts';
 import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
-import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { formatDuration } from '../../util/format.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
-import { findKeel, findTriggers, KEEL_ROW, TRIGGERS_ROW } from './image-triggers.ts';
+import { findKeel, findTriggers } from './image-triggers.ts';
 import { snippetFor } from './snippets.ts';
 
 const TEMPLATE: FieldPath = ['f:spec', 'f:template'];
@@ -111,13 +110,6 @@ const findOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): r
   return [...stable, ...canary, ...routes.flatMap((ref) => of(ref, 'it may reset the weights', null))];
 };
 
-const OWNER_REFERENCE_ROW: CheckRow = row(
-  'an owner reference without `controller: true`',
-  'refuses on a Deployment; warns on a route, and for owners such as a ConfigMap',
-  'owned-by-controller',
-  '`until: promotion`, `allow: drift`',
-);
-
 const stableFindings = ({ spec, target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
   const [own] = target.succeeds === undefined ? [] : target.routes;
   const ref = own ?? deploymentRef(target, 'stable');
@@ -199,26 +191,9 @@ const autoscalerFindings = ({ target: { autoscaler } }: Situation, cache: Object
 
 // --- the check -------------------------------------------------------------------
 
-const ROWS: readonly CheckRow[] = [
-  row(
-    'stable owned by Argo CD, Flux or Config Sync',
-    'refuses: they would undo the promotion',
-    'owned-by-controller',
-    '`until: promotion`, `allow: drift`',
-  ),
-  row('a canary Deployment of your own owned by them', 'refuses', 'owned-by-controller', '`allow: drift`'),
-  row('a route or autoscaler owned by them', "warns, with the lines that make them ignore the rollout's fields"),
-  row('stable owned by a Helm release', 'warns: the next `helm upgrade` undoes a promotion'),
-  row('stable applied by Flux 1', 'warns: if it still runs, it undoes the promotion'),
-  OWNER_REFERENCE_ROW,
-  TRIGGERS_ROW,
-  KEEL_ROW,
-];
-
 /** Tools that put objects back to what stands in git or in a chart. Whether they do is not written on the objects. */
 export const gitops: ClusterRule = {
   name: 'gitops',
-  rows: ROWS,
   ofAll: true,
   reads: () => [],
   permissions: [],

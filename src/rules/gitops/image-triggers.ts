@@ -1,24 +1,11 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
 
 const TRIGGERS = 'image.openshift.io/triggers';
-
-export const TRIGGERS_ROW: CheckRow = row(
-  'an image trigger of OpenShift on stable, which is not paused',
-  'refuses: it would put the image of its stream back',
-  'owned-by-controller',
-);
-
-export const KEEL_ROW: CheckRow = row(
-  'a policy of Keel on stable',
-  'warns: Keel may give stable a new image without steps',
-);
 
 const KEEL = 'keel.sh/policy';
 

@@ -7,10 +7,9 @@ import {
   type ObjectCache,
   type ResourceKind,
 } from '../../kube/objects/objects.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { listing, mismatch, resource, rowOf, warningRow } from './mismatch.ts';
+import { listing, mismatch, resource } from './mismatch.ts';
 
 // To Consul the canary is a service of its own, and what it knows of services goes by their names. Where a file is cited alone,
 // it is of github.com/hashicorp/consul 1.22.0.
@@ -20,11 +19,6 @@ const DEFAULTS = consul('ServiceDefaults', 'servicedefaults');
 const INTENTIONS = consul('ServiceIntentions', 'serviceintentions');
 const RESOLVER = consul('ServiceResolver', 'serviceresolvers');
 const ALL = [DEFAULTS, INTENTIONS, RESOLVER];
-
-export const CONSUL_ROWS: readonly CheckRow[] = [
-  rowOf('KIND', `with a route of Consul, for stable's service only: ${ALL.map(({ kind }) => kind).join(', ')}`),
-  warningRow('a ServiceResolver of stable with a `loadBalancer` by hash', 'warns: one caller meets both versions'),
-];
 
 /** Only where Consul splits: nobody else has to have the right. */
 export const consulReads = ({ router, namespace }: Target): readonly ListRef[] =>

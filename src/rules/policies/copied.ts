@@ -3,7 +3,7 @@ import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { COPIED, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
 import { type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../../kube/objects/objects.ts';
-import type { CheckRow, ClusterRule } from '../../ports/rule.ts';
+import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { CopiedKind } from '../../rollout/model/spec.ts';
 import {
@@ -15,8 +15,8 @@ import {
   peersRef,
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import { directionsOf, selectsPods } from '../../workloads/deployment/canary/network-policies.ts';
-import { copyAdvice, coveredIn, isMade, listing, mismatch, oneSided, rowOf, warningRow } from './mismatch.ts';
-import { findLabelsOfStable, findSecondServiceMonitors, SECOND_SERVICE_ROW } from './monitors.ts';
+import { copyAdvice, coveredIn, isMade, listing, mismatch, oneSided } from './mismatch.ts';
+import { findLabelsOfStable, findSecondServiceMonitors } from './monitors.ts';
 
 type Consequence = (policy: KubeObject, all: readonly KubeObject[], covered: Covered, target: Target) => string;
 
@@ -113,15 +113,8 @@ export const findOneSided = (
   return [...lacking, ...ahead, ...peerFindings(target, objects, covered)];
 };
 
-const check = (
-  name: string,
-  rule: RuleId,
-  kinds: readonly CopiedKind[],
-  why: string,
-  rows: readonly CheckRow[],
-): ClusterRule => ({
+const check = (name: string, rule: RuleId, kinds: readonly CopiedKind[], why: string): ClusterRule => ({
   name,
-  rows,
   reads: ({ target }) => kinds.map((kind) => listRef(COPIED[kind], target.namespace)),
   permissions: kinds.map((kind) => listing(COPIED[kind], why)),
   find: ({ target }, cache) => kinds.flatMap((kind) => findOneSided(rule, kind, target, cache)),
@@ -132,7 +125,6 @@ export const networkPolicies = check(
   'network-policy-mismatch',
   ['NetworkPolicy'],
   'tell policies that miss the canary',
-  [rowOf('NetworkPolicy', "a NetworkPolicy for one version's pods only, or that lets only stable's through")],
 );
 
 export const disruptionBudgets = check(
@@ -140,7 +132,6 @@ export const disruptionBudgets = check(
   'pdb-misses-canary',
   ['PodDisruptionBudget'],
   'tell budgets that miss the canary',
-  [rowOf('PodDisruptionBudget', 'a PodDisruptionBudget for stable only')],
 );
 
 const WARNED: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPodScrape'];
@@ -149,15 +140,7 @@ const WARNED: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPo
 const asWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
 
 export const monitors: ClusterRule = {
-  ...check('monitors', 'monitor-misses-canary', MONITOR_KINDS, 'tell monitors that miss the canary', [
-    rowOf('ServiceMonitor', 'a ServiceMonitor for stable only'),
-    rowOf('PodMonitor', 'a PodMonitor for stable only'),
-    warningRow(
-      "a PodMonitoring of Google's managed Prometheus, or a VMServiceScrape or VMPodScrape of VictoriaMetrics, for stable only",
-      'warns without the rights to copy it for the canary; else copies it',
-    ),
-    SECOND_SERVICE_ROW,
-  ]),
+  ...check('monitors', 'monitor-misses-canary', MONITOR_KINDS, 'tell monitors that miss the canary'),
   reads: ({ target }) =>
     [...MONITOR_KINDS.map((kind) => COPIED[kind]), SERVICE].map((type) => listRef(type, target.namespace)),
   find: (situation, cache) => [

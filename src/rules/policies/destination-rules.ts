@@ -18,12 +18,7 @@ import { hasService, subsetsLeft } from '../../workloads/deployment/canary/desti
 import { plain } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
 import { findOneSided } from './copied.ts';
-import { mismatch, warningRow } from './mismatch.ts';
-
-export const UNDEFINED_SUBSETS_ROW = warningRow(
-  "a VirtualService's subset that no DestinationRule of the namespace defines",
-  'warns: its requests may be answered 503',
-);
+import { mismatch } from './mismatch.ts';
 
 /** The destinations that get requests: one alone needs no weight. */
 export const destinationsIn = (spec: unknown): readonly Fields[] =>
@@ -83,11 +78,6 @@ const findLeftSubsets = (cache: ObjectCache, target: Target): readonly Finding[]
     ];
   });
 };
-
-export const HASHED_CALLERS_ROW = warningRow(
-  'a DestinationRule of the Service with `consistentHash`',
-  'warns: one caller meets both versions',
-);
 
 const isHashed = (holder: unknown): boolean => {
   const policy = fieldsOf(fieldsOf(holder)['trafficPolicy']);

@@ -1,6 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
 import { groupOf, type KubeObject, type ObjectCache, type ObjectRef, objectIn } from '../../kube/objects/objects.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
@@ -15,13 +14,6 @@ import { mismatch } from './mismatch.ts';
  */
 const KIND = 'BackendTrafficPolicy';
 const GATEWAY_API = 'gateway.networking.k8s.io';
-
-export const HASHED_ROW: CheckRow = {
-  found: `Envoy Gateway's ${KIND} with \`loadBalancer.type: ConsistentHash\`, for the route or its Gateway`,
-  handling: 'refuses: Envoy Gateway then ignores weights',
-  code: 'policy-mismatch',
-  override: `\`allow: ${KIND}/NAME\``,
-};
 
 const isHashed = ({ spec }: KubeObject): boolean => {
   const { type, zoneAware } = fieldsOf(fieldsOf(spec)['loadBalancer']);

@@ -7,7 +7,6 @@ import {
   type ObjectCache,
   objectIn,
 } from '../../kube/objects/objects.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
 import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
@@ -36,13 +35,6 @@ const KEPT = [
   'ignoreHealthOnHostRemoval',
   'preconnectPolicy',
 ];
-
-export const UPSTREAM_ROW: CheckRow = {
-  found: 'settings that somebody wrote into the Upstream that Gloo discovered of the Service',
-  handling: 'refuses those that the pods cannot be spoken to without; warns of others',
-  code: 'policy-mismatch',
-  override: '`allow: Upstream/NAME`',
-};
 
 const upstreamsIn = (value: unknown): readonly Fields[] => {
   if (Array.isArray(value)) return value.flatMap(upstreamsIn);

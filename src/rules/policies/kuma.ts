@@ -11,7 +11,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
 import { texts } from '../../workloads/deployment/read/shape.ts';
-import { coveredIn, listing, mismatch, type Policy, warningRow } from './mismatch.ts';
+import { coveredIn, listing, mismatch, type Policy } from './mismatch.ts';
 
 const kuma = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'kuma.io/v1alpha1', kind, plural });
 
@@ -48,11 +48,6 @@ const OF_PODS: readonly Policy[] = [
 ];
 
 const ALL = [...OF_DESTINATIONS, ...OF_PODS];
-
-export const KUMA_ROW = warningRow(
-  `with a route of Kuma, for stable only: ${ALL.map(({ type }) => type.kind).join(', ')}`,
-  'warns',
-);
 
 /** Only where Kuma splits: nobody else has to have the right. */
 export const kumaReads = ({ router, namespace }: Target): readonly ListRef[] =>

@@ -8,22 +8,19 @@ import { selectedLabels } from '../../workloads/deployment/canary/attached-polic
 import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
 import { type LabelSelector, selectorOf } from '../../workloads/deployment/read/shape.ts';
-import { CONSUL_PERMISSIONS, CONSUL_ROWS, consulReads, findConsul } from './consul.ts';
-import { findDestinationRules, HASHED_CALLERS_ROW, UNDEFINED_SUBSETS_ROW } from './destination-rules.ts';
-import { findKuma, KUMA_PERMISSIONS, KUMA_ROW, kumaReads } from './kuma.ts';
-import { alone, coveredIn, listing, type Policy, resource, rowOf, rowsOf } from './mismatch.ts';
+import { CONSUL_PERMISSIONS, consulReads, findConsul } from './consul.ts';
+import { findDestinationRules } from './destination-rules.ts';
+import { findKuma, KUMA_PERMISSIONS, kumaReads } from './kuma.ts';
+import { alone, coveredIn, listing, type Policy, resource } from './mismatch.ts';
 import { onStableAlone } from './services.ts';
 import {
   findMiddlewares,
   findServiceProfiles,
   findUnappliedRoutes,
   MIDDLEWARE,
-  MIDDLEWARE_ROW,
   middlewareReads,
   SERVICE_PROFILE,
-  SERVICE_PROFILE_ROW,
   serviceProfileReads,
-  UNAPPLIED_ROUTE_ROWS,
 } from './unapplied-routes.ts';
 
 interface MeshPolicy extends Policy {
@@ -102,25 +99,6 @@ const findSelected = (
 
 export const meshPolicies: ClusterRule = {
   name: 'mesh-policies',
-  rows: [
-    rowOf('DestinationRule', 'an Istio DestinationRule for stable only'),
-    {
-      ...rowOf('DestinationRule', "a DestinationRule's subset by labels that the new pods lack"),
-      handling: 'refuses',
-      override: '`allow: DestinationRule/NAME`',
-    },
-    HASHED_CALLERS_ROW,
-    UNDEFINED_SUBSETS_ROW,
-    ...rowsOf(
-      POLICIES.map(({ type }) => type.kind),
-      'for one version only, of Istio or Linkerd',
-    ),
-    SERVICE_PROFILE_ROW,
-    ...UNAPPLIED_ROUTE_ROWS,
-    MIDDLEWARE_ROW,
-    KUMA_ROW,
-    ...CONSUL_ROWS,
-  ],
   reads: ({ target }, cache) => [
     ...[DESTINATION_RULE, ...POLICIES.map(({ type }) => type)].map((type) => listRef(type, target.namespace)),
     ...serviceProfileReads(cache, target),

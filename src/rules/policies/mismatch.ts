@@ -1,7 +1,6 @@
 // Helpers for findings about a policy that covers one version only.
 import type { RuleId } from '../../findings/catalog/index.ts';
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { copiedKindOf } from '../../kube/objects/copied-kinds.ts';
 import {
   groupOf,
@@ -13,7 +12,6 @@ import {
   refKey,
 } from '../../kube/objects/objects.ts';
 import { copiedLabels } from '../../kube/objects/tracking.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { COPIED_KINDS } from '../../rollout/model/spec.ts';
 import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
@@ -131,13 +129,6 @@ export interface Policy {
   readonly consequence: string;
 }
 
-export const warningRow = (found: string, handling: string): CheckRow => ({
-  found,
-  handling,
-  code: null,
-  override: null,
-});
-
 export const listing = (type: ResourceKind, why: string) => ({
   group: groupOf(type),
   resource: type.plural,
@@ -145,20 +136,3 @@ export const listing = (type: ResourceKind, why: string) => ({
   optional: ['list'],
   why,
 });
-
-/** The row of one kind, or of several, whose place has `KIND` then. */
-export const rowOf = (kind: string, what: string, isOfCopied: boolean = isCopied(kind)): CheckRow => ({
-  found: what,
-  handling: isOfCopied ? 'copies it for the canary; refuses without the rights for that' : 'refuses',
-  code: 'policy-mismatch',
-  override: `${isOfCopied ? 'the rights to copy it, ' : ''}\`allow: ${kind}/NAME\``,
-});
-
-/** One row for those that are copied, one for the others. */
-export const rowsOf = (kinds: readonly string[], what: string): readonly CheckRow[] =>
-  [true, false].flatMap((copied) => {
-    const [first, ...others] = kinds.filter((kind) => isCopied(kind) === copied);
-    return first === undefined
-      ? []
-      : [rowOf(others.length === 0 ? first : 'KIND', `${what}: ${[first, ...others].join(', ')}`, copied)];
-  });

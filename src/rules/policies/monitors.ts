@@ -13,12 +13,7 @@ import { coverageIn } from '../../workloads/deployment/canary/copied-policies.ts
 import { SCRAPE, type Scraped, scrapedBeside } from '../../workloads/deployment/canary/scraped.ts';
 import { isTaken, monitorsLacking, scrapedCopyRef } from '../../workloads/deployment/canary/scraped-copies.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
-import { coveredIn, isMade, warningRow } from './mismatch.ts';
-
-export const SECOND_SERVICE_ROW = warningRow(
-  "stable's pods are scraped only through a second Service, such as one for metrics",
-  'warns where [a copy of it](policies.md#a-second-service-for-metrics) cannot be made for the canary; else copies it',
-);
+import { coveredIn, isMade } from './mismatch.ts';
 
 const scrapedIn = (cache: ObjectCache, target: Target): readonly Scraped[] => {
   const stable = deploymentIn(cache, target, 'stable');

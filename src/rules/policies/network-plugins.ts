@@ -1,5 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
 import { listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
@@ -8,7 +7,7 @@ import { fieldsOf, textOf } from '../../util/shape.ts';
 import { ciliumCoverage } from '../../workloads/deployment/canary/cilium.ts';
 import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
 import { calicoSelector } from './calico-selector.ts';
-import { alone, coveredIn, listing, oneSided, rowOf } from './mismatch.ts';
+import { alone, coveredIn, listing, oneSided } from './mismatch.ts';
 
 const CONSEQUENCE = 'the canary could not reach or be reached as stable can, or could where stable cannot';
 
@@ -63,10 +62,6 @@ const KINDS = [COPIED.CiliumNetworkPolicy, ...CALICO];
 
 export const networkPlugins: ClusterRule = {
   name: 'network-plugins',
-  rows: [
-    rowOf(COPIED.CiliumNetworkPolicy.kind, 'a CiliumNetworkPolicy for one version only'),
-    rowOf(CALICO_NAME, "Calico's own NetworkPolicy for one version only"),
-  ],
   reads: ({ target }) => KINDS.map((type) => listRef(type, target.namespace)),
   permissions: KINDS.map((type) => listing(type, 'tell policies that miss the canary')),
   find: ({ target }, cache) => [...findCilium(cache, target), ...findCalico(cache, target)],

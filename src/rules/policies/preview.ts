@@ -1,7 +1,6 @@
 // A preview is a second way to the app, which anybody can take who sends a header: what guards the first has to guard it too.
 
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import {
   groupOf,
   type KubeObject,
@@ -116,20 +115,6 @@ const missingThePod = (situation: Situation, cache: ObjectCache): readonly Findi
 
 export const previewPolicies: ClusterRule = {
   name: 'preview-policies',
-  rows: [
-    {
-      found: `with \`preview\` or \`match\`, for the route and not for the one beside it: ${OF_ROUTES.map(({ kind }) => kind).join(', ')}`,
-      handling: 'refuses, also where they cannot be listed',
-      code: 'policy-mismatch',
-      override: `\`allow: KIND/NAME\`, \`allow: ${UNREAD}\``,
-    },
-    {
-      found: 'a policy for stable that misses the pod of `preview`',
-      handling: 'copies it where the canary gets a copy; else refuses',
-      code: 'policy-mismatch',
-      override: '`allow: KIND/NAME`',
-    },
-  ],
   reads: () => [],
   optional: listsOf,
   permissions: OF_ROUTES.map((one) => listing(one, 'tell logins that miss a preview')),

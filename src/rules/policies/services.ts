@@ -5,10 +5,10 @@ import { type KubeObject, listIn, listRef, type ObjectCache, type ResourceKind }
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { targetServices } from '../../workloads/deployment/canary/attached-policies.ts';
-import { findHashed, HASHED_ROW } from './envoy-gateway.ts';
-import { findUpstreams, UPSTREAM_ROW, upstreamReads } from './gloo-upstreams.ts';
-import { copyAdvice, hasCopy, listing, mismatch, type Policy, resource, rowsOf } from './mismatch.ts';
-import { BALANCERS_ROW, findSharedBalancers } from './traefik-balancers.ts';
+import { findHashed } from './envoy-gateway.ts';
+import { findUpstreams, upstreamReads } from './gloo-upstreams.ts';
+import { copyAdvice, hasCopy, listing, mismatch, type Policy, resource } from './mismatch.ts';
+import { findSharedBalancers } from './traefik-balancers.ts';
 
 const BACKEND_TRAFFIC_POLICY = resource(
   'gateway.envoyproxy.io/v1alpha1',
@@ -91,12 +91,6 @@ const findIn =
 
 export const gatewayPolicies: ClusterRule = {
   name: 'gateway-policies',
-  rows: [
-    ...rowsOf([...new Set(POLICIES.map((one) => one.type.kind))], "for stable's Service only"),
-    HASHED_ROW,
-    UPSTREAM_ROW,
-    BALANCERS_ROW,
-  ],
   reads: ({ target }, cache) =>
     target.canaryService === null
       ? []

@@ -8,7 +8,6 @@ import {
   type ResourceKind,
 } from '../../kube/objects/objects.ts';
 import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { mismatch } from './mismatch.ts';
@@ -16,13 +15,6 @@ import { mismatch } from './mismatch.ts';
 const kindOf = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'traefik.io/v1alpha1', kind, plural });
 const INGRESS_ROUTE = kindOf('IngressRoute', 'ingressroutes');
 const TRAEFIK_SERVICE = kindOf('TraefikService', 'traefikservices');
-
-export const BALANCERS_ROW: CheckRow = {
-  found: "another object of Traefik that reaches the IngressRoute's Service with other settings",
-  handling: 'refuses: Traefik would take those of one for both',
-  code: 'policy-mismatch',
-  override: '`allow: KIND/NAME`',
-};
 
 const listsIn = ({ spec }: KubeObject): readonly (readonly unknown[])[] =>
   listOf(fieldsOf(spec)['routes']).map((route) => listOf(fieldsOf(route)['services']));

@@ -12,22 +12,16 @@ import {
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import { serviceOfHost } from '../../kube/objects/service-host.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { selects, serviceSelector } from '../../workloads/deployment/read/selectors.ts';
 import { items, plain } from '../../workloads/deployment/read/shape.ts';
 import { destinationsIn } from './destination-rules.ts';
-import { mismatch, resource, rowOf, warningRow } from './mismatch.ts';
+import { mismatch, resource } from './mismatch.ts';
 
 /** https://linkerd.io/2/reference/service-profiles/ */
 export const SERVICE_PROFILE = resource('linkerd.io/v1alpha2', 'ServiceProfile', 'serviceprofiles');
-
-export const SERVICE_PROFILE_ROW: CheckRow = {
-  ...rowOf(SERVICE_PROFILE.kind, "a Linkerd ServiceProfile for the route's parent Service"),
-  handling: 'refuses: Linkerd then ignores the route',
-};
 
 const serviceParentsOf = (route: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(route['spec'])['parentRefs'])
@@ -87,11 +81,6 @@ const namesStable = (middleware: KubeObject, { service, namespace }: Target): bo
     ([name, value]) => name.toLowerCase() === OVERRIDE && (textOf(value) ?? '').startsWith(`${service}.${namespace}.`),
   );
 
-export const MIDDLEWARE_ROW = warningRow(
-  `a Middleware of the IngressRoute that names stable's Service in \`${OVERRIDE}\``,
-  'warns: Linkerd may send the canary nothing',
-);
-
 export const middlewareReads = (target: Target): readonly ListRef[] =>
   routesOf(target).length === 0 ? [] : [listRef(MIDDLEWARE, target.namespace)];
 
@@ -114,23 +103,6 @@ export const findMiddlewares = (cache: ObjectCache, target: Target): readonly Fi
 
 const OPAQUE = 'config.linkerd.io/opaque-ports';
 const THROUGH_WAYPOINT = 'istio.io/ingress-use-waypoint';
-
-export const UNAPPLIED_ROUTE_ROWS: readonly CheckRow[] = [
-  {
-    found: 'a Service whose port is opaque to Linkerd, as the parent of an HTTPRoute or GRPCRoute',
-    handling: 'refuses: Linkerd then ignores the route',
-    code: 'policy-mismatch',
-    override: '`allow: Service/NAME`',
-  },
-  warningRow(
-    `\`${THROUGH_WAYPOINT}\` on the Service, and routes of both the gateway and the mesh`,
-    "warns: the gateway's requests are split twice",
-  ),
-  warningRow(
-    'a VirtualService of the mesh whose host is the Service of other pods',
-    "warns: calls of stable's own Service are not split",
-  ),
-];
 
 const parentsOf = (route: KubeObject): readonly Fields[] => items(fieldsOf(route['spec'])['parentRefs']);
 

@@ -15,19 +15,13 @@ import {
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import { AUTONEG } from '../../kube/objects/tracking.ts';
-import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { podLabels } from '../../workloads/deployment/canary/coverage.ts';
 import { getsTraffic, isForMetrics } from '../../workloads/deployment/read/ports.ts';
 import { selects } from '../../workloads/deployment/read/selectors.ts';
-import { warningRow } from '../policies/mismatch.ts';
-import { canariesElsewhere, ELSEWHERE_ROW, ingressesEverywhere } from '../workload/canaries-elsewhere.ts';
-
-const LOAD_BALANCER_ROW = warningRow(
-  "the route's Service is of the type LoadBalancer, or autoneg gives it to a balancer",
-  'warns: who calls its own address stays on stable until promotion',
-);
+import { canariesElsewhere, ingressesEverywhere } from '../workload/canaries-elsewhere.ts';
 
 const ownAddress = (service: KubeObject): string | null => {
   if (asKind('Service', service).spec?.type === 'LoadBalancer') return 'is of the type LoadBalancer';
@@ -254,25 +248,6 @@ const ofJoined = (found: readonly KubeObject[]): readonly Finding[] =>
 
 // --- the check -----------------------------------------------------------------
 
-const rows: readonly CheckRow[] = [
-  warningRow(
-    "a second Service that selects stable's pods",
-    'warns: its callers are not split; not if all its ports have `metrics` in their names',
-  ),
-  LOAD_BALANCER_ROW,
-  warningRow(
-    "an Ingress that leads to stable's pods past the route",
-    'warns: its users stay on stable until promotion',
-  ),
-  {
-    found: "a route to stable's pods that `route` does not name",
-    handling: 'warns, with the `route:` block to paste; refuses if several lead there and none is named',
-    code: 'ambiguous-route',
-    override: '`route: KIND/NAME`, one per line',
-  },
-  ELSEWHERE_ROW,
-];
-
 const readsOf = (situation: Situation): readonly ListRef[] =>
   [SERVICE, ...typesOf(situation)].map((type) => listRef(type, situation.target.namespace));
 
@@ -282,7 +257,6 @@ const readsOf = (situation: Situation): readonly ListRef[] =>
  */
 export const otherPaths: ClusterRule = {
   name: 'other-paths',
-  rows,
   reads: readsOf,
   optional: ({ target }) => ingressesEverywhere(target),
   // To list the other kinds stands in the Role where the cluster serves them (`preflight/path-kinds.ts`).

@@ -1,6 +1,5 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
 import { type KubeObject, type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
@@ -86,14 +85,6 @@ const ofAccount = (cache: ObjectCache, target: Target, pods: Registered): readon
 /** Pods of the canary that Consul would register as something else, or not at all. */
 export const consul: ClusterRule = {
   name: 'consul',
-  rows: [
-    {
-      found: "with a route of Consul, pods that it would not register as the canary's",
-      handling: 'refuses before the first write',
-      code: 'policy-mismatch',
-      override: null,
-    },
-  ],
   reads: () => [],
   permissions: [],
   find: ({ target }, cache) => {

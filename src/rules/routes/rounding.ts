@@ -1,5 +1,4 @@
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fittingWeights, tooCoarse } from '../../rollout/model/pod-share.ts';
 
@@ -15,14 +14,6 @@ const findings = ({ spec, plan }: Situation): readonly Finding[] => {
 /** With `route: replicas` a share is a number of pods: few of them cannot express a small one. */
 export const rounding: ClusterRule = {
   name: 'rounding',
-  rows: [
-    {
-      found: '`route: replicas`, and one canary pod gets more than twice the first weight',
-      handling: 'refuses, with the number of pods needed',
-      code: 'route-unsupported',
-      override: '`allow: rounding`: the canary gets that share',
-    },
-  ],
   reads: () => [],
   permissions: [],
   find: findings,

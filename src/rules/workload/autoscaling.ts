@@ -4,7 +4,6 @@ import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
 import { MAX_REPLICAS } from '../../workloads/deployment/scaling/autoscaler.ts';
-import { row } from '../row.ts';
 
 /** Whoever holds more than the minimum takes from stable what it would get under load. */
 const frozenFindings = ({ target }: Situation): readonly Finding[] => {
@@ -39,19 +38,6 @@ const sharedSignals = ({ target }: Situation): readonly Finding[] =>
 /** What scales stable while the rollout counts on its pods. It is found and held by `src/workloads`. */
 export const autoscaling: ClusterRule = {
   name: 'autoscaling',
-  rows: [
-    row('a HorizontalPodAutoscaler on stable', "holds `minReplicas` at stable's size; gives the canary a copy"),
-    row('the same, with `route: replicas`', 'holds minimum and maximum; warns that stable does not scale'),
-    row('a KEDA ScaledObject on stable', 'pauses it; warns that stable does not scale'),
-    row('an autoscaler that is about to scale stable, or may not be patched', 'refuses', 'autoscaler'),
-    row('several autoscalers on stable, or one on the canary', 'refuses', 'autoscaler'),
-    row(
-      'a HorizontalPodAutoscaler that another controller owns',
-      'refuses',
-      'autoscaler',
-      '`allow: HorizontalPodAutoscaler/NAME`',
-    ),
-  ],
   reads: () => [],
   permissions: [],
   find: (situation) => [...frozenFindings(situation), ...sharedSignals(situation)],

@@ -10,17 +10,8 @@ import {
   objectIn,
   refText,
 } from '../../kube/objects/objects.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
-
-export const ELSEWHERE_ROW: CheckRow = row(
-  "a canary Ingress of nginx for the route's host and path in another namespace",
-  'refuses, if the Ingresses of all namespaces can be read',
-  'route-unsupported',
-  '`allow: canary-elsewhere`, if another controller reads it',
-);
 
 /** Those of the whole cluster, which few may read. */
 export const ingressesEverywhere = ({ router, routes }: Target): readonly ListRef[] =>

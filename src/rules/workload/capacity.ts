@@ -18,7 +18,6 @@ import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { type Demand, demandOf, newPodSpec } from '../../workloads/deployment/capacity.ts';
 import type { Amounts } from '../../workloads/deployment/read/pod-resources.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
 import { NODES, PODS_OF_ALL, roomFor, usableNodes } from './nodes.ts';
 
 const quotas = ({ namespace }: Target): ListRef => listRef(RESOURCE_QUOTA, namespace);
@@ -116,20 +115,6 @@ const nodeFindings = (situation: Situation, plan: Plan, cache: ObjectCache, dema
 /** Whether the plan's peak fits quotas and nodes. */
 export const capacity: ClusterRule = {
   name: 'capacity',
-  rows: [
-    row(
-      'a ResourceQuota without room for the plan',
-      'refuses; warns if the quota has scopes',
-      'policy-mismatch',
-      '`allow: ResourceQuota/NAME`',
-    ),
-    row('nodes without room for the plan', '`command: plan` warns'),
-    row(
-      "a LimitRange, PriorityClass, PodSecurity level or admission policy against the canary's pods",
-      "refuses, with the API server's message",
-      'refused-by-cluster',
-    ),
-  ],
   reads: ({ target }) => [quotas(target)],
   optional: nodeLists,
   permissions: [

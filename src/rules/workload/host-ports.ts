@@ -10,7 +10,6 @@ import { canaryLabels } from '../../workloads/deployment/canary/copy.ts';
 import { demandOf, newPodSpec } from '../../workloads/deployment/capacity.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
 import { fenceposts, selectorOf } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
 import { NODES, usableNodes } from './nodes.ts';
 
 /** Ports that a pod takes of its node: hostPort, and with hostNetwork every port that it declares. */
@@ -91,15 +90,6 @@ const affinityFindings = ({ target, plan }: Situation, cache: ObjectCache): read
 /** Pods that cannot share a node, because they take a port of it or keep from each other. */
 export const hostPorts: ClusterRule = {
   name: 'host-ports',
-  rows: [
-    row(
-      '`hostPort` or `hostNetwork`, and fewer nodes than pods',
-      'refuses; warns if nodes cannot be read',
-      'unsafe-strategy',
-      '`allow: hostPort`, if nodes are added on demand',
-    ),
-    row('a required `podAntiAffinity` by node, and fewer nodes than the plan needs', 'warns, if nodes can be read'),
-  ],
   reads: () => [],
   optional: ({ target }, cache) =>
     takenPorts(cache, target).length > 0 || apart(cache, target) !== null ? [NODES] : [],

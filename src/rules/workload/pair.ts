@@ -15,7 +15,6 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
 import { selects } from '../../workloads/deployment/read/selectors.ts';
 import { deploymentOf } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
 
 const pods = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
 
@@ -72,28 +71,6 @@ const splitFindings = (route: KubeObject, target: Target, services: readonly str
 /** Two versions kept side by side by hand. What can be seen before a plan is made is found where the target is (workloads/pair). */
 export const pair: ClusterRule = {
   name: 'pair',
-  rows: [
-    row('your own canary Deployment (`canary-deployment`)', 'uses it and gives it back; never deletes it'),
-    row('it is paused, being deleted or in the middle of a rollout', 'refuses', 'canary-not-ready'),
-    row("it already runs the new version behind stable's Service", 'refuses', 'canary-not-ready'),
-    row("its pods have no label that stable's lack", 'refuses', 'unsafe-labels'),
-    row(
-      "it is behind stable's Service though a route splits requests, or is not with `route: replicas`",
-      'refuses',
-      'ambiguous-service',
-      '`allow: Service/NAME`, if the route does not lead there',
-    ),
-    row(
-      "it is behind stable's Service with more pods than the first weight needs",
-      'refuses',
-      'route-unsupported',
-      '`allow: Deployment/NAME`',
-    ),
-    row('the route already sends requests to its own Service', 'refuses, unless the weight is 0', 'route-unsupported'),
-    row('it has an owner', 'refuses', 'owned-by-controller'),
-    row("another Deployment's rollout uses it", 'refuses', 'lock-held'),
-    row('it has another configuration than stable', 'warns, with the fields'),
-  ],
   reads: ({ target }) => (target.pair === null ? [] : [listRef(SERVICE, target.namespace)]),
   permissions: [],
   find: (situation, cache) => {

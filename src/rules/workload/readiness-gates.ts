@@ -2,21 +2,12 @@ import { type Finding, finding } from '../../findings/finding.ts';
 import type { PodSpec } from '../../kube/objects/built-in.ts';
 import { listIn, listRef, type ObjectCache, POD, REPLICA_SET, refText } from '../../kube/objects/objects.ts';
 import { entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
-import type { CheckRow } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { textOf } from '../../util/shape.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { newPodSpec } from '../../workloads/deployment/capacity.ts';
 import { podsOf } from '../../workloads/deployment/read/discovery.ts';
 import { type Deployment, plain } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
-
-export const GATES_ROW: CheckRow = row(
-  "`readinessGates` in the template that wait for a target group of stable's Service at AWS",
-  "refuses: the canary's pods would never be ready",
-  'unsafe-strategy',
-  '`allow: readinessGates`',
-);
 
 /**
  * The controller sets such a condition only on the pods of that one target group

@@ -8,7 +8,6 @@ import { isFields } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef, serviceRef } from '../../workloads/deployment/canary/arms.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
 
 /** A container is not ready before its startup probe has passed (kubernetes v1.34.3, pkg/kubelet/prober/prober_manager.go). */
 const hasProbe = ({ readinessProbe, startupProbe }: Container): boolean =>
@@ -43,12 +42,6 @@ const findings = (target: Target, cache: ObjectCache): readonly Finding[] => {
 
 export const readinessProbe: ClusterRule = {
   name: 'readiness-probe',
-  rows: [
-    row(
-      'no `readinessProbe` or `startupProbe` on the container behind the Service',
-      'warns: new pods get traffic before the app listens',
-    ),
-  ],
   reads: () => [],
   permissions: [],
   find: ({ target }, cache) => findings(target, cache),

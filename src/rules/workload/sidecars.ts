@@ -7,7 +7,6 @@ import { currentReplicaSet, deploymentIn, podsIn, replicaSetsIn } from '../../wo
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import { controllerUid } from '../../workloads/deployment/read/discovery.ts';
 import { containersOf, type Deployment, items, plain } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
 
 /** The parts of a pod that its template has too. */
 interface PodParts {
@@ -139,12 +138,6 @@ const rewritten = ({ where, sent, admitted, stable, pod }: Compared): readonly F
 /** What webhooks make of the canary's pods, from the answer to the dry run of one. */
 export const sidecars: ClusterRule = {
   name: 'sidecars',
-  rows: [
-    row('a sidecar injected into both versions', 'waits until it is ready; `plan` names it'),
-    row('a sidecar injected into one version only', 'warns'),
-    row("a webhook that changes only the canary's pods", 'warns, with the fields'),
-    row('a webhook that changes the update of stable', 'refuses', 'refused-by-cluster'),
-  ],
   reads: () => [],
   permissions: [],
   find: (situation, cache) => {

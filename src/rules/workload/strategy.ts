@@ -1,14 +1,13 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import { asKind } from '../../kube/objects/built-in.ts';
 import { type ObjectCache, refText } from '../../kube/objects/objects.ts';
-import type { CheckRow, ClusterRule, Situation } from '../../ports/rule.ts';
+import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import { formatDuration } from '../../util/format.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { type Deployment, fenceposts, isRecreate } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
-import { GATES_ROW, gateFindings } from './readiness-gates.ts';
+import { gateFindings } from './readiness-gates.ts';
 
 type Context = Situation & { readonly stable: Deployment; readonly where: string };
 
@@ -91,29 +90,10 @@ const history = ({ stable, where }: Context): readonly Finding[] => {
   return [finding('revision-history-zero', where, message, 'Set revisionHistoryLimit to 1 or more.')];
 };
 
-const rows: readonly CheckRow[] = [
-  row(
-    'the strategy Recreate, or one that may take every pod',
-    "refuses; [warns](workloads.md#how-stable-is-updated) where the canary's pods can stand in",
-    'unsafe-strategy',
-    '`allow: Recreate`, `allow: maxUnavailable`; not with `route: replicas` or `promote-at: last-step`',
-  ),
-  row('`minReadySeconds` as long as `ready-timeout` or longer', 'refuses; warns from half of it on', 'unsafe-strategy'),
-  row(
-    '`progressDeadlineSeconds` below `ready-timeout`',
-    'warns: the shorter one holds; with `until: promotion` only below 10 min',
-  ),
-  row('`revisionHistoryLimit: 0`', 'warns: `command: rollback` will find nothing'),
-  GATES_ROW,
-  row('stable is paused', 'refuses', 'stable-not-healthy'),
-  row('a StatefulSet, DaemonSet, Argo Rollout or Knative Service of that name', 'refuses', 'deployment-not-found'),
-];
-
 /** How stable is updated, and whether users would notice. */
 export const strategy: ClusterRule = {
   name: 'strategy',
   withoutRoute: true,
-  rows,
   reads: () => [],
   permissions: [],
   find: (situation: Situation, cache: ObjectCache) => {

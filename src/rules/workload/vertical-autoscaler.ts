@@ -3,7 +3,6 @@ import { type ListRef, listIn, listRef, type ResourceKind } from '../../kube/obj
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
-import { row } from '../row.ts';
 
 const VERTICAL_POD_AUTOSCALER: ResourceKind = {
   apiVersion: 'autoscaling.k8s.io/v1',
@@ -22,7 +21,6 @@ const effectOf = (mode: string): string | null => {
 
 export const verticalAutoscaler: ClusterRule = {
   name: 'vertical-autoscaler',
-  rows: [row('a VerticalPodAutoscaler on stable', 'warns')],
   reads: (situation) => [autoscalers(situation)],
   permissions: [
     {

@@ -16,7 +16,6 @@ import { textOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
 import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
-import { row } from '../row.ts';
 
 const CLAIM: ResourceKind = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' };
 
@@ -68,21 +67,6 @@ const find = (cache: ObjectCache, target: Target): readonly Finding[] => {
 export const volumes: ClusterRule = {
   name: 'volumes',
   withoutRoute: true,
-  rows: [
-    row(
-      'a ReadWriteOnce volume',
-      'refuses',
-      'unsafe-strategy',
-      '`allow: PersistentVolumeClaim/NAME`, if all pods run on one node and may write together',
-    ),
-    row('a ReadWriteOncePod volume', 'refuses', 'unsafe-strategy'),
-    row(
-      'a PersistentVolumeClaim that does not exist',
-      'refuses',
-      'unsafe-strategy',
-      '`allow: PersistentVolumeClaim/NAME`, if something creates it in time',
-    ),
-  ],
   reads: ({ target }, cache) => (claimNames(cache, target).length > 0 ? [claims(target)] : []),
   permissions: [
     {

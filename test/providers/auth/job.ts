@@ -35,7 +35,10 @@ export const read = (inputs: Texts, file?: string): AuthSpec | string => {
     { routeKinds: [], wordsInstead: [], presets: [] },
   );
   if ('issues' in found) return found.issues.map(({ message }) => message).join('\n');
-  return ('spec' in found ? found.spec.sources.prometheus?.login : null) ?? found.warnings.join('\n');
+  return (
+    ('spec' in found ? found.spec.sources.prometheus?.login : null) ??
+    found.warnings.map(({ message }) => message).join('\n')
+  );
 };
 
 export const loginOf = (text: string, prometheus = STORE): AuthSpec => {

@@ -9,7 +9,10 @@ const read = (
   inputs: Inputs,
 ): { readonly errors: readonly string[]; readonly warnings: readonly string[] } => {
   const found = readInputs({ ...storeInputs(name, 'https://store.example'), ...inputs });
-  return { errors: 'issues' in found ? found.issues.map(({ message }) => message) : [], warnings: found.warnings };
+  return {
+    errors: 'issues' in found ? found.issues.map(({ message }) => message) : [],
+    warnings: found.warnings.map(({ message }) => message),
+  };
 };
 
 const withFailures = (name: string, failures: string) =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hasErrors, problemFinding } from '../../../src/findings/cluster-errors.ts';
+import { hasErrors } from '../../../src/findings/finding.ts';
 import { mergeCaches, readAll } from '../../../src/kube/objects/read.ts';
 import { chooseRoute, missingRoutes, routerNamed } from '../../../src/preflight/choose-route.ts';
 import { dryRun, fieldsOfRequest } from '../../../src/preflight/dry-run.ts';
@@ -11,6 +11,7 @@ import {
   unmarkRequest,
 } from '../../../src/rollout/reconciler/fencing.ts';
 import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
+import { problemFinding } from '../../../src/rules/cluster/api-errors.ts';
 import { mailbox } from '../../../src/util/mailbox.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { ERRORS, LATENCY } from '../plan.ts';

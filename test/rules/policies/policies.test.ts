@@ -336,15 +336,6 @@ describe('a policy of a network plugin', () => {
   });
 });
 
-test('every policy check has rows, with the reason and the way around what it refuses', () => {
-  for (const { rows } of CLUSTER_RULES) {
-    expect(rows.length).toBeGreaterThan(0);
-    for (const row of rows.filter(({ handling }) => !handling.startsWith('warns'))) {
-      expect(row).toMatchObject({ code: 'policy-mismatch', override: expect.stringContaining('`allow: ') });
-    }
-  }
-});
-
 test('nothing is said of policies while there is no stable', () => {
   const situation = { spec: aSpec(), target: TARGET, plan: null, fields: {}, paths: [] };
   const guard = policy('NetworkPolicy', 'guard', { podSelector: CHECKOUT });

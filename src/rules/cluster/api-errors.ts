@@ -1,12 +1,8 @@
 // Turns a failed call of the API server into a finding.
-import type { CallProblem } from '../ports/cluster.ts';
-import type { RuleId } from './catalog/index.ts';
-import { type Finding, finding } from './finding.ts';
 
-export { hasErrors, warningText } from './finding.ts';
-
-/** What failed on the runner, before the API server was called. */
-export type LocalFault = 'credential-plugin' | 'kubeconfig-file';
+import type { RuleId } from '../../findings/catalog/index.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
+import type { CallProblem } from '../../ports/cluster.ts';
 
 const RULE_OF: Readonly<Record<CallProblem['kind'], RuleId>> = {
   conflict: 'api-rejected',
@@ -26,7 +22,9 @@ const isOfAdmission = ({ kind, message }: CallProblem): boolean =>
 const OWN_MACHINE = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0)(?::|\/|$)/;
 
 /** Nobody is sent to look at the network where the server has answered, or was never asked. */
-const reachable = (server: string, { kind, local }: CallProblem & { readonly local?: LocalFault }): string => {
+const reachable = (server: string, problem: CallProblem): string => {
+  const { kind } = problem;
+  const local = problem.kind === 'unreachable' ? problem.local : undefined;
   if (kind === 'unauthorised') return `is ${server} the right cluster, and are the credentials still valid?`;
   if (local === 'credential-plugin') return `see to the login, without which ${server} was not asked`;
   if (local === 'kubeconfig-file') return `see to the kubeconfig, without which ${server} was not asked`;

@@ -1,1 +1,0 @@
-export { renderFinding as renderIssue } from '../../findings/position.ts';

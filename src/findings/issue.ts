@@ -1,1 +1,0 @@
-export type { ConfigFinding as Issue } from './position.ts';
