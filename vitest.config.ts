@@ -19,7 +19,7 @@ const ALONE = [
   'test/action/{files,runner}.test.ts',
   'test/kube/client/credentials.test.ts',
   'test/kube/kubeconfig/properties.test.ts',
-  'test/util/http/**/*.test.ts',
+  'test/adapters/http/**/*.test.ts',
   'test/stack/pods.test.ts',
 ];
 // Windows ends a process at any signal; nothing can be cancelled there.

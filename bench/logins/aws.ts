@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { MOTO_VERSION, type Moto, startMoto } from '../../e2e/stack/moto.ts';
 import { jwtOf, oidcVariables, ROLE, SUBJECT } from '../../sandbox/clouds.ts';
+import { createHttp } from '../../src/adapters/http/http.ts';
 import type { Http } from '../../src/ports/http.ts';
 import { elementIn, formTo } from '../../src/providers/auth/exchange.ts';
 import { createAuthenticators } from '../../src/providers/auth/index.ts';
 import { signed } from '../../src/providers/auth/sigv4.ts';
-import { createHttp } from '../../src/util/http/http.ts';
-import { startServer } from '../../test/util/http/server.ts';
+import { startServer } from '../../test/adapters/http/server.ts';
 
 // The login to Amazon against code that is not ours: botocore signs the same requests, and moto plays STS.
 

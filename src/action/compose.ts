@@ -1,4 +1,7 @@
 import { randomBytes } from 'node:crypto';
+import { systemClock } from '../adapters/clock.ts';
+import { createHttp } from '../adapters/http/http.ts';
+import { proxyFor } from '../adapters/http/proxy.ts';
 import type { Adapters } from '../commands/dispatch.ts';
 import { readWorkflowFile } from '../config/release/workflow-file.ts';
 import { hiderOf } from '../config/secrets/without-credentials.ts';
@@ -36,9 +39,6 @@ import { jobWatchdog } from '../rollout/watchdog/index.ts';
 import { routers } from '../routers/index.ts';
 import { REFUSED_ROUTES } from '../routers/refused.ts';
 import { CLUSTER_RULES } from '../rules/index.ts';
-import { systemClock } from '../util/clock.ts';
-import { createHttp } from '../util/http/http.ts';
-import { proxyFor } from '../util/http/proxy.ts';
 import { problem } from '../util/units.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
 import { askedIn, configureAs } from './configure.ts';
@@ -60,7 +60,7 @@ export interface Reporting {
   readonly reports: FanOut;
   readonly outbox: Outbox;
   /** null: nobody outside of GitHub is told. */
-  readonly witness: ReturnType<typeof receiversOf>;
+  readonly notifier: ReturnType<typeof receiversOf>;
   readonly github: GitHubClient | null;
   /** Whoever makes the job wait for GitHub says so here. */
   readonly waits: Waits;
@@ -125,8 +125,8 @@ export const reportingOf = (
     clusterMark: outbox.clusterMark,
   });
   const fleet = createFleet({ ...run, client: github, settings, workload: asked?.workload, now: systemClock.now });
-  const witness = receiversOf(run, settings, fleet.kept);
-  const all = [outbox.reporter, ...reporters.all, fleet.records, ...(witness === null ? [] : [witness])];
+  const notifier = receiversOf(run, settings, fleet.kept);
+  const all = [outbox.reporter, ...reporters.all, fleet.records, ...(notifier === null ? [] : [notifier])];
   const reports = fanOut(all, warn);
   const connected = (cluster: Cluster): void => {
     clusterMark.connected(cluster);
@@ -138,7 +138,7 @@ export const reportingOf = (
     reporters,
     reports,
     outbox,
-    witness,
+    notifier,
     github,
     waits,
     settings,
@@ -239,7 +239,7 @@ export const hostOf = (run: Process, reporting: Reporting, asked: Asked, cluster
     reporters: {
       progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
       reportOther: (rollout) => reportOther(run, reporting.settings, asked, cluster, rollout),
-      notifier: reporting.witness,
+      notifier: reporting.notifier,
     },
   };
 };

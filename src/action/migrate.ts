@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { systemClock } from '../adapters/clock.ts';
 import { readSpec } from '../config/read.ts';
 import type { Settings } from '../config/settings.ts';
 import { pathProblem } from '../config/text/path.ts';
@@ -16,7 +17,6 @@ import { outputsOf } from '../report/result.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
 import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
 import { routeKinds } from '../routers/index.ts';
-import { systemClock } from '../util/clock.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { connectTo, token } from './compose.ts';
 import { CATALOGUE, withinWorkspace } from './configure.ts';

@@ -1,3 +1,4 @@
+import { systemClock } from '../adapters/clock.ts';
 import { finishRun, runControl, runRelease } from '../commands/dispatch.ts';
 import { hasPosition } from '../findings/position.ts';
 import { findActor, mayNotRelease } from '../github/actor.ts';
@@ -19,7 +20,6 @@ import type { Outcome } from '../rollout/model/outcome.ts';
 import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
-import { systemClock } from '../util/clock.ts';
 import { errorText } from '../util/format.ts';
 import { adaptersOf, connectTo, hostOf, type Ids, type Reporting, reportingOf, token } from './compose.ts';
 import { askedIn, configure, configureAgain, isMigration, withInputs } from './configure.ts';

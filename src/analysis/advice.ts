@@ -1,5 +1,5 @@
 // Changes to a plan that would detect regressions sooner, or at less cost.
-import type { Advice, Cost, Sight } from '../rollout/model/forecast.ts';
+import type { Advice, Cost, Detection } from '../rollout/model/forecast.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
 import { costOfTotalFailure, detectionsIn, type Profile, type Schedule } from './power.ts';
 
@@ -65,7 +65,7 @@ const interval = (profile: Profile, schedule: Schedule, { timeoutMs }: Bounds): 
   return { kind: 'little-traffic', worse: 5 };
 };
 
-const smallestSure = (sights: readonly Sight[]): number | null => {
+const smallestSure = (sights: readonly Detection[]): number | null => {
   const found = sights.find(({ isSure, ms }) => isSure && ms !== null)?.worse ?? null;
   return found === 'all' ? null : found;
 };
@@ -78,5 +78,3 @@ const sooner = (profile: Profile, schedule: Schedule): Advice | null => {
   ];
   return now !== null && better !== null && isWorth(now, better) ? { kind: 'sooner', now, better } : null;
 };
-
-export type { Advice } from '../rollout/model/forecast.ts';

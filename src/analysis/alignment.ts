@@ -1,12 +1,13 @@
 // Prometheus scrapes each target at its own moment, so the arms' readings cover different time ranges. Compared as they come,
 // an incident that hits both versions would show in one of them first. Each reading of the subject is therefore paired with
 // what the reference counted over the same time.
+
+import { isClientError } from '../promql/statuses.ts';
 import type { OpenReading } from '../rollout/model/metric.ts';
 import {
   addCounts,
   type Counts,
   FAILED,
-  isClientError,
   keyOf,
   partsOfKey,
   REQUESTS,

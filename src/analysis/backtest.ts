@@ -227,5 +227,3 @@ const roundUp = (ratio: number): number => {
   const unit = 10 ** (Math.floor(Math.log10(ratio)) - 1);
   return Number((Math.ceil(ratio / unit) * unit).toPrecision(2));
 };
-
-export type { Backtest, Remedy } from '../rollout/model/forecast.ts';

@@ -1,13 +1,12 @@
 // A version that answers 3xx or 4xx where stable succeeds. A bot that sticks to the canary looks the same at first, so more
 // client errors alone decide nothing. A bad version also loses successes, and its errors grow with the weight. A bot only adds
 // requests, at its own rate.
-import { statusClass } from '../promql/statuses.ts';
+import { isClientError, statusClass } from '../promql/statuses.ts';
 import type { StepResponses } from '../rollout/model/metric.ts';
 import {
   addCounts,
   type Counts,
   FAILED,
-  isClientError,
   partsOfKey,
   REQUESTS,
   routesIn,

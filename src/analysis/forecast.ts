@@ -25,7 +25,7 @@ interface Read {
  * `samples`: what `MetricsProvider.history` answered of stable over `askedMs`. null: no metric of the plan is judged on
  * evidence, so there is nothing to foresee.
  */
-export const foresee = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
+export const forecastOf = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
   const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
   if (analysed.length === 0) return null;
   const schedule = scheduleOf(plan);
@@ -126,5 +126,3 @@ const pastOf = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): P
     ticks: podTicks(sample, bound),
   })),
 });
-
-export type { Forecast, Known, MetricForecast } from '../rollout/model/forecast.ts';

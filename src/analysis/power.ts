@@ -1,6 +1,6 @@
 // Power analysis: which regressions a plan detects, and when.
 import type { Evidence } from '../rollout/model/evidence.ts';
-import type { Cost, Sight, Worse } from '../rollout/model/forecast.ts';
+import type { Cost, Detection, Worse } from '../rollout/model/forecast.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Ms } from '../util/units.ts';
 import { addTick, frozenLimit, NO_EVIDENCE, NONE } from './evidence.ts';
@@ -44,7 +44,7 @@ const RESOLUTION_MS: Ms = 100;
  * time: it passes the limit once, which a bisection finds. For 9 of 10 the canary's failures are taken as 1.28 standard
  * deviations sqrt(phi k (1-p)) fewer.
  */
-export const detectionsIn = (profile: Profile, schedule: Schedule, first: number, last: number): readonly Sight[] =>
+export const detectionsIn = (profile: Profile, schedule: Schedule, first: number, last: number): readonly Detection[] =>
   regressionsOf(profile).map((worse) => ({
     worse,
     ms: detectedAfter(profile, schedule, { worse, first, last, unlucky: 0 }, schedule.scrapeMs / 2),
@@ -159,5 +159,3 @@ const ticksOf = (
     return part <= 0 ? [] : [{ canary: requests * share, stable: requests * (1 - share) }];
   });
 };
-
-export type { Cost, Sight, Worse } from '../rollout/model/forecast.ts';

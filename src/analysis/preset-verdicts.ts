@@ -1,10 +1,11 @@
 // What a preset's signals say beside the comparison of error rate and latency.
+
+import { isClientError } from '../promql/statuses.ts';
 import {
   addCounts,
   type Counts,
   countIn,
   FAILED,
-  isClientError,
   REQUESTS,
   routesIn,
   totalIn,

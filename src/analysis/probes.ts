@@ -1,7 +1,7 @@
 // Probes, scrapes and the action's own checks are no users. Where no route label separates them from users, they are
 // subtracted: kubelet probes each pod at a fixed period, whatever the weight.
-import { statusClass } from '../promql/statuses.ts';
-import { FAILED, isHttpStatus, keyOf, partsOfKey, REQUESTS, type Reading } from '../rollout/model/readings.ts';
+import { isHttpStatus, statusClass } from '../promql/statuses.ts';
+import { FAILED, keyOf, partsOfKey, REQUESTS, type Reading } from '../rollout/model/readings.ts';
 import { isOn, type Signals } from '../rollout/model/signals.ts';
 import type { Arm, Ms } from '../util/units.ts';
 import type { Cursors } from './increments.ts';

@@ -9,7 +9,7 @@ import { toldAfter } from './providers/planned-buckets.ts';
 const STORED_MS: Ms = 1_000;
 
 /** Index of a step, or the return of the traffic to the updated stable. */
-export type ControllerStatus = number | 'return';
+export type Hold = number | 'return';
 
 const scrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>
   Math.min(minWindowMs, (count * minWindowMs) / 4 + STORED_MS);
@@ -25,14 +25,14 @@ export const shortestWindow = (plan: Plan): Ms => scrapes(plan, 2);
  * shows decides about all of them. In between it may begin up to one scrape earlier, as the increments do that a counted
  * metric counts for a step; not where the weight is new pods, of which there is no earlier point.
  */
-const needsOwnWindow = ({ steps, abilities }: Plan, hold: ControllerStatus): boolean =>
+const needsOwnWindow = ({ steps, abilities }: Plan, hold: Hold): boolean =>
   hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
 
 /**
  * How long a weight has to stand before a query tells something of it: until each pod was scraped, or twice where a rate is
  * taken over the window. Within the interval there is no hurry: the more a window holds, the less of it is chance.
  */
-export const firstAsked = (plan: Plan, hold: ControllerStatus, query: string): Ms => {
+export const firstAsked = (plan: Plan, hold: Hold, query: string): Ms => {
   const { minWindowMs } = plan.timings;
   const reach = reachOf(query);
   if (reach === 'range') return minWindowMs;
@@ -52,7 +52,7 @@ export interface Needed {
 }
 
 /** null: only time tells, as where the query has a range of its own. */
-export const neededOf = (plan: Plan, hold: ControllerStatus, query: string): Needed | null => {
+export const neededOf = (plan: Plan, hold: Hold, query: string): Needed | null => {
   const reach = reachOf(query);
   if (reach === 'range') return null;
   // A point that is as old as the weight shows nothing of it.
@@ -63,14 +63,12 @@ export const neededOf = (plan: Plan, hold: ControllerStatus, query: string): Nee
   return { points: isAlone ? 2 : 1, leastMs, isAlone };
 };
 
-const measurableAfter = (plan: Plan, hold: ControllerStatus, metric: MetricSpec): Ms =>
+const measurableAfter = (plan: Plan, hold: Hold, metric: MetricSpec): Ms =>
   metric.kind === 'measured' ? firstAsked(plan, hold, metric.query) : plan.timings.counterMs;
 
 /** How long a weight is held at least when all is well: until every metric that decides can say something of it. */
-export const heldAtLeast = (plan: Plan, hold: ControllerStatus): Ms => {
+export const heldAtLeast = (plan: Plan, hold: Hold): Ms => {
   const least = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);
   const deciding = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
   return Math.max(least, toldAfter(plan, hold), ...deciding.map((metric) => measurableAfter(plan, hold, metric)));
 };
-
-export { reachOf };

@@ -1,5 +1,7 @@
 // Increments of single series become one reading per scrape target and scrape, with its counts by route and status.
-import { FAILED, isHttpStatus, keyOf, REQUESTS, type Reading, SUM, slowerThan } from '../rollout/model/readings.ts';
+
+import { isHttpStatus } from '../promql/statuses.ts';
+import { FAILED, keyOf, REQUESTS, type Reading, SUM, slowerThan } from '../rollout/model/readings.ts';
 import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
 import { isOn, type Signals } from '../rollout/model/signals.ts';
 import type { Increment, Taken } from './increments.ts';

@@ -43,7 +43,7 @@ const dependenciesOf = (
     files.saveRun({ target: { namespace, deployment }, rolloutId: id, holder: FOLLOWS, finished: false }),
   progress: reporters.progress,
   reportOther: reporters.reportOther,
-  witness: reporters.notifier,
+  notifier: reporters.notifier,
 });
 
 /** `run`, `plan` and `rollback`. What an earlier run of ours left open is settled first, whoever owns the workload now. */

@@ -1,6 +1,6 @@
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
-import { imagesAsked, manifestHash } from '../kube/objects/manifest.ts';
+import { manifestHash, requestedImages } from '../kube/objects/manifest.ts';
 import type { SavedRollout, StateStore } from '../ports/state-store.ts';
 import { canBeUndone, isAtDeploy } from '../rollout/machine/commands.ts';
 import { cannotEndThere, isAtGate, untilText } from '../rollout/machine/gates.ts';
@@ -106,7 +106,7 @@ const refusalBy = (input: Recovery, saved: SavedRollout, subject: Subject): Outc
 /** The same release goes on, unless `on-expired` says otherwise; any other is ended for the one that is to come. */
 const openingFor = (input: Recovery, saved: Rollout): Opening => {
   if (!isSame(input.spec, saved)) {
-    const text = `a release of ${imagesAsked(input.spec).join(', ') || 'an earlier version'} takes its place`;
+    const text = `a release of ${requestedImages(input.spec).join(', ') || 'an earlier version'} takes its place`;
     return { why: { code: 'superseded', text, metric: null } };
   }
   const { until } = input.spec.conduct;

@@ -2,7 +2,7 @@ import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, warningText } from '../findings/finding.ts';
 import { savedFindings } from '../findings/saved.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
-import { imagesAsked } from '../kube/objects/manifest.ts';
+import { requestedImages } from '../kube/objects/manifest.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import { stateName } from '../kube/objects/state-name.ts';
 import type { StateStore } from '../ports/state-store.ts';
@@ -218,5 +218,5 @@ const openingOfPost = (saved: Rollout): Opening | Declined => {
 const subjectOf = ({ spec }: Pick<Release, 'spec'>, namespace: string): Subject => ({
   namespace,
   deployment: spec.deployment,
-  images: imagesAsked(spec),
+  images: requestedImages(spec),
 });

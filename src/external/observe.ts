@@ -7,9 +7,9 @@ import {
   type ReadRef,
   refKey,
 } from '../kube/objects/objects.ts';
-import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { CallProblem, CallResult } from '../ports/cluster.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
+import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
 import type { Ms } from '../util/units.ts';
 import { podLists } from './arms.ts';
 import { deadline, type Following, type PollResult, untilCancel } from './context.ts';

@@ -1,5 +1,6 @@
 // Our annotations on a Canary or Rollout.
 import { z } from 'zod';
+import { COMMAND } from '../kube/objects/command-annotation.ts';
 import { addAt, annotationPath, jsonPatch, removeAt, testAbsent, testOf } from '../kube/objects/json-patch.ts';
 import { LAST_RELEASE } from '../kube/objects/last-release.ts';
 import type { KubeObject, ObjectRef, Request } from '../kube/objects/objects.ts';
@@ -9,7 +10,6 @@ import { planSchema } from '../rollout/model/plan.ts';
 import { rolloutSchema } from '../rollout/model/rollout.ts';
 import { attemptIn } from '../rollout/model/run-order.ts';
 import { count, image, instant, name, strings, text } from '../rollout/model/schema.ts';
-import { COMMAND } from '../rollout/state/command-text.ts';
 
 const { run, fromImages, metrics, judgement, timings, conduct, ahead } = planSchema.shape;
 const { asked, steps, reason } = rolloutSchema.shape;

@@ -1,5 +1,5 @@
 import type { ConfigFinding } from '../findings/position.ts';
-import { imagesAsked } from '../kube/objects/manifest.ts';
+import { requestedImages } from '../kube/objects/manifest.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { unchanged } from '../preflight/unchanged.ts';
 import { misconfigured, refused, rejection } from '../rollout/model/rejection.ts';
@@ -35,7 +35,7 @@ const checkSettled: typeof check = async (input, found) => {
 /** Starts a release through the Canary or Rollout that was `found`, and follows it. */
 export const followRelease = async (input: FollowedRelease, found: PollResult): Promise<Released> => {
   const { spec } = input;
-  const subject = { namespace: found.ref.namespace, deployment: spec.deployment, images: imagesAsked(spec) };
+  const subject = { namespace: found.ref.namespace, deployment: spec.deployment, images: requestedImages(spec) };
   const issues = controllerIssues(spec, found);
   if (issues.length > 0) return released(misconfigured(issues));
   if (spec.command === 'rollback') {

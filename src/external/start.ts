@@ -1,11 +1,11 @@
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, finding, warningText } from '../findings/finding.ts';
 import { savedFindings } from '../findings/saved.ts';
+import { commandIn } from '../kube/objects/command-annotation.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { ownerText } from '../kube/objects/owner.ts';
 import { isOver, isUnderWay, UNNOTICED } from '../rollout/model/external.ts';
 import { isSameRelease, memosOf, type Note, type Revision } from '../rollout/model/external-note.ts';
-import { commandIn } from '../rollout/state/command-text.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
@@ -102,7 +102,7 @@ const reportEarlier = async (
   const over = snapshots
     .map((snapshot) => advanced(input, trackOf(input, snapshot, earlier)))
     .find((one) => isOver(statusIn(one)));
-  if (over !== undefined) void input.witness?.parting(withCaveats(over).rollout);
+  if (over !== undefined) void input.notifier?.parting(withCaveats(over).rollout);
   if (over !== undefined) await input.reportOther(withCaveats(over).rollout);
 };
 

@@ -1,9 +1,9 @@
+import { commandIn } from '../kube/objects/command-annotation.ts';
 import { type Request, refText } from '../kube/objects/objects.ts';
 import type { CallProblem } from '../ports/cluster.ts';
 import type { Asked, Command, CommandName } from '../rollout/model/command.ts';
 import { isSameRelease, memosOf, type Note, withWishes } from '../rollout/model/external-note.ts';
 import type { Reason } from '../rollout/model/reason.ts';
-import { commandIn } from '../rollout/state/command-text.ts';
 import { canonical } from '../util/shape.ts';
 import { deadline, type Following, type PollResult, type Track } from './context.ts';
 import * as notes from './release-note.ts';
@@ -124,7 +124,7 @@ export const watchAnnotation = async (input: Following, track: Track): Promise<T
 
 /** Puts what receivers were told into the release's note, where it has one. A failure costs a second message at worst. */
 export const keepNotifierState = async (input: Following, { snapshot, note, rollout }: Track): Promise<void> => {
-  const memos = input.witness?.memos(rollout) ?? {};
+  const memos = input.notifier?.memos(rollout) ?? {};
   const isKept = canonical(notes.read(snapshot.object)?.memos ?? {}) === canonical(memos);
   if (isKept || Object.keys(memos).length === 0) return;
   await rewrite(input, snapshot, ({ ref, object }, found) =>
@@ -134,6 +134,6 @@ export const keepNotifierState = async (input: Following, { snapshot, note, roll
 
 /** Tells receivers how this job leaves a release, so that the next job need not. */
 export const notifyParting = async (input: Following, track: Track): Promise<void> => {
-  await input.witness?.parting(track.rollout);
+  await input.notifier?.parting(track.rollout);
   await keepNotifierState(input, track);
 };

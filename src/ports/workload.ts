@@ -53,7 +53,7 @@ export interface Workload {
   readonly name: string;
   readonly permissions: readonly Permission[];
   /** Everything `resolve` needs: the Deployment, all Services, autoscalers, Deployments of the namespace. Kinds the cluster does not serve are left out of Seen. */
-  surveys(request: WorkloadRequest): readonly ReadRef[];
+  discoveryReads(request: WorkloadRequest): readonly ReadRef[];
   /**
    * The write that gives stable the manifest's template, or creates a Deployment that does not exist. Sent dry, its answer
    * has the template as the API server completes it. null: the version is no manifest.
@@ -63,7 +63,7 @@ export interface Workload {
     request: WorkloadRequest,
   ): { readonly write: Request | null; readonly findings: readonly Finding[] };
   /** Objects of other kinds that the name may mean, looked for only where there is no such Deployment; what cannot be read is left out. */
-  namesakes(request: WorkloadRequest): readonly ObjectRef[];
+  sameNameWorkloads(request: WorkloadRequest): readonly ObjectRef[];
   /** Names of the Services that select stable's pods, but for those of this rollout. */
   services(seen: ObjectCache, request: WorkloadRequest): readonly string[];
   /** Finds Service, labels and names, and every reason not to start. Findings of severity error mean `target` must not be used. */

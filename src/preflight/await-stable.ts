@@ -1,11 +1,11 @@
 // Reads the namespace, and waits up to two minutes for transient errors to clear.
 import type { Finding } from '../findings/finding.ts';
 import type { ObjectCache } from '../kube/objects/objects.ts';
-import { readAll } from '../kube/objects/read.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { Entry } from '../rollout/model/journal.ts';
+import { readAll } from '../rollout/reconciler/read.ts';
 import type { Ms } from '../util/units.ts';
 
 interface Input {
@@ -39,7 +39,7 @@ export const discoverWhenStable = async (
   { cluster, workload, signal, clock, log }: Input,
   request: WorkloadRequest,
 ): Promise<Discovery> => {
-  const read = (): Promise<Discovery> => readAll(cluster, workload.surveys(request), signal);
+  const read = (): Promise<Discovery> => readAll(cluster, workload.discoveryReads(request), signal);
   let discovered = await read();
   if (clock === undefined || log === undefined) return discovered;
   const until = clock.now() + LONGEST_MS;

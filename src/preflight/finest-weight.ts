@@ -1,13 +1,13 @@
 import { isAllowed } from '../findings/allow.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { type ObjectCache, type ObjectRef, refKey } from '../kube/objects/objects.ts';
-import { mergeCaches } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Coarser, TrafficRouter } from '../ports/traffic-router.ts';
 import { writableWeight } from '../rollout/machine/make-plan.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Capabilities } from '../rollout/model/traffic.ts';
+import { mergeCaches } from '../rollout/reconciler/read.ts';
 import { formatWeight } from '../util/format.ts';
 import type { BasisPoints } from '../util/units.ts';
 

@@ -7,13 +7,13 @@ import {
   objectRef,
   type ReadRef,
 } from '../kube/objects/objects.ts';
-import { EMPTY_CACHE, mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { PathKind } from '../ports/rule.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { RouteChoice, Spec } from '../rollout/model/spec.ts';
+import { EMPTY_CACHE, mergeCaches, readAll } from '../rollout/reconciler/read.ts';
 import { routerNamed } from './choose-route.ts';
 
 interface Input {

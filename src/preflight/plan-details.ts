@@ -1,4 +1,4 @@
-import { type Forecast, foresee } from '../analysis/forecast.ts';
+import { forecastOf } from '../analysis/forecast.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import { DEPLOYMENT, objectRef, type Request, refKey, refText, SERVICE } from '../kube/objects/objects.ts';
 import { roleYaml } from '../kube/objects/rbac.ts';
@@ -8,6 +8,7 @@ import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload } from '../ports/workload.ts';
 import { shortestDuration } from '../rollout/machine/make-plan.ts';
+import type { Forecast } from '../rollout/model/forecast.ts';
 import type { PlanDetails } from '../rollout/model/outcome.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import { madeRefs } from '../rollout/reconciler/router-objects.ts';
@@ -63,7 +64,7 @@ const readForecast = async ({ plan, seen }: Ready, parts: DetailParts): Promise<
   const { source, workload, now, signal } = parts;
   const queries = bindQueries(plan.metrics, workload, seen, plan.target, { windowMs: PAST_MS, arms: ['stable'] });
   const samples = source === null ? [] : await readHistory(source, queries, now - PAST_MS, now, signal);
-  return foresee(plan, samples, PAST_MS);
+  return forecastOf(plan, samples, PAST_MS);
 };
 
 /** Of a route, its adapter says in the route's own words which fields of the spec it owns. */

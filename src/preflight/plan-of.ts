@@ -1,7 +1,7 @@
 import { type Finding, finding } from '../findings/finding.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import { isListRef, type ObjectCache, type ObjectRef, objectIn, refKey } from '../kube/objects/objects.ts';
-import { routeOwners, standingTime } from '../kube/objects/owner.ts';
+import { routeOwners, settleTime } from '../kube/objects/owner.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload } from '../ports/workload.ts';
 import { makePlan } from '../rollout/machine/make-plan.ts';
@@ -36,7 +36,7 @@ export const planOf = (
     run,
     abilities: router.abilities,
     settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
-    revertMs: standingTime(routeOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner)),
+    revertMs: settleTime(routeOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner)),
     // What it grew by since the autoscaler's minimum was read may go again.
     stableReplicas: Math.min(Math.max(stable.replicas, stable.ready), heldMinimum(target) ?? Number.POSITIVE_INFINITY),
     stableTemplate: stable.version ?? stable.template,

@@ -1,11 +1,9 @@
-import type { FirstReady } from '../commands/first-release/create.ts';
 import { allowing, unusedAllowances, withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, hasErrors } from '../findings/finding.ts';
 import { copyPermissions } from '../kube/objects/copied-kinds.ts';
 import { type Guard, guardOf } from '../kube/objects/fencing-tokens.ts';
 import { type ObjectCache, objectIn, type Permission, refText } from '../kube/objects/objects.ts';
 import { OWN_PERMISSIONS } from '../kube/objects/rbac.ts';
-import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
@@ -16,10 +14,13 @@ import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { Plan, Run, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies, Routing } from '../rollout/reconciler/context.ts';
+import type { FirstReady } from '../rollout/reconciler/first-release.ts';
+import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
 import { madeRefs, occupiedNames } from '../rollout/reconciler/router-objects.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { credentialsEnd, sourceCredentialsEnd } from '../rules/cluster/credentials-expiry.ts';
 import { unlikelyImages } from '../rules/cluster/manifest-pods.ts';
+import { noMetrics } from '../rules/metrics/no-metrics.ts';
 import { discoverWhenStable } from './await-stable.ts';
 import { missingRoutes, routeOf, routerNamed, withRoutes } from './choose-route.ts';
 import { completeManifest } from './complete-manifest.ts';
@@ -30,7 +31,6 @@ import { finestWeights } from './finest-weight.ts';
 import { checkFirst } from './first-release.ts';
 import { errorsWithoutRoute, noRoute, routeToTakenName } from './follow-up-findings.ts';
 import { withInferredService } from './infer-service.ts';
-import { noMetrics } from './no-metrics.ts';
 import { checkComparable } from './other-resources.ts';
 import { pathKinds, pathPermissions, rememberServed } from './path-kinds.ts';
 import { planOf } from './plan-of.ts';
@@ -45,7 +45,7 @@ import { withPlaceInFile } from './validate-references.ts';
 import { checkTemplate, REFERENCE_PERMISSIONS } from './validate-template.ts';
 import { requestOf } from './workload-request.ts';
 
-export interface PreflightInput extends Routing, Partial<Pick<Dependencies, 'clock' | 'log'>> {
+export interface PreflightInput extends Routing, Pick<Dependencies, 'clock'>, Partial<Pick<Dependencies, 'log'>> {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
@@ -186,7 +186,7 @@ const resolveIn = async (
 ): Promise<ReturnType<Workload['resolve']>> => {
   const resolved = workload.resolve(seen, request);
   if (!resolved.findings.some(({ code }) => code === 'deployment-not-found')) return resolved;
-  const others = await Promise.all(workload.namesakes(request).map((ref) => readAll(cluster, [ref], signal)));
+  const others = await Promise.all(workload.sameNameWorkloads(request).map((ref) => readAll(cluster, [ref], signal)));
   const found = others.reduce((all, one) => (one.kind === 'read' ? mergeCaches(all, one.seen) : all), seen);
   return workload.resolve(found, request);
 };

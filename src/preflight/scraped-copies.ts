@@ -12,11 +12,11 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import { quantityOf } from '../kube/objects/quantity.ts';
-import { mergeCaches, readAll } from '../kube/objects/read.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { CopiedResource, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
+import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { DRY_TOKEN } from './dry-run.ts';
 

@@ -19,7 +19,6 @@ import type { SmokeCheck } from '../rollout/model/checks.ts';
 import type { Plan, PlannedCheck, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { askPods } from '../rollout/reconciler/smoke.ts';
-import { systemClock } from '../util/clock.ts';
 
 const PERMISSION: Permission = {
   group: '',
@@ -81,12 +80,12 @@ interface Input {
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly signal: AbortSignal;
-  readonly clock?: Clock;
+  readonly clock: Clock;
 }
 
 /** Asks stable the same: a wrong path is found before the first write, and not by a rollback. A path may be new, so it is only told. */
 export const tryChecks = async (
-  { spec, cluster, workload, signal, clock = systemClock }: Input,
+  { spec, cluster, workload, signal, clock }: Input,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
   cache: ObjectCache,
 ): Promise<readonly Finding[]> => {

@@ -1,13 +1,13 @@
 import { withoutAcknowledged } from '../findings/allow.ts';
 import { type Finding, finding } from '../findings/finding.ts';
 import { isMoving } from '../kube/objects/image-name.ts';
-import { imagesAsked } from '../kube/objects/manifest.ts';
+import { requestedImages } from '../kube/objects/manifest.ts';
 import type { Outcome, Subject } from '../rollout/model/outcome.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 
 /** The cluster knows an image by its name: another one under the same name changes nothing that could be rolled out. */
 const pushedAgain = (spec: Spec): readonly Finding[] => {
-  const image = imagesAsked(spec).find(isMoving);
+  const image = requestedImages(spec).find(isMoving);
   if (image === undefined) return [];
   const text = `if ${image} was pushed again, that build was NOT released`;
   const next = 'give each build a tag of its own, such as the commit, or name its digest';

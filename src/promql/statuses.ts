@@ -203,3 +203,12 @@ const asClasses = ({ label, matches }: Matcher, classes: readonly string[]): str
   const asked = classes.filter((one) => CODES.some((code) => code[0] === one[0] && matches(code)));
   return asked.length === 0 ? null : `${label}=~"${asked.join('|')}"`;
 };
+
+export const isHttpStatus = (text: string): boolean => /^(?:0|[1-5](?:\d\d|xx))$/.test(text);
+
+/** Traefik and nginx count 499, and Istio 0, when the client gave up before a response came. */
+export const isUnanswered = (status: string): boolean => status === '499' || status === '0';
+
+/** Redirects and 4xx. A 304 is a success with a cached body. */
+export const isClientError = (status: string): boolean =>
+  /^[34](?:\d\d|xx)$/.test(status) && status !== '304' && !isUnanswered(status);

@@ -1,8 +1,15 @@
 import { markdownTable } from 'markdown-table';
-import type { Advice } from '../analysis/advice.ts';
-import type { Backtest, Remedy } from '../analysis/backtest.ts';
-import type { Forecast, Known, MetricForecast } from '../analysis/forecast.ts';
-import type { Cost, Sight, Worse } from '../analysis/power.ts';
+import type {
+  Advice,
+  Backtest,
+  Cost,
+  Detection,
+  Forecast,
+  Known,
+  MetricForecast,
+  Remedy,
+  Worse,
+} from '../rollout/model/forecast.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
@@ -164,7 +171,7 @@ const sightTable = (known: readonly KnownMetric[]): string => {
 };
 
 /** The smallest that is seen, what may be, and what is not: `5x in 30 s, 3x perhaps, 2x not`. */
-const sightText = (sights: readonly Sight[]): string => {
+const sightText = (sights: readonly Detection[]): string => {
   const sure = sights.find(({ isSure, ms }) => isSure && ms !== null);
   const smaller = sights.slice(0, sure === undefined ? sights.length : sights.indexOf(sure));
   const perhaps = smaller.find(({ ms }) => ms !== null);

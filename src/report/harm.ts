@@ -2,7 +2,8 @@
 
 import { lateCounter } from '../analysis/providers/planned-buckets.ts';
 import { answeredAndDue } from '../analysis/unanswered.ts';
-import { type Counts, isClientError, isUnanswered, REQUESTS, totalIn, totalOf } from '../rollout/model/readings.ts';
+import { isClientError, isUnanswered } from '../promql/statuses.ts';
+import { type Counts, REQUESTS, totalIn, totalOf } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import { formatCount } from '../util/format.ts';
 import { type Inline, say, strong } from './inline.ts';

@@ -1,8 +1,7 @@
-import type { ErrorKind } from '../analysis/pods/error-lines.ts';
 import { podsText, podsVerdict } from '../analysis/pods.ts';
 import { ROLLED_BACK_PAGE } from '../findings/advice-by-reason.ts';
 import type { Plan } from '../rollout/model/plan.ts';
-import type { PodDiagnostics, Usage } from '../rollout/model/pod-diagnostics.ts';
+import type { ErrorKind, PodDiagnostics, Usage } from '../rollout/model/pod-diagnostics.ts';
 import { PODS } from '../rollout/model/pod-health.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { formatAmount, formatCount, formatWeight } from '../util/format.ts';

@@ -1,15 +1,13 @@
 // What both versions answered, whether or not it decided anything.
 import { MATTERS, meanSlowdown, msPerUnit } from '../analysis/slowdown.ts';
 import { answeredAndDue } from '../analysis/unanswered.ts';
+import { isClientError, isHttpStatus, isUnanswered } from '../promql/statuses.ts';
 import {
   addCounts,
   boundsIn,
   type Counts,
   countIn,
   FAILED,
-  isClientError,
-  isHttpStatus,
-  isUnanswered,
   partsOfKey,
   REQUESTS,
   routesIn,

@@ -1,6 +1,5 @@
-import type { Forecast, Known, MetricForecast } from '../analysis/forecast.ts';
-import type { Worse } from '../analysis/power.ts';
 import { type Finding, withRuleId } from '../findings/finding.ts';
+import type { Forecast, Known, MetricForecast, Worse } from '../rollout/model/forecast.ts';
 import type { FirstRelease, Outcome, Status } from '../rollout/model/outcome.ts';
 import { REASONS, type Reason } from '../rollout/model/reason.ts';
 import type { Rollout, StepRecord } from '../rollout/model/rollout.ts';

@@ -5,7 +5,7 @@ import { meshPolicies } from './policies/mesh.ts';
 import { networkPlugins } from './policies/network-plugins.ts';
 import { previewPolicies } from './policies/preview.ts';
 import { gatewayPolicies } from './policies/services.ts';
-import { otherPaths } from './routes/bypass-paths.ts';
+import { bypassPaths } from './routes/bypass-paths.ts';
 import { consul } from './routes/consul.ts';
 import { rounding } from './routes/rounding.ts';
 import { autoscaling } from './workload/autoscaling.ts';
@@ -41,5 +41,5 @@ export const CLUSTER_RULES: readonly ClusterRule[] = [
   previewPolicies,
   pair,
   rounding,
-  otherPaths,
+  bypassPaths,
 ];

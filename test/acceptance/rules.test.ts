@@ -2,12 +2,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { withoutEntities } from '../../src/report/plain-text.ts';
-import type { ResultJson } from '../../src/report/result.ts';
 import { expectRejected, GOOD, type Inputs, inShop, type Release, releaseWithoutCluster, type Shop } from './shop.ts';
 import { give } from './steering.ts';
 
-const findingsOf = ({ outputs }: Release): ResultJson['findings'] => JSON.parse(outputs['result'] ?? '').findings;
+const withoutEntities = (text: string): string =>
+  text.replace(/&#(\d+);/g, (_, digits: string) => String.fromCodePoint(Number(digits))).replaceAll('\u200b', '');
+const findingsOf = ({
+  outputs,
+}: Release): readonly Readonly<Record<'rule' | 'severity' | 'where' | 'message', string>>[] =>
+  JSON.parse(outputs['result'] ?? '').findings;
 
 const severitiesOf = (release: Release, id: string): readonly string[] =>
   findingsOf(release).flatMap(({ rule, severity }) => (rule === id ? severity : []));

@@ -9,7 +9,6 @@ import { LAST_RELEASE } from '../../sandbox/last-release.ts';
 import { type RunOptions, type RunResult, runAction } from '../../sandbox/runner/index.ts';
 import type { ShopOptions as AppOptions } from '../../sandbox/shop.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
-import type { ResultJson } from '../../src/report/result.ts';
 
 /** What users run. The variable names another build of it, for quick turns while something is being written. */
 const BUNDLE = resolve(import.meta.dirname, '../..', process.env['ACCEPTANCE_BUNDLE'] ?? 'dist/index.js');
@@ -48,7 +47,7 @@ export interface Result {
   }[];
   readonly harm: { readonly canaryRequests: number | null; readonly canaryFailures: number | null };
   readonly warnings: readonly string[];
-  readonly findings: ResultJson['findings'];
+  readonly findings: readonly Readonly<Record<'rule' | 'severity' | 'where' | 'message', string>>[];
 }
 
 export interface Release extends RunResult {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { addTick, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
 import { costOfTotalFailure, detectionsIn, type Profile, type Schedule } from '../../src/analysis/power.ts';
 import { settingsOf } from '../../src/analysis/verdict.ts';
-import type { Sight, Worse } from '../../src/rollout/model/forecast.ts';
+import type { Detection, Worse } from '../../src/rollout/model/forecast.ts';
 import { seeded } from '../rollout/random.ts';
 import { aCalibration, ERRORS, JUDGEMENT, poisson } from '../rollout/stable-past.ts';
 
@@ -20,7 +20,7 @@ const outlook = (requestsPerSecond: number, failureRatio: number, phi = 1): Prof
   rates: [{ bound: null, failureRatio }],
 });
 
-const sightOf = (sights: readonly Sight[], worse: Worse): Sight => {
+const sightOf = (sights: readonly Detection[], worse: Worse): Detection => {
   const sight = sights.find((one) => one.worse === worse);
   if (sight === undefined) throw new Error(`${worse} is not among the regressions`);
   return sight;
@@ -149,7 +149,7 @@ describe('what a plan can see', () => {
   });
 
   test('more traffic, larger regressions and smaller clumps are never seen later', () => {
-    const time = (sight: Sight): number => sight.ms ?? Number.POSITIVE_INFINITY;
+    const time = (sight: Detection): number => sight.ms ?? Number.POSITIVE_INFINITY;
     const random = seeded(11);
     for (let turn = 0; turn < 60; turn += 1) {
       const [rate, ratio, phi] = [10 ** (3 * random()), 10 ** (-3 + 2 * random()), 1 + 4 * random()];

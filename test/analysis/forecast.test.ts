@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { foresee } from '../../src/analysis/forecast.ts';
+import { forecastOf } from '../../src/analysis/forecast.ts';
 import type { Forecast, Known } from '../../src/rollout/model/forecast.ts';
 import type { Calibration, Plan } from '../../src/rollout/model/plan.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
@@ -25,7 +25,7 @@ const aCourse = (metrics: readonly MetricSpec[], changes: Partial<Plan> = {}, al
   });
 
 const foreseen = (plan: Plan, samples: readonly Sample[]): Forecast => {
-  const foresight = foresee(plan, samples, THREE_HOURS);
+  const foresight = forecastOf(plan, samples, THREE_HOURS);
   if (foresight === null) throw new Error('nothing to foresee');
   return foresight;
 };
@@ -103,7 +103,7 @@ describe('foresight', () => {
   });
 
   test('a plan without anything judged on evidence has no foresight', () => {
-    expect(foresee(aPlan({ metrics: [MEASURED] }), [], THREE_HOURS)).toBeNull();
+    expect(forecastOf(aPlan({ metrics: [MEASURED] }), [], THREE_HOURS)).toBeNull();
   });
 
   test('is the same for the same past', () => {

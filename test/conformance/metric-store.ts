@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { createHttp } from '../../src/adapters/http/http.ts';
 import { listRef, POD } from '../../src/kube/objects/objects.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import { createPrometheus } from '../../src/providers/prometheus/index.ts';
 import type { BoundQuery, BucketSeries, Sample, Series } from '../../src/rollout/model/sample.ts';
-import { createHttp } from '../../src/util/http/http.ts';
 
 /**
  * A store that has found `http_requests_total` and `http_request_duration_seconds_bucket` with the bounds 0.25 and 0.5 and the

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { createLog } from '../../src/action/runner/log.ts';
 import { createClient } from '../../src/github/client.ts';
 import { pieceRedactor } from '../../src/util/redact.ts';
-import { startServer } from '../util/http/server.ts';
+import { startServer } from '../adapters/http/server.ts';
 
 const TOKEN = 'ghs_Xk29fLq7Zw01mNb4RtYu';
 

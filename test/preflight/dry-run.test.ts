@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject, Request } from '../../src/kube/objects/objects.ts';
-import { readAll } from '../../src/kube/objects/read.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
 import { dryRun, fieldsOfRequest, plannedWrites } from '../../src/preflight/dry-run.ts';
+import { readAll } from '../../src/rollout/reconciler/read.ts';
 import { skipper } from '../../src/routers/skipper/skipper.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
@@ -39,7 +39,7 @@ const findings = async (cluster: Cluster, template: KubeObject | null = null) =>
   const target = { ...targetIn(OBJECTS), routes: [ROUTE] };
   const spec = template === null ? null : (template['spec'] as { template: never }).template;
   const plan = aPlan({ target: { ...target, template: spec } });
-  const refs = [...deploymentWorkload.reads(plan.target, true), ...deploymentWorkload.surveys(request())];
+  const refs = [...deploymentWorkload.reads(plan.target, true), ...deploymentWorkload.discoveryReads(request())];
   const read = await readAll(cluster, [...refs, ROUTE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
   return dryRun({ ...ADAPTERS, cluster, seen: read.seen, plan }, signal());

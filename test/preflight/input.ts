@@ -2,6 +2,7 @@ import { expect } from 'vitest';
 import type { Cluster } from '../../src/ports/cluster.ts';
 import type { Workload } from '../../src/ports/workload.ts';
 import type { PreflightInput } from '../../src/preflight/preflight.ts';
+import { fakeClock } from '../fakes/clock.ts';
 import { anObservation } from '../fakes/rollout.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { aPlan } from '../rollout/plan.ts';
@@ -30,6 +31,7 @@ export const anInput = (cluster: Cluster, changes: Partial<PreflightInput> = {})
   presets: [],
   sourcePermissions: [],
   sourceNotices: [],
+  clock: fakeClock(),
   now: 0,
   signal: signal(),
   ...changes,

@@ -40,7 +40,7 @@ const shop = (objects: readonly KubeObject[] = [], interference: Interference | 
 describe('a Deployment that does not exist', () => {
   const other = objectRef(STATEFUL_SET, 'shop', 'checkout');
   const missing: Partial<Workload> = {
-    namesakes: () => [other],
+    sameNameWorkloads: () => [other],
     resolve: (seen) => ({
       target: null,
       findings: [told(objectIn(seen, other) === null ? 'nothing of the name' : 'a StatefulSet', 'error')],

@@ -1,20 +1,25 @@
 import { describe, expect, test } from 'vitest';
-import type { Advice } from '../../src/analysis/advice.ts';
-import type { Backtest } from '../../src/analysis/backtest.ts';
-import type { Forecast, Known, MetricForecast } from '../../src/analysis/forecast.ts';
-import type { Sight, Worse } from '../../src/analysis/power.ts';
 import { renderComment, renderSummary } from '../../src/report/comment.ts';
 import { resultOf } from '../../src/report/result.ts';
+import type {
+  Advice,
+  Backtest,
+  Detection,
+  Forecast,
+  Known,
+  MetricForecast,
+  Worse,
+} from '../../src/rollout/model/forecast.ts';
 import { aPlan, at } from '../fakes/rollout.ts';
 
-const sights = (...seen: readonly (readonly [Worse, number | null, boolean])[]): readonly Sight[] =>
+const sights = (...seen: readonly (readonly [Worse, number | null, boolean])[]): readonly Detection[] =>
   seen.map(([worse, seconds, isSure]) => ({ worse, ms: seconds === null ? null : seconds * 1000, isSure }));
 
 const FIRST = sights([1.3, null, false], [2, null, false], [5, 30, false], [10, 10, true], ['all', 5, true]);
 const LATER = sights([1.3, null, false], [2, 50, true], [5, 10, true], [10, 5, true], ['all', 5, true]);
 const WHOLE = sights([1.3, null, false], [2, 180, true], [5, 30, true], [10, 10, true], ['all', 5, true]);
 
-const steps = (first: readonly Sight[], later: readonly Sight[]): Known['steps'] =>
+const steps = (first: readonly Detection[], later: readonly Detection[]): Known['steps'] =>
   [500, 1000, 2000, 5000, 8000].map((weight) => ({ weight, ms: 60_000, sights: weight < 2000 ? first : later }));
 
 const errors: MetricForecast & Known = {

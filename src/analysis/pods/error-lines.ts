@@ -49,5 +49,3 @@ export const errorKinds = (canary: readonly string[], stable: readonly string[])
     .sort((a, b) => Number(b.isNew) - Number(a.isNew))
     .slice(0, MOST_KINDS);
 };
-
-export type { ErrorKind };

@@ -1,8 +1,8 @@
 // Errors in a user's PromQL that need no metrics provider to find.
-import type { SyntaxNode } from '@lezer/common';
+
 import { parseQuery, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
 import { unquote } from '../../promql/matcher.ts';
-import { childrenOf, nodesOf, readable } from '../../promql/tree.ts';
+import { childrenOf, nodesOf, readable, type SyntaxNode } from '../../promql/tree.ts';
 import { isPlaceholder, placeholdersIn, unclosedPlaceholders } from '../../rollout/model/placeholders.ts';
 import { PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import { syntaxHint } from '../hints/promql.ts';

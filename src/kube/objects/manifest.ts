@@ -11,7 +11,7 @@ export const manifestHash = (manifest: Pick<Manifest, 'deployment'>): string =>
   shortHash(canonical(writtenTemplate(manifest)));
 
 /** The images that are released, as far as they are known without the cluster: those given, or else the manifest's. */
-export const imagesAsked = ({ images, manifest }: Pick<Spec, 'images' | 'manifest'>): readonly string[] => {
+export const requestedImages = ({ images, manifest }: Pick<Spec, 'images' | 'manifest'>): readonly string[] => {
   if (manifest === null) return images.map(({ image }) => image);
   const { containers } = fieldsOf(writtenTemplate(manifest)['spec']);
   return listOf(containers).flatMap((container) => textOf(fieldsOf(container)['image']) ?? []);

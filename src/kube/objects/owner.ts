@@ -145,7 +145,7 @@ const isLeftAlone = (tool: Owner['tool'], labels: Marks, annotations: Marks): bo
  * again after 5 s (`--self-heal-timeout-seconds`): three times that. Flux looks once per interval, 60 s at least and 10 min
  * in most clusters: no wait before the first weight would find it. Config Sync watches, as Argo CD does.
  */
-export const standingTime = (owners: readonly Owner[]): Ms =>
+export const settleTime = (owners: readonly Owner[]): Ms =>
   owners.some(({ tool }) => tool === 'argo-cd' || tool === 'config-sync') ? 15_000 : 0;
 
 /** `the Argo CD Application checkout`, for sentences. */

@@ -1,5 +1,5 @@
 import { other, subjectOf } from '../../analysis/metric-state.ts';
-import { type ControllerStatus, firstAsked, type Needed, neededOf } from '../../analysis/query-windows.ts';
+import { firstAsked, type Hold, type Needed, neededOf } from '../../analysis/query-windows.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../../util/units.ts';
 import { firstWhole } from '../model/buckets.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
@@ -19,7 +19,7 @@ const FIND_MS: Ms = 3_000;
 
 const scrapeMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
 
-const statusOfRelease = ({ stage, step }: Rollout): ControllerStatus => (isReturning(stage.name) ? 'return' : step);
+const holdOf = ({ stage, step }: Rollout): Hold => (isReturning(stage.name) ? 'return' : step);
 
 /** The two newest points of each pod, the newest first. Of a measured metric `cursors` has nothing else. */
 type Read = readonly [last: Ms, before: Ms];
@@ -88,7 +88,7 @@ const marginMs = ({ points }: Needed): Ms => (points === 1 ? 1_000 : 200);
 /** What is still waited for under the weight that stands since `verifiedAt`; null: scrapes do not tell, or time is up sooner anyway. */
 const wantedOf = (rollout: Rollout, spec: MeasuredSpec, verifiedAt: Ms): Wanted | null => {
   const { plan } = rollout;
-  const standing = statusOfRelease(rollout);
+  const standing = holdOf(rollout);
   const held = standing === 'return' ? plan.timings.returnMs : currentStep(rollout).intervalMs;
   const needed = firstAsked(plan, standing, spec.query) > held ? neededOf(plan, standing, spec.query) : null;
   if (needed === null) return null;
@@ -124,7 +124,7 @@ export const pointsFrom = (rollout: Rollout, now: Ms): Ms => now - 2 * scrapeMs(
 export const valueDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
   if (spec.store !== undefined) return firstWhole(spec.store, verifiedAt) + spec.store.delayMs;
   if (metric.measurements > 0) return verifiedAt;
-  const latest = verifiedAt + firstAsked(rollout.plan, statusOfRelease(rollout), spec.query);
+  const latest = verifiedAt + firstAsked(rollout.plan, holdOf(rollout), spec.query);
   const wanted = wantedOf(rollout, spec, verifiedAt);
   if (wanted === null || !areRead(rollout, metric, wanted)) return latest;
   return Math.min(latest, verifiedAt + wanted.needed.leastMs);
@@ -142,4 +142,4 @@ export const pointsDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricSt
 
 /** Whether a metric is asked for a window that holds nothing older than the weight. */
 export const isAlone = (rollout: Rollout, spec: MetricSpec): boolean =>
-  spec.kind === 'measured' && neededOf(rollout.plan, statusOfRelease(rollout), spec.query)?.isAlone === true;
+  spec.kind === 'measured' && neededOf(rollout.plan, holdOf(rollout), spec.query)?.isAlone === true;

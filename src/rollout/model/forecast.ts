@@ -39,9 +39,9 @@ export interface Known {
   readonly rates: readonly Rate[];
   readonly unit: string | null;
   /** By step: regressions that begin with it, seen before it ends. */
-  readonly steps: readonly { readonly weight: BasisPoints; readonly ms: Ms; readonly sights: readonly Sight[] }[];
+  readonly steps: readonly { readonly weight: BasisPoints; readonly ms: Ms; readonly sights: readonly Detection[] }[];
   /** Regressions that are there from the start, seen by the end of the plan. */
-  readonly whole: readonly Sight[];
+  readonly whole: readonly Detection[];
   /** null: not even that is seen. */
   readonly cost: Cost | null;
 }
@@ -57,7 +57,7 @@ export interface Rate {
 export type Worse = number | 'all';
 
 /** When a regression is seen. */
-export interface Sight {
+export interface Detection {
   readonly worse: Worse;
   /** From its first request on, by half of the releases that have it; null: by less than half in the time there is. */
   readonly ms: Ms | null;

@@ -1,6 +1,6 @@
-import type { Forecast } from '../../analysis/forecast.ts';
 import type { Finding } from '../../findings/finding.ts';
 import type { Ms } from '../../util/units.ts';
+import type { Forecast } from './forecast.ts';
 import type { Plan } from './plan.ts';
 import type { PodDiagnostics } from './pod-diagnostics.ts';
 import type { Reason } from './reason.ts';

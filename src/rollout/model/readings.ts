@@ -57,12 +57,3 @@ export const boundsIn = (counts: Counts): readonly number[] =>
   [
     ...new Set(Object.keys(counts).flatMap((key) => (key.startsWith('>') ? [Number.parseFloat(key.slice(1))] : []))),
   ].sort((a, b) => a - b);
-
-export const isHttpStatus = (text: string): boolean => /^(?:0|[1-5](?:\d\d|xx))$/.test(text);
-
-/** Traefik and nginx count 499, and Istio 0, when the client gave up before a response came. */
-export const isUnanswered = (status: string): boolean => status === '499' || status === '0';
-
-/** Redirects and 4xx. A 304 is a success with a cached body. */
-export const isClientError = (status: string): boolean =>
-  /^[34](?:\d\d|xx)$/.test(status) && status !== '304' && !isUnanswered(status);

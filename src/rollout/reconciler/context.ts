@@ -61,7 +61,7 @@ export interface Dependencies extends Routing {
   readonly locked: (target: { readonly namespace: string; readonly deployment: string }) => void;
   /** A snapshot after each step and turn. */
   readonly progress: (rollout: Rollout) => void;
-  readonly witness?: Notifier | null;
+  readonly notifier?: Notifier | null;
 }
 
 /** The adapter that a plan was made with; null when this version does not have it. */

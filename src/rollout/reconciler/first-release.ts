@@ -22,7 +22,6 @@ import {
   refText,
 } from '../../kube/objects/objects.ts';
 import { cannotStart } from '../../kube/objects/pod-start.ts';
-import { EMPTY_CACHE, readAll } from '../../kube/objects/read.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
@@ -36,6 +35,7 @@ import type { Spec } from '../model/spec.ts';
 import type { Dependencies } from './context.ts';
 import { type LockLoss, releaseLock, withLease } from './lease.ts';
 import { notesOf } from './pod-notes.ts';
+import { EMPTY_CACHE, readAll } from './read.ts';
 import { pause, retry } from './retry.ts';
 import { type Released, released } from './run-to-end.ts';
 
@@ -135,7 +135,7 @@ export const settleFirst = async (
 };
 
 const makeWay = async (input: FirstInput, request: WorkloadRequest, created: Created): Promise<void> => {
-  const read = await readAll(input.cluster, input.workload.surveys(request), deadline());
+  const read = await readAll(input.cluster, input.workload.discoveryReads(request), deadline());
   // What cannot be read is not removed.
   if (read.kind !== 'read' || input.workload.isUnchanged(read.seen, request)) return unmark(input, created.ref);
   const kept = await removeUnlessChanged(input, created);
@@ -260,7 +260,7 @@ const awaitReady = async (
     'its pods could not be read';
   while ((await lockLoss()) === null) {
     if (cancelled.aborted) return failure('cancelled', 'the workflow run was cancelled');
-    const read = await readAll(cluster, workload.surveys(request), AbortSignal.any([cancelled, deadline()]));
+    const read = await readAll(cluster, workload.discoveryReads(request), AbortSignal.any([cancelled, deadline()]));
     if (read.kind === 'read') {
       cache = read.seen;
       if (objectIn(cache, created.ref)?.metadata.uid !== created.uid)

@@ -9,13 +9,13 @@ import {
   type Request,
   refKey,
 } from '../../kube/objects/objects.ts';
-import { readAll } from '../../kube/objects/read.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { attemptIn } from '../model/run-order.ts';
 import type { ReconcileContext } from './context.ts';
+import { readAll } from './read.ts';
 
 const READ_MS: Ms = 10_000;
 

@@ -1,6 +1,5 @@
 import type { ObjectCache, ReadRef } from '../../kube/objects/objects.ts';
 import { isListRef } from '../../kube/objects/objects.ts';
-import { lostRoute } from '../../kube/objects/read.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import type { Plan, Target } from '../model/plan.ts';
@@ -9,6 +8,7 @@ import type { ArmStatus, Effect, Observation, Rollout } from '../model/rollout.t
 import type { Traffic } from '../model/traffic.ts';
 import { changedBy } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
+import { lostRoute } from './read.ts';
 import { madeRefs } from './router-objects.ts';
 
 type ObserveEffect = Extract<Effect, { kind: 'observe' }>;

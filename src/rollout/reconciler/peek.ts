@@ -1,9 +1,9 @@
 // One read of both arms of an orphaned rollout. It needs no lock, and writes nothing.
 
-import { readAll } from '../../kube/objects/read.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Observation, Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
+import { readAll } from './read.ts';
 
 const READ_MS: Ms = 10_000;
 

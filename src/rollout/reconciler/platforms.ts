@@ -1,8 +1,8 @@
 import { listRef, NODE, type ObjectCache, refKey } from '../../kube/objects/objects.ts';
-import { mergeCaches } from '../../kube/objects/read.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { movedCanary, movedImage } from '../machine/tag-drift.ts';
 import type { Effect, Observation, Rollout } from '../model/rollout.ts';
+import { mergeCaches } from './read.ts';
 
 type ObserveEffect = Extract<Effect, { kind: 'observe' }>;
 

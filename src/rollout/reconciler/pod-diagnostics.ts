@@ -1,6 +1,5 @@
 import { errorKinds } from '../../analysis/pods/error-lines.ts';
 import { type KubeObject, type ObjectCache, objectRef, POD } from '../../kube/objects/objects.ts';
-import { readAll } from '../../kube/objects/read.ts';
 import type { Arm } from '../../util/units.ts';
 import type { PodNote } from '../model/outcome.ts';
 import { POD_METRICS, type PodDiagnostics, type Usage, usageOf } from '../model/pod-diagnostics.ts';
@@ -8,6 +7,7 @@ import type { Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { failedJobPods } from './jobs.ts';
 import { notesOf, statesOf, worstFirst } from './pod-notes.ts';
+import { readAll } from './read.ts';
 
 const MOST = { pods: 3, containers: 2, lines: 5_000 } as const;
 

@@ -1,5 +1,4 @@
 import type { ObjectCache } from '../../kube/objects/objects.ts';
-import { EMPTY_CACHE, mergeCaches, readAll } from '../../kube/objects/read.ts';
 import { mailbox } from '../../util/mailbox.ts';
 import type { Ms } from '../../util/units.ts';
 import { readsArrivals } from '../machine/arrivals.ts';
@@ -15,6 +14,7 @@ import { pollJob } from './jobs.ts';
 import { holdsLock, keepLease, lostAsleep } from './lease.ts';
 import { observe, refsOf } from './observe.ts';
 import { cacheWithNodes } from './platforms.ts';
+import { EMPTY_CACHE, mergeCaches, readAll } from './read.ts';
 import { bindQueries, counted } from './sampling.ts';
 import { askPods } from './smoke.ts';
 import { watchCanary } from './watch-canary.ts';

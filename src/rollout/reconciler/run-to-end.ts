@@ -26,7 +26,7 @@ export const reconcileToEnd = async (
   start: Rollout,
   first: readonly Event[] = [],
 ): Promise<Released> => {
-  const saving = (store: StateStore): StateStore => input.witness?.withMemos(store) ?? store;
+  const saving = (store: StateStore): StateStore => input.notifier?.withMemos(store) ?? store;
   let rollout = start;
   let notes: Promise<Noted> | null = null;
   let afterSteps: Promise<Noted> | null = null;
@@ -35,7 +35,7 @@ export const reconcileToEnd = async (
     if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
       afterSteps ??= notePods(context, next);
     rollout = next;
-    input.witness?.turned(next);
+    input.notifier?.turned(next);
     if (next.phase === 'rolling-back') notes ??= notePods(context, next);
     const milestone = milestoneOf(next);
     const waits = JSON.stringify(next.waits.map(({ kind }) => kind));

@@ -1,9 +1,9 @@
 import { subjectOf } from '../../analysis/metric-state.ts';
 import { cutOf } from '../../analysis/query-range.ts';
-import { reachOf } from '../../analysis/query-windows.ts';
 import type { ObjectCache } from '../../kube/objects/objects.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { Workload } from '../../ports/workload.ts';
+import { reachOf } from '../../promql/ranges.ts';
 import { hasDefaultValue, targetSelectors } from '../../promql/scrape-targets.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import { bindEndpoint, bindText } from '../model/endpoint-placeholders.ts';

@@ -1,4 +1,3 @@
-import { EMPTY_CACHE } from '../../kube/objects/read.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import { type Ms, ok, problem } from '../../util/units.ts';
 import type { Failover } from '../machine/phases/failover.ts';
@@ -12,6 +11,7 @@ import type { Until } from '../model/spec.ts';
 import { contextOf, type Dependencies, type ReconcileContext, workloadFor } from './context.ts';
 import { holdsLock, releaseLock } from './lease.ts';
 import { type Arms, peekArms } from './peek.ts';
+import { EMPTY_CACHE } from './read.ts';
 import { retry } from './retry.ts';
 import { write } from './write.ts';
 

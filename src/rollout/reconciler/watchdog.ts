@@ -1,6 +1,5 @@
 import { podsOfJob } from '../../kube/objects/check-job.ts';
 import { type ObjectCache, objectIn, objectRef, POD, type Request, refText } from '../../kube/objects/objects.ts';
-import { readAll } from '../../kube/objects/read.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../ports/watchdog.ts';
 import type { Ms } from '../../util/units.ts';
 import { hasMatch } from '../model/cohort.ts';
@@ -9,6 +8,7 @@ import type { Progress, Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { lastResortRequest } from './fencing.ts';
 import { refsOf } from './observe.ts';
+import { readAll } from './read.ts';
 
 const POLL_EVERY_MS: Ms = 30_000;
 const CALL_MS: Ms = 10_000;

@@ -13,7 +13,6 @@ import {
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import { previewObjects } from '../../kube/objects/preview-objects.ts';
-import { lostRoute, mergeCaches, readAll } from '../../kube/objects/read.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
@@ -26,6 +25,7 @@ import { foreignChange, type Left } from './foreign-change.ts';
 import { withLastRelease } from './last-release.ts';
 import { adoptions, adoptLate } from './late-objects.ts';
 import { refsOf } from './observe.ts';
+import { lostRoute, mergeCaches, readAll } from './read.ts';
 import { madeRefs, ownMade, strangeMade, withoutRollbackToken } from './router-objects.ts';
 import { updateBlocked } from './update-check.ts';
 import { watchdogReads, watchdogRequests } from './watchdog.ts';

@@ -1,9 +1,4 @@
 import { follow } from '../../kube/client/follow-object.ts';
-import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
-import type { Clock } from '../../ports/clock.ts';
-import type { CallResult, Cluster } from '../../ports/cluster.ts';
-import type { Command, StateStore } from '../../ports/state-store.ts';
-import type { Ms } from '../../util/units.ts';
 import {
   COMMAND,
   COMMAND_BY,
@@ -14,7 +9,12 @@ import {
   lineOf,
   rawOf,
   textOf,
-} from './command-text.ts';
+} from '../../kube/objects/command-annotation.ts';
+import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { CallResult, Cluster } from '../../ports/cluster.ts';
+import type { Command, StateStore } from '../../ports/state-store.ts';
+import type { Ms } from '../../util/units.ts';
 import { escapePointer, type Operation, patchOf } from './lock.ts';
 
 const MOST_CONFLICTS = 5;

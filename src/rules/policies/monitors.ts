@@ -10,7 +10,7 @@ import type { AskedMetric } from '../../rollout/model/spec.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { coverageIn } from '../../workloads/deployment/canary/copied-policies.ts';
-import { SCRAPE, type Scraped, scrapedBeside } from '../../workloads/deployment/canary/scraped.ts';
+import { metricsServicesOf, SCRAPE, type Scraped } from '../../workloads/deployment/canary/scraped.ts';
 import { isTaken, monitorsLacking, scrapedCopyRef } from '../../workloads/deployment/canary/scraped-copies.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
 import { coveredIn, isMade } from './mismatch.ts';
@@ -18,7 +18,7 @@ import { coveredIn, isMade } from './mismatch.ts';
 const scrapedIn = (cache: ObjectCache, target: Target): readonly Scraped[] => {
   const stable = deploymentIn(cache, target, 'stable');
   const pair = target.pair === null ? null : deploymentIn(cache, target, 'canary');
-  return stable === null ? [] : scrapedBeside(cache, target, stable, pair);
+  return stable === null ? [] : metricsServicesOf(cache, target, stable, pair);
 };
 
 /** What the cluster refuses is told where it is asked. */

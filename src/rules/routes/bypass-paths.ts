@@ -21,7 +21,7 @@ import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { podLabels } from '../../workloads/deployment/canary/coverage.ts';
 import { getsTraffic, isForMetrics } from '../../workloads/deployment/read/ports.ts';
 import { selects } from '../../workloads/deployment/read/selectors.ts';
-import { canariesElsewhere, ingressesEverywhere } from '../workload/canaries-elsewhere.ts';
+import { canariesElsewhere, ingressesEverywhere } from './canaries-elsewhere.ts';
 
 const ownAddress = (service: KubeObject): string | null => {
   if (asKind('Service', service).spec?.type === 'LoadBalancer') return 'is of the type LoadBalancer';
@@ -255,7 +255,7 @@ const readsOf = (situation: Situation): readonly ListRef[] =>
  * Ways to stable's pods that the route does not split. Who calls the address of the Service itself cannot be seen in any
  * object: that is only measured.
  */
-export const otherPaths: ClusterRule = {
+export const bypassPaths: ClusterRule = {
   name: 'other-paths',
   reads: readsOf,
   optional: ({ target }) => ingressesEverywhere(target),

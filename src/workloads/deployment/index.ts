@@ -9,12 +9,12 @@ import { observe } from './observe.ts';
 import { cannotUpdate, plan } from './plan.ts';
 import { podsExpression, podsOf } from './pods.ts';
 import { progress } from './progress.ts';
-import { surveys } from './read/discovery.ts';
+import { discoveryReads } from './read/discovery.ts';
 import { deploymentOf } from './read/shape.ts';
 import { isNewVersion, templateOf, withTemplate } from './read/template.ts';
 import { isUnchanged, resolve } from './resolve.ts';
 import { releaseNotes } from './scaling/autoscaler.ts';
-import { namesakes } from './validate-stable.ts';
+import { sameNameWorkloads } from './validate-stable.ts';
 import { offer } from './version/manifest.ts';
 
 /** Rights in the rollout's namespace, with the verbs that are really sent. */
@@ -66,8 +66,8 @@ const nothing = (namespace: string, name: string) =>
 export const deploymentWorkload: Workload = {
   name: 'deployment',
   permissions,
-  surveys,
-  namesakes,
+  discoveryReads,
+  sameNameWorkloads,
   offer,
   services,
   resolve,

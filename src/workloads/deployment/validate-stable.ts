@@ -128,7 +128,7 @@ export const healthFindings = (discovery: Discovery, stable: Deployment): readon
 const whereOf = (discovery: Discovery): string =>
   `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
 
-export const namesakes = ({ namespace, deployment }: WorkloadRequest): readonly ObjectRef[] =>
+export const sameNameWorkloads = ({ namespace, deployment }: WorkloadRequest): readonly ObjectRef[] =>
   OTHER_WORKLOADS.map(({ apiVersion, kind, plural }) => objectRef({ apiVersion, kind, plural }, namespace, deployment));
 
 /**

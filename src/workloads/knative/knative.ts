@@ -8,7 +8,7 @@ import { texts, toJson, without } from '../deployment/read/shape.ts';
 import { observe, progress } from './observe.ts';
 import { plan } from './plan.ts';
 import { isAsleep, podsExpression, podsIn, podsOf, reads, revisionRef } from './read.ts';
-import { isUnchanged, resolve, surveys } from './resolve.ts';
+import { discoveryReads, isUnchanged, resolve } from './resolve.ts';
 
 const GROUP = 'serving.knative.dev';
 
@@ -65,8 +65,8 @@ const samplePod = ({ namespace, canaryDeployment, succeeds }: Target): Request =
 export const knativeWorkload: Workload = {
   name: 'knative',
   permissions,
-  surveys,
-  namesakes: () => [],
+  discoveryReads,
+  sameNameWorkloads: () => [],
   offer: () => ({ write: null, findings: [] }),
   services: () => [],
   resolve,

@@ -21,7 +21,7 @@ import { complaintOf, SERVICE_LABEL, servingRevision } from './read.ts';
 
 export const TITLE = 'Knative Service';
 
-export const surveys = ({ namespace, deployment }: WorkloadRequest): readonly ReadRef[] => [
+export const discoveryReads = ({ namespace, deployment }: WorkloadRequest): readonly ReadRef[] => [
   objectRef(KNATIVE, namespace, deployment),
   listRef(REVISION, namespace, `${SERVICE_LABEL}=${deployment}`),
 ];

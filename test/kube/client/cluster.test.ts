@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { DEPLOYMENT, listRef, objectRef, POD, type Request } from '../../../src/kube/objects/objects.ts';
-import { startServer } from '../../util/http/server.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
 type Handle = (request: IncomingMessage & { readonly text: string }, response: ServerResponse) => void;

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
+import { proxyFor } from '../../../src/adapters/http/proxy.ts';
 import { connect } from '../../../src/kube/client/cluster.ts';
 import { credentialReader } from '../../../src/kube/client/credentials.ts';
-import { proxyFor } from '../../../src/util/http/proxy.ts';
+import { startProxy } from '../../adapters/http/server.ts';
 import { OBJECT, REF, serveDeployment } from '../../rollout/state/one-deployment.ts';
-import { startProxy } from '../../util/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
 const closing: (() => unknown)[] = [];

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { startServer } from '../../util/http/server.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
 const closing: (() => Promise<void>)[] = [];

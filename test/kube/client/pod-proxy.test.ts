@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
-import { startServer } from '../../util/http/server.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
 const closing: (() => Promise<void>)[] = [];

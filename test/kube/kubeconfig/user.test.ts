@@ -6,8 +6,8 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { useCredential } from '../../../src/kube/client/credentials.ts';
 import { exchange, get } from '../../../src/kube/client/transport.ts';
 import { loadKubeconfig } from '../../../src/kube/kubeconfig/load.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { REF, serveDeployment } from '../../rollout/state/one-deployment.ts';
-import { startServer } from '../../util/http/server.ts';
 import { connected, kubeconfigFor } from './fixtures.ts';
 
 const closing: (() => unknown)[] = [];

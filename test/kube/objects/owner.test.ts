@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { pathOf } from '../../../src/kube/objects/field-managers.ts';
-import { ownerOf, ownerText, standingTime } from '../../../src/kube/objects/owner.ts';
+import { ownerOf, ownerText, settleTime } from '../../../src/kube/objects/owner.ts';
 import {
   ARGO_DEPLOYMENT,
   aDeployment,
@@ -127,8 +127,8 @@ describe('who owns a route', () => {
   test('decides how long a new entry must stand: only Argo CD looks soon enough to be waited for', () => {
     const of = (tool: 'argo-cd' | 'kustomization') => ({ tool, name: null, namespace: null, set: null });
 
-    expect(standingTime([])).toBe(0);
-    expect(standingTime([of('kustomization')])).toBe(0);
-    expect(standingTime([of('kustomization'), of('argo-cd')])).toBe(15_000);
+    expect(settleTime([])).toBe(0);
+    expect(settleTime([of('kustomization')])).toBe(0);
+    expect(settleTime([of('kustomization'), of('argo-cd')])).toBe(15_000);
   });
 });

@@ -1,10 +1,10 @@
 import { createClouds, oidcVariables } from '../../../sandbox/clouds.ts';
+import { createHttp } from '../../../src/adapters/http/http.ts';
 import { createAuthenticators } from '../../../src/providers/auth/index.ts';
 import { createPrometheus } from '../../../src/providers/prometheus/index.ts';
-import { createHttp } from '../../../src/util/http/http.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { metricSourceConformance } from '../../conformance/metric-source.ts';
 import { cases } from '../../many.ts';
-import { startServer } from '../../util/http/server.ts';
 import { answerByScript, noProxy, QUERIES } from '../prometheus/server.ts';
 import { LOGINS, loginOf, OPTIONS } from './job.ts';
 

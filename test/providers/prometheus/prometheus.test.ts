@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { createHttp } from '../../../src/adapters/http/http.ts';
 import { listRef, POD } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import { createPrometheus } from '../../../src/providers/prometheus/index.ts';
-import { createHttp } from '../../../src/util/http/http.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { metricSourceConformance } from '../../conformance/metric-source.ts';
-import { startServer } from '../../util/http/server.ts';
 import { naming } from '../findings.ts';
 import { answerByScript, matrix, noProxy, QUERIES, vector } from './server.ts';
 

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { createHttp } from '../../../src/adapters/http/http.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import { createQueryRunner } from '../../../src/providers/prometheus/query.ts';
 import type { PrometheusSpec } from '../../../src/rollout/model/providers-spec.ts';
-import { createHttp } from '../../../src/util/http/http.ts';
-import { startServer } from '../../util/http/server.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { vector } from './server.ts';
 
 const closing: (() => Promise<void>)[] = [];

@@ -1,9 +1,9 @@
 import type { ServerResponse } from 'node:http';
+import { createHttp } from '../../../src/adapters/http/http.ts';
 import { connect } from '../../../src/kube/client/cluster.ts';
 import type { EndpointOptions } from '../../../src/providers/web/source.ts';
-import { createHttp } from '../../../src/util/http/http.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { TO } from '../../conformance/metric-source-subject.ts';
-import { startServer } from '../../util/http/server.ts';
 
 export const SECRET = 's3cr3t-t0k3n-of-the-web';
 

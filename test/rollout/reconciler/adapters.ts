@@ -75,8 +75,8 @@ export const router: TrafficRouter = {
 export const workload: Workload = {
   name: 'none',
   permissions: [],
-  surveys: () => [],
-  namesakes: () => [],
+  discoveryReads: () => [],
+  sameNameWorkloads: () => [],
   offer: () => ({ write: null, findings: [] }),
   services: () => [],
   resolve: () => ({ target: null, findings: [] }),

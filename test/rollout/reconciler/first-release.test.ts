@@ -43,7 +43,7 @@ const READY: FirstReady = {
 /** Ready when somebody has written so into its status. */
 const watching: Workload = {
   ...workload,
-  surveys: () => [REF],
+  discoveryReads: () => [REF],
   isUnchanged: (seen) => objectIn(seen, REF)?.['status'] === 'ready',
   resolve: () => ({
     target: null,

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
 import { DEPLOYMENT, type KubeObject, objectRef } from '../../../src/kube/objects/objects.ts';
-import { EMPTY_CACHE } from '../../../src/kube/objects/read.ts';
 import type { Saved } from '../../../src/ports/state-store.ts';
 import { reopen } from '../../../src/rollout/machine/reopen.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { ArmStatus, Intent, StageName, WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
+import { EMPTY_CACHE } from '../../../src/rollout/reconciler/read.ts';
 import { reconcile } from '../../../src/rollout/reconciler/reconcile.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
 import { ok } from '../../../src/util/units.ts';

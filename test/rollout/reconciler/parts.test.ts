@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { hasErrors } from '../../../src/findings/finding.ts';
-import { mergeCaches, readAll } from '../../../src/kube/objects/read.ts';
 import { chooseRoute, missingRoutes, routerNamed } from '../../../src/preflight/choose-route.ts';
 import { dryRun, fieldsOfRequest } from '../../../src/preflight/dry-run.ts';
 import type { LatencySpec } from '../../../src/rollout/model/spec.ts';
@@ -10,6 +9,7 @@ import {
   lastResortRequest,
   unmarkRequest,
 } from '../../../src/rollout/reconciler/fencing.ts';
+import { mergeCaches, readAll } from '../../../src/rollout/reconciler/read.ts';
 import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
 import { problemFinding } from '../../../src/rules/cluster/api-errors.ts';
 import { mailbox } from '../../../src/util/mailbox.ts';

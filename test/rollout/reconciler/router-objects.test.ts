@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, objectIn } from '../../../src/kube/objects/objects.ts';
-import { EMPTY_CACHE, readAll } from '../../../src/kube/objects/read.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import { dryRun, plannedWrites } from '../../../src/preflight/dry-run.ts';
 import { planDetails } from '../../../src/preflight/plan-details.ts';
@@ -9,6 +8,7 @@ import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { Intent } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
 import { refsOf } from '../../../src/rollout/reconciler/observe.ts';
+import { EMPTY_CACHE, readAll } from '../../../src/rollout/reconciler/read.ts';
 import { occupiedNames } from '../../../src/rollout/reconciler/router-objects.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
 import { roleOf } from '../../../src/rollout/watchdog/role.ts';

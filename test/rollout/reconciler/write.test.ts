@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { ObjectCache } from '../../../src/kube/objects/objects.ts';
-import { EMPTY_CACHE, readAll } from '../../../src/kube/objects/read.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { Intent } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
 import { withoutMarkTests } from '../../../src/rollout/reconciler/fencing.ts';
+import { EMPTY_CACHE, readAll } from '../../../src/rollout/reconciler/read.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import {

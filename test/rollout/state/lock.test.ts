@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { clockOf } from '../../../src/adapters/clock.ts';
 import type { Clock } from '../../../src/ports/clock.ts';
-import { clockOf } from '../../../src/util/clock.ts';
 import { aRollout } from '../../fakes/rollout.ts';
 import { LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { listRef, objectRef, SECRET } from '../../../src/kube/objects/objects.ts';
+import { startServer } from '../../adapters/http/server.ts';
 import { connected, kubeconfigFor } from '../../kube/kubeconfig/fixtures.ts';
-import { startServer } from '../../util/http/server.ts';
 
 const { signal } = new AbortController();
 

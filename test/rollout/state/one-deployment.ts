@@ -1,5 +1,5 @@
 import { DEPLOYMENT, objectRef } from '../../../src/kube/objects/objects.ts';
-import { startServer, type TestServer } from '../../util/http/server.ts';
+import { startServer, type TestServer } from '../../adapters/http/server.ts';
 
 export const REF = objectRef(DEPLOYMENT, 'shop', 'checkout');
 export const OBJECT = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'checkout' } };

@@ -3,7 +3,7 @@ import { groupOf, type KubeObject } from '../../../src/kube/objects/objects.ts';
 import { pathsIn } from '../../../src/preflight/path-kinds.ts';
 import { routers } from '../../../src/routers/index.ts';
 import { skipper } from '../../../src/routers/skipper/skipper.ts';
-import { otherPaths } from '../../../src/rules/routes/bypass-paths.ts';
+import { bypassPaths } from '../../../src/rules/routes/bypass-paths.ts';
 import { object } from '../../workloads/deployment/world.ts';
 import { findAround } from '../around.ts';
 
@@ -138,7 +138,7 @@ const others = paths.filter(({ type }) => type.kind !== 'Ingress');
 const ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 const NAMED = { ...ROUTE, namespace: 'shop', name: 'checkout' };
 const around = (...objects: readonly KubeObject[]) =>
-  findAround(otherPaths, { others: objects, routes: [NAMED], changes: { service: 'checkout' } });
+  findAround(bypassPaths, { others: objects, routes: [NAMED], changes: { service: 'checkout' } });
 
 test('the table has every kind of route that a router knows', () => {
   expect([...new Set(others.map(({ type }) => textOf(type)))].sort()).toEqual(Object.keys(TABLE).sort());
@@ -165,7 +165,7 @@ describe.each(others.map((path) => [textOf(path.type), path] as const))('a secon
 
   test('is told with the block where its router splits it with the named route', () => {
     const [named, second] = [object(path.type, 'checkout'), made(specOf('checkout', null))];
-    const [found] = findAround(otherPaths, {
+    const [found] = findAround(bypassPaths, {
       others: [named, second],
       router: path.router,
       routes: [{ ...path.type, namespace: 'shop', name: 'checkout' }],

@@ -148,7 +148,7 @@ describe('the version before', () => {
   test('is never what runs already', () => {
     const asked = request(PREVIOUS);
 
-    expect(deploymentWorkload.isUnchanged(see(deploymentWorkload.surveys(asked), WORLD), asked)).toBe(false);
+    expect(deploymentWorkload.isUnchanged(see(deploymentWorkload.discoveryReads(asked), WORLD), asked)).toBe(false);
   });
 
   test('is refused when a Service would lose its pods by it', () => {

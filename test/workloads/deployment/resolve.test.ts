@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { DEPLOYMENT, type KubeObject, refKey } from '../../../src/kube/objects/objects.ts';
-import { mergeCaches } from '../../../src/kube/objects/read.ts';
+import { mergeCaches } from '../../../src/rollout/reconciler/read.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import {
   type Changes,
@@ -156,9 +156,9 @@ describe('something else of the same name', () => {
   const kind = (apiVersion: string, name: string) => ({ apiVersion, kind: name, plural: `${name.toLowerCase()}s` });
   const named = (found: readonly KubeObject[]) => {
     const asked = request();
-    const cache = see(deploymentWorkload.surveys(asked), []);
+    const cache = see(deploymentWorkload.discoveryReads(asked), []);
     const objects = deploymentWorkload
-      .namesakes(asked)
+      .sameNameWorkloads(asked)
       .map(
         (ref) =>
           [
@@ -358,7 +358,7 @@ describe('what exists already', () => {
 describe('an unchanged image', () => {
   const isUnchanged = (stable: KubeObject, image: string): boolean => {
     const asked = request({ images: [{ container: null, image }] });
-    return deploymentWorkload.isUnchanged(see(deploymentWorkload.surveys(asked), [stable, SERVICE]), asked);
+    return deploymentWorkload.isUnchanged(see(deploymentWorkload.discoveryReads(asked), [stable, SERVICE]), asked);
   };
 
   test('is one that all of stable runs and is ready with', () => {

@@ -233,7 +233,7 @@ export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): O
 
 export const resolveIn = (objects: readonly KubeObject[], changes: Changes = {}) => {
   const asked = request(changes);
-  return deploymentWorkload.resolve(see(deploymentWorkload.surveys(asked), objects), asked);
+  return deploymentWorkload.resolve(see(deploymentWorkload.discoveryReads(asked), objects), asked);
 };
 
 /** A target as the driver completes it; fails the test when none could be made. */

@@ -22,7 +22,7 @@ import { selectorOf, toJson, without } from '../read/shape.ts';
 import { withNewTemplate } from '../read/template.ts';
 import { copiedResource, fitsTheState, LONGEST_NAME } from './copies.ts';
 import { canaryDeploymentSelector, innerSpec, selectorJson } from './copy.ts';
-import { type Monitor, type Scraped, scrapedBeside, selectsService } from './scraped.ts';
+import { type Monitor, metricsServicesOf, type Scraped, selectsService } from './scraped.ts';
 
 export const scrapedCopyRef = ({ metadata }: KubeObject, namespace: string): ObjectRef =>
   objectRef(SERVICE, namespace, canaryServiceName(metadata.name));
@@ -96,7 +96,7 @@ export const scrapedCopies = (
   const mayCopy = ({ kind, object }: Monitor): boolean =>
     request.copy.includes(kind) && !request.left.includes(`${object.kind}/${object.metadata.name}`);
   const copies: CopiedResource[] = [];
-  for (const scraped of scrapedBeside(cache, target, stable, pair)) {
+  for (const scraped of metricsServicesOf(cache, target, stable, pair)) {
     const lacking = monitorsLacking(scraped, namespace, [...target.companions, ...copies]);
     if (!lacking.every(mayCopy)) return [];
     copies.push(

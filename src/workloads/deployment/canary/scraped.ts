@@ -67,7 +67,7 @@ const canaryOf = (
  * stable by its pods or by the route's Service finds the canary too, is copied, or is told of. Annotations count only where no
  * monitor finds stable: a Prometheus of the operator does not read them. `pair`: the user's own canary Deployment.
  */
-export const scrapedBeside = (
+export const metricsServicesOf = (
   cache: ObjectCache,
   target: Target,
   stable: Deployment,

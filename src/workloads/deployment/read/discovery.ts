@@ -39,7 +39,7 @@ export interface Discovery {
 const everyOne = (type: ResourceKind, request: WorkloadRequest): ListRef => listRef(type, request.namespace);
 const DISCOVERED = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT] as const;
 
-export const surveys = (request: WorkloadRequest): readonly ReadRef[] => [
+export const discoveryReads = (request: WorkloadRequest): readonly ReadRef[] => [
   objectRef(DEPLOYMENT, request.namespace, request.deployment),
   ...DISCOVERED.map((type) => everyOne(type, request)),
   ...request.copy.map((kind) => everyOne(COPIED[kind], request)),

@@ -27,7 +27,7 @@ const specs = (...policies: readonly KubeObject[]) => copies(...policies).map(({
 describe('what is copied', () => {
   test('is nothing unless it was asked for, and only asked-for kinds are read', () => {
     const objects = [...WORLD, policy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT })];
-    const lists = (copy: typeof COPIED_KINDS | []) => deploymentWorkload.surveys(request({ copy }));
+    const lists = (copy: typeof COPIED_KINDS | []) => deploymentWorkload.discoveryReads(request({ copy }));
 
     expect(targetIn(objects).companions).toEqual([]);
     expect(lists([...COPIED_KINDS] as unknown as typeof COPIED_KINDS)).toEqual(

@@ -28,7 +28,10 @@ const APP_AND_ROUTED = [deployment(), routed()];
 const copiesIn = (objects: readonly KubeObject[], changes: Changes = {}): readonly CopiedResource[] => {
   const given = { service: 'checkout', ...changes };
   const asked = request(given);
-  const refs = [...deploymentWorkload.surveys(asked), ...MONITOR_KINDS.map((kind) => listRef(COPIED[kind], NAMESPACE))];
+  const refs = [
+    ...deploymentWorkload.discoveryReads(asked),
+    ...MONITOR_KINDS.map((kind) => listRef(COPIED[kind], NAMESPACE)),
+  ];
   return deploymentWorkload.scrapedCopies?.(see(refs, objects), asked, targetIn(objects, given)) ?? [];
 };
 

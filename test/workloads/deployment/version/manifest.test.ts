@@ -12,7 +12,7 @@ const RESTARTED = { 'kubectl.kubernetes.io/restartedAt': '2026-03-01T10:00:00Z' 
 
 const offerIn = (objects: readonly KubeObject[], manifest: Manifest) => {
   const asked = request({ version: { kind: 'manifest', manifest, template: null } });
-  return deploymentWorkload.offer(see(deploymentWorkload.surveys(asked), objects), asked);
+  return deploymentWorkload.offer(see(deploymentWorkload.discoveryReads(asked), objects), asked);
 };
 
 const version = (template: Json) => ({ kind: 'manifest', manifest: aManifest(), template }) as const;
@@ -130,7 +130,7 @@ describe('the version of a manifest', () => {
   test('is unchanged only when all of it runs and is ready', () => {
     const isUnchanged = (objects: readonly KubeObject[]): boolean => {
       const asked = request({ version: version(COMPLETE) });
-      return deploymentWorkload.isUnchanged(see(deploymentWorkload.surveys(asked), objects), asked);
+      return deploymentWorkload.isUnchanged(see(deploymentWorkload.discoveryReads(asked), objects), asked);
     };
     const running = deployment({ spec: { template: COMPLETE } });
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { createHttp } from '../../../src/util/http/http.ts';
+import { createHttp } from '../../../src/adapters/http/http.ts';
 import { startServer } from './server.ts';
 
 const closing: (() => Promise<void>)[] = [];

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { askProxy } from '../../../src/util/http/plain-proxy.ts';
+import { askProxy } from '../../../src/adapters/http/plain-proxy.ts';
 import { startProxy, startServer } from './server.ts';
 
 const closing: (() => Promise<void>)[] = [];

@@ -1,8 +1,8 @@
 import type { LookupFunction } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
+import { createHttp } from '../../../src/adapters/http/http.ts';
+import { isRefusedAddress, isRefusedHost } from '../../../src/adapters/http/refused-address.ts';
 import type { HttpOptions } from '../../../src/ports/http.ts';
-import { createHttp } from '../../../src/util/http/http.ts';
-import { isRefusedAddress, isRefusedHost } from '../../../src/util/http/refused-address.ts';
 import { startProxy, startServer } from './server.ts';
 
 const SECRET = 'Bearer s3cr3t-t0k3n';

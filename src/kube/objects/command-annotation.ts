@@ -1,5 +1,5 @@
-import type { KubeObject } from '../../kube/objects/objects.ts';
-import { type Command, ROLLOUT_COMMANDS } from '../model/command.ts';
+import { type Command, ROLLOUT_COMMANDS } from '../../rollout/model/command.ts';
+import type { KubeObject } from './objects.ts';
 
 /** `kubectl annotate configmap canary-rollout-NAME canary-rollout.github.io/command=abort` */
 export const COMMAND = 'canary-rollout.github.io/command';

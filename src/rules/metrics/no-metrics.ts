@@ -1,5 +1,5 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import type { Spec } from '../rollout/model/spec.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
+import type { Spec } from '../../rollout/model/spec.ts';
 
 /** Said in every plan and rollout that nothing but readiness judges. */
 export const noMetrics = (spec: Pick<Spec, 'metrics' | 'smoke' | 'workflows' | 'jobs'>): readonly Finding[] =>

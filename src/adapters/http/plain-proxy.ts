@@ -1,6 +1,6 @@
 import { type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
-import { percentDecoded } from '../percent.ts';
+import { percentDecoded } from '../../util/percent.ts';
 
 export interface PlainRequest {
   readonly method: string;

@@ -1,4 +1,3 @@
-import type { CallProblem, CallResult, Cluster } from '../../ports/cluster.ts';
 import {
   isListRef,
   type KubeObject,
@@ -7,7 +6,8 @@ import {
   type ReadRef,
   refKey,
   refText,
-} from './objects.ts';
+} from '../../kube/objects/objects.ts';
+import type { CallProblem, CallResult, Cluster } from '../../ports/cluster.ts';
 
 export const EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clockOf } from '../../src/util/clock.ts';
+import { clockOf } from '../../src/adapters/clock.ts';
 
 test('time goes on when the wall clock is put back by minutes', async () => {
   let steady = 1_000_000;

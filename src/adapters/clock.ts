@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../ports/clock.ts';
-import type { Ms } from './units.ts';
+import type { Ms } from '../util/units.ts';
 
 /** Timers of Node overflow beyond this. */
 const LONGEST_MS = 2_147_483_647;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { proxyFor } from '../../../src/util/http/proxy.ts';
+import { proxyFor } from '../../../src/adapters/http/proxy.ts';
 
 const PROXY = { HTTPS_PROXY: 'http://proxy.example:3128' };
 const choose = (url: string, environment: Record<string, string>): string | null => proxyFor(new URL(url), environment);

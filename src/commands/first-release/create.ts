@@ -1,1 +1,0 @@
-export { type FirstReady, firstRelease } from '../../rollout/reconciler/first-release.ts';
