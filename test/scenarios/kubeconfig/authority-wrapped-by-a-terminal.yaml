@@ -20,4 +20,4 @@ with:
     current-context: prod
 users: httproute/web
 ends: rejected cluster-unreachable
-shows: [line]
+rules: [kubeconfig-unreadable]

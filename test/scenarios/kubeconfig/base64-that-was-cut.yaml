@@ -4,4 +4,4 @@ base: [deployment, service, httproute]
 with:
   kubeconfig: YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCmNsdXN0ZXJzOgotIG5hbWU6IHByb2QKICBjbHVzdGVyOgogICAgc2VydmVyOiBodHRwczovL3Byb2QuZXhhbXBsZTo2NDQzCmNvbnRleHRzOgotIG5
 ends: rejected cluster-unreachable
-shows: [cut off]
+rules: [kubeconfig-no-context]

@@ -23,6 +23,7 @@ with:
     current-context: prod
 users: ingress/web
 ends: rejected cluster-unreachable
+rules: [kubeconfig-credentials]
 shows: ["--raw"]
 ---
 kind: Deployment

@@ -15,9 +15,5 @@ files:
     contexts: [{ name: prod, context: { cluster: prod, user: prod } }]
     current-context: prod
 ends: rejected cluster-unreachable
-shows:
-  - gke_acme_europe-west1-b_prod
-  - "it has: prod"
-  - Set `context`
-hides:
-  - reaches its API server
+only-rules: [interval-short, kubeconfig-unknown-context]
+shows: [gke_acme_europe-west1-b_prod, prod, "`context`"]

@@ -4,4 +4,5 @@ base: [deployment, service, httproute]
 with:
   context: microk8s
 ends: rejected cluster-unreachable
-shows: ['microk8s', 'sandbox']
+rules: [kubeconfig-unknown-context]
+shows: [microk8s, sandbox]

@@ -19,4 +19,4 @@ with:
     current-context: gke_acme_us-central1-b_guestbook
     users: []
 ends: rejected cluster-unreachable
-shows: [names the user, which is not there]
+rules: [kubeconfig-incomplete]

@@ -17,4 +17,5 @@ with:
     current-context: production-old
 users: httproute/web
 ends: rejected cluster-unreachable
-shows: ["current context", "it has: prod"]
+rules: [kubeconfig-unknown-context]
+shows: [prod]

@@ -10,4 +10,4 @@ with:
     kind: Config
     users: null
 ends: rejected cluster-unreachable
-shows: [names no clusters]
+rules: [kubeconfig-wrong-content]

@@ -20,6 +20,5 @@ files:
     contexts: [{ name: prod, context: { cluster: prod, user: prod, namespace: shop } }]
     current-context: prod
 ends: rejected cluster-unreachable
-shows:
-  - stage
-  - kubeconfig
+rules: [kubeconfig-unknown-context]
+shows: [stage, kubeconfig]

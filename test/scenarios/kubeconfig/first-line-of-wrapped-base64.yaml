@@ -6,4 +6,4 @@ with:
   namespace: shop
   kubeconfig: YXBpVmVyc2lvbjogdjEKY2x1c3RlcnM6Ci0gY2x1c3RlcjoKICAgIGNlcnRpZmljYXRlLWF1dGhv
 ends: rejected cluster-unreachable
-shows: [cut off]
+rules: [kubeconfig-no-context]

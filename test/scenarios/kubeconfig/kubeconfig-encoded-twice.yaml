@@ -5,5 +5,6 @@ with:
   kubeconfig: WVhCcFZtVnljMmx2YmpvZ2RqRUthMmx1WkRvZ1EyOXVabWxuQ21Oc2RYTjBaWEp6T2dvZ0lDMGdibUZ0WlRvZ2NISnZaQW9nSUNBZ1kyeDFjM1JsY2pvZ2V5QnpaWEoyWlhJNklDSWlMQ0JwYm5ObFkzVnlaUzF6YTJsd0xYUnNjeTEyWlhKcFpuazZJSFJ5ZFdVZ2ZRcDFjMlZ5Y3pvS0lDQXRJRzVoYldVNklHTnBDaUFnSUNCMWMyVnlPaUI3SUhSdmEyVnVPaUFpZERCd2N6TmpjbVYwSWlCOUNtTnZiblJsZUhSek9nb2dJQzBnYm1GdFpUb2djSEp2WkFvZ0lDQWdZMjl1ZEdWNGREb2dleUJqYkhWemRHVnlPaUJ3Y205a0xDQjFjMlZ5T2lCamFTd2dibUZ0WlhOd1lXTmxPaUJ6YUc5d0lIMEtZM1Z5Y21WdWRDMWpiMjUwWlhoME9pQndjbTlrQ2c9PQ==
 users: httproute/web
 ends: rejected cluster-unreachable
-shows: ['context "prod" has no server']
+rules: [kubeconfig-server]
+shows: ['"prod"']
 hides: [t0ps3cret]

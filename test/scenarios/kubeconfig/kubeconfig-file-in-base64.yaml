@@ -9,5 +9,6 @@ files:
     YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCmNsdXN0ZXJzOgogIC0gbmFtZTogcHJvZAogICAgY2x1c3RlcjogeyBzZXJ2ZXI6ICIiLCBpbnNlY3VyZS1za2lwLXRscy12ZXJpZnk6IHRydWUgfQp1c2VyczoKICAtIG5hbWU6IGNpCiAgICB1c2VyOiB7IHRva2VuOiAidDBwczNjcmV0IiB9CmNvbnRleHRzOgogIC0gbmFtZTogcHJvZAogICAgY29udGV4dDogeyBjbHVzdGVyOiBwcm9kLCB1c2VyOiBjaSwgbmFtZXNwYWNlOiBzaG9wIH0KY3VycmVudC1jb250ZXh0OiBwcm9kCg==
 users: httproute/web
 ends: rejected cluster-unreachable
-shows: ['context "prod" has no server']
+rules: [kubeconfig-server]
+shows: ['"prod"']
 hides: [YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCmNs]

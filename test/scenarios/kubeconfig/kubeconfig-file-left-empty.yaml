@@ -7,4 +7,4 @@ with:
 files:
   kubeconfig: ""
 ends: rejected cluster-unreachable
-shows: [empty]
+rules: [kubeconfig-wrong-content]

@@ -6,4 +6,5 @@ with:
   context: prod
 users: httproute/web
 ends: rejected cluster-unreachable
-shows: ["staging"]
+rules: [kubeconfig-unknown-context]
+shows: [staging]

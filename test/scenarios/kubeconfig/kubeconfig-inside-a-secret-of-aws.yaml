@@ -5,4 +5,4 @@ with:
   kubeconfig: '{"kubeconfig":"apiVersion: v1\nkind: Config\nclusters: [{ name: prod, cluster: { server: \"{{server}}\" } }]\nusers: [{ name: prod, user: { token: \"{{token}}\" } }]\ncontexts: [{ name: prod, context: { cluster: prod, user: prod, namespace: shop } }]\ncurrent-context: prod\n"}'
 users: httproute/web
 ends: rejected cluster-unreachable
-shows: [is not a kubeconfig]
+rules: [kubeconfig-wrong-content]

@@ -21,4 +21,4 @@ with:
       user:
         token: "{{token}}"
 ends: rejected cluster-unreachable
-shows: [the server of context]
+rules: [kubeconfig-server]

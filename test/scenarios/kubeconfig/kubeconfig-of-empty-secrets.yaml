@@ -22,4 +22,5 @@ with:
         client-certificate-data: 
         client-key-data: 
 ends: rejected cluster-unreachable
+rules: [kubeconfig-server]
 shows: [server, secret]

@@ -4,5 +4,5 @@ base: [deployment, service, httproute]
 with:
   kubeconfig: 'apiVersion: v1 clusters: - cluster: server: https://192.0.2.7 name: shop contexts: - context: cluster: shop user: shop name: shop current-context: shop kind: Config users: - name: shop user: token: not-a-real-token' 
 ends: rejected cluster-unreachable
-shows: [line breaks]
+rules: [kubeconfig-unreadable]
 hides: [not-a-real-token]

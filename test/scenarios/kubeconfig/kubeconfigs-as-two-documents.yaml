@@ -19,8 +19,6 @@ with:
     current-context: prod
 users: httproute/web
 ends: rejected cluster-unreachable
-shows:
-  - Only its first YAML document is read
-  - Set `context` to the one that is meant
-hides:
-  - token-of-stage
+rules: [kubeconfig-unknown-context]
+shows: ["`context`"]
+hides: [token-of-stage]

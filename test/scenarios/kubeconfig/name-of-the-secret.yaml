@@ -5,4 +5,5 @@ with:
   deployment: web
   kubeconfig: KUBECONFIG
 ends: rejected cluster-unreachable
+rules: [kubeconfig-missing]
 shows: ["${{ secrets."]

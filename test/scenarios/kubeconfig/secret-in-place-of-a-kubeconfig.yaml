@@ -9,5 +9,6 @@ with:
     metadata: { name: deployer, namespace: shop }
     data: { namespace: c2hvcA==, token: bm90LWEtcmVhbC10b2tlbg== }
 ends: rejected cluster-unreachable
+rules: [kubeconfig-wrong-content]
 shows: [Secret]
 hides: [bm90LWEtcmVhbC10b2tlbg]

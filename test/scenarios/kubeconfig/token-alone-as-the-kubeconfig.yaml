@@ -5,5 +5,5 @@ with:
   kubeconfig: eyJhbGciOiJub25lIn0.eyJzdWIiOiJtYWRlLXVwIn0.bWFkZS11cA
 env: { API_SERVER: "{{server}}" }
 ends: rejected cluster-unreachable
-shows: [a token alone]
+rules: [kubeconfig-unreadable]
 hides: [eyJzdWIiOiJtYWRlLXVwIn0]

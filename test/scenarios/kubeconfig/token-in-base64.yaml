@@ -11,5 +11,6 @@ with:
     current-context: prod
     users: [{ name: deploy, user: { token: ZXlKaGJHY2lPaUpTVXpJMU5pSXNJbXRwWkNJNkluZ2lmUS5leUp6ZFdJaU9pSnplWE4wWlcwNmMyVnlkbWxqWldGalkyOTFiblE2YzJodmNEcGtaWEJzYjNraWZRLmMybG5ibUYwZFhKbA== } }]
 ends: rejected cluster-unreachable
+rules: [kubeconfig-credentials]
 shows: [base64]
 hides: ["ZXlKaGJHY2lPaUpTVXpJMU5pSXNJbXRwWkNJNkluZ2lmUS5leUp6ZFdJaU9pSnplWE4wWlcwNmMyVnlkbWxqWldGalkyOTFiblE2YzJodmNEcGtaWEJzYjNraWZRLmMybG5ibUYwZFhKbA=="]

@@ -5,4 +5,5 @@ with:
   kubeconfig: tst.yaml:acc.yaml
   context: prod
 ends: rejected cluster-unreachable
-shows: [taken for 2 paths]
+rules: [kubeconfig-missing]
+shows: [2 paths]

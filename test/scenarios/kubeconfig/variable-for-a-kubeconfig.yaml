@@ -4,4 +4,5 @@ base: [deployment, service, httproute]
 with:
   kubeconfig: $KUBECONFIG_SECRET
 ends: rejected cluster-unreachable
+rules: [kubeconfig-missing]
 shows: ["${{"]

@@ -11,4 +11,4 @@ with:
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
 ends: rejected cluster-unreachable
-shows: [variable]
+rules: [kubeconfig-credentials]

@@ -5,4 +5,5 @@ with:
   kubeconfig: ""
 env: { KUBECONFIG: "{{workspace}}/_temp/kubeconfig_1634810521" }
 ends: rejected cluster-unreachable
-shows: [KUBECONFIG, the step that logs in]
+rules: [kubeconfig-missing]
+shows: [KUBECONFIG]

@@ -14,4 +14,5 @@ env:
     contexts: [{ name: prod, context: { cluster: prod, user: ci } }]
     current-context: prod
 ends: rejected cluster-unreachable
+rules: [kubeconfig-missing]
 shows: ["kubeconfig: ${{ env.KUBE_CONFIG }}"]

@@ -8,7 +8,8 @@ with:
   keep-stable: 900s
 users: service/web-active
 ends: rejected route-not-found
-shows: ["web-active"]
+rules: [route-none-found]
+shows: [web-active]
 ---
 kind: Deployment
 spec:

@@ -4,7 +4,8 @@ with:
   image: registry.example/app:2
   deployment: app
 ends: rejected ambiguous-service
-shows: ['targetPort: http']
+rules: [service-shared]
+shows: ["targetPort: http"]
 ---
 apiVersion: apps/v1
 kind: Deployment

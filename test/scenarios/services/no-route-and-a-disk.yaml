@@ -4,7 +4,8 @@ with:
   image: registry.example/web:2
   deployment: web
 ends: rejected route-not-found
-shows: ['route: replicas', ReadWriteOnce, Recreate]
+rules: [pvc-read-write-once, route-none-found, strategy-recreate]
+shows: ["route: replicas", ReadWriteOnce, Recreate]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

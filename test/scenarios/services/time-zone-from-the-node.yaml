@@ -2,7 +2,8 @@ scenario: an app that mounts the time zone of its node and has no route is told 
 source: Ahoo-Wang/CoSky, k8s/deployment/cosky.yml
 base: [deployment, service]
 ends: rejected route-not-found
-shows: ['route: replicas']
+rules: [route-none-found]
+shows: ["route: replicas"]
 ---
 kind: Deployment
 spec:

@@ -6,8 +6,8 @@ with:
   weights: ""
 users: service/web-svc
 ends: rejected route-not-found
-shows:
-  - "route: replicas"
+rules: [route-none-found]
+shows: ["route: replicas"]
 ---
 apiVersion: v1
 kind: ServiceAccount

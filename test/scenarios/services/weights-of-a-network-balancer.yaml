@@ -2,8 +2,8 @@ scenario: a Service with weights for a network load balancer is refused with the
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/pull/4455
 base: [deployment]
 ends: rejected route-not-found
-shows:
-  - "route: replicas"
+rules: [route-none-found]
+shows: ["route: replicas"]
 ---
 apiVersion: apps/v1
 kind: Deployment

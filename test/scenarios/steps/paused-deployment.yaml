@@ -3,7 +3,8 @@ source: https://github.com/kubernetes/website/issues/28884
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected stable-not-healthy
-shows: ['rollout resume']
+rules: [stable-paused]
+shows: [rollout resume]
 ---
 kind: Deployment
 spec:

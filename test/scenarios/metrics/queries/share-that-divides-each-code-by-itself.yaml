@@ -9,5 +9,5 @@ with:
       max: 2
 users: httproute/web
 ends: rejected metric-invalid
-shows:
-- sum(
+rules: [query-several-series]
+shows: ["sum("]

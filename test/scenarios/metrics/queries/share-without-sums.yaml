@@ -9,5 +9,6 @@ with:
       max: 0.05
 users: httproute/web
 ends: rejected metric-invalid
-shows: [sum(…) / sum(…)]
 rps: 10
+rules: [query-several-series]
+shows: ["sum(…) / sum(…)"]

@@ -9,4 +9,5 @@ with:
       max: 5
 users: httproute/web
 ends: rejected metric-invalid
+rules: [query-several-series]
 shows: ["sum("]

@@ -12,4 +12,5 @@ relabel:
   - { regex: "code", action: labeldrop }
 users: httproute/web
 ends: rejected metric-invalid
-shows: ["sum"]
+rules: [query-several-series]
+shows: [sum]

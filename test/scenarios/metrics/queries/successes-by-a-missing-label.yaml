@@ -10,4 +10,5 @@ with:
 rps: 10
 users: httproute/web
 ends: rejected metric-not-found
+rules: [selector-keeps-failures]
 shows: [response_code]

@@ -10,5 +10,5 @@ with:
       max: 0.05
 users: httproute/web
 ends: rejected metric-not-found
-shows:
-  - "response_code"
+rules: [query-no-data]
+shows: [response_code]

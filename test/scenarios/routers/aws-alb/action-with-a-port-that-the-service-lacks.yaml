@@ -4,8 +4,8 @@ base: [deployment-own-registry, service]
 with:
   command: plan
 ends: rejected route-unsupported
-shows:
-- '8080'
+rules: [alb-unknown-port]
+shows: ["8080"]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

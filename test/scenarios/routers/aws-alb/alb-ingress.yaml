@@ -2,7 +2,8 @@ scenario: an Ingress of class alb without an action annotation
 source: eksctl, AWS Load Balancer Controller
 base: [deployment, service]
 ends: rejected route-unsupported
-shows: ['actions.web', 'use-annotation']
+rules: [alb-no-action]
+shows: [actions.web, use-annotation]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

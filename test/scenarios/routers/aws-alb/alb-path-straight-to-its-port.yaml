@@ -9,9 +9,8 @@ with:
     - { weight: 20, approval: true }
     - { weight: 50, interval: 2m }
 ends: rejected route-unsupported
-shows:
-  - use-annotation
-  - "4001"
+rules: [alb-no-action]
+shows: [use-annotation, "4001"]
 ---
 kind: Deployment
 spec:

@@ -4,8 +4,8 @@ base: [deployment-own-registry, service-numeric-target]
 with:
   route: alb/web
 ends: rejected route-unsupported
-shows:
-- targetGroupStickinessConfig
+rules: [alb-sticky-targets]
+shows: [targetGroupStickinessConfig]
 ---
 kind: Deployment
 spec:

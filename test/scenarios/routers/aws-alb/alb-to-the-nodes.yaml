@@ -2,6 +2,7 @@ scenario: an Ingress of AWS that leads to ports of the nodes, as it does by defa
 source: https://github.com/aws/eks-charts/issues/702
 base: [deployment, service]
 ends: rejected route-unsupported
+rules: [alb-target-type]
 shows: [target-type, ip]
 ---
 kind: Service

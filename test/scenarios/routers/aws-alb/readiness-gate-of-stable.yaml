@@ -2,7 +2,8 @@ scenario: pods whose template waits for the target group of the stable Service a
 source: https://github.com/argoproj/argo-rollouts/issues/792
 base: [deployment, service]
 ends: rejected unsafe-strategy
-shows: ['readinessGates', 'pod-readiness-gate-inject']
+rules: [readiness-gate]
+shows: [readinessGates, pod-readiness-gate-inject]
 ---
 kind: Deployment
 spec:

@@ -4,10 +4,8 @@ base: [deployment]
 with:
   route: alb/web, alb/web-hooks
 ends: rejected route-unsupported
-shows:
-  - web-hooks
-  - "8081"
-  - use-annotation
+rules: [alb-no-action]
+shows: [web-hooks, "8081", use-annotation]
 ---
 kind: Deployment
 spec:

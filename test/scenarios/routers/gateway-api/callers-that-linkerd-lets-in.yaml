@@ -3,7 +3,8 @@ source: https://github.com/linkerd/linkerd2/pull/14780
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected policy-mismatch
-shows: ['allow: Server/web']
+rules: [mesh-policy-mismatch]
+shows: ["allow: Server/web"]
 ---
 kind: Deployment
 spec:

@@ -3,9 +3,8 @@ source: https://github.com/fluxcd/flagger/issues/1889
 base: [deployment-own-registry, service, httproute, auto-metrics]
 users: httproute/web
 ends: rejected ambiguous-route
-shows:
-- httproute/web
-- httproute/canary-web
+rules: [route-ambiguous]
+shows: [httproute/web, httproute/canary-web]
 ---
 kind: Deployment
 spec:

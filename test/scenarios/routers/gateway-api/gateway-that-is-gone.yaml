@@ -3,7 +3,8 @@ source: https://github.com/envoyproxy/gateway/issues/774
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected route-not-accepted
-shows: ['Gateway shop/old-gateway', 'parentRefs']
+rules: [route-not-accepted]
+shows: [Gateway shop/old-gateway, parentRefs]
 ---
 kind: HTTPRoute
 spec:

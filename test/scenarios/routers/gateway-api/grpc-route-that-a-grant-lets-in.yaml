@@ -4,9 +4,8 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: rejected route-not-found
-shows:
-  - namespace
-  - "route: replicas"
+rules: [route-none-found]
+shows: [namespace, "route: replicas"]
 ---
 apiVersion: v1
 kind: Namespace

@@ -5,8 +5,8 @@ with:
   deployment: bar
 users: httproute/bar-route
 ends: rejected object-exists
-shows:
-  - canary-deployment
+rules: [canary-name-taken, route-canary-backend-exists]
+shows: [canary-deployment]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,7 +5,8 @@ with:
   deployment: maps
 users: httproute/maps
 ends: rejected ambiguous-route
-shows: ['httproute/maps', 'grpcroute/maps']
+rules: [route-ambiguous]
+shows: [httproute/maps, grpcroute/maps]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -4,8 +4,8 @@ base: [deployment-own-registry, service-numeric-target]
 with:
   route: httproute/web
 ends: rejected route-not-found
-shows:
-- backendRefs
+rules: [route-no-stable-backend]
+shows: [backendRefs]
 ---
 kind: Deployment
 spec:

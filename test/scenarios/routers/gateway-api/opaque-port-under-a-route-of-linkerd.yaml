@@ -2,8 +2,8 @@ scenario: a port that Linkerd takes as opaque is not split by an HTTPRoute, whic
 source: https://github.com/linkerd/linkerd2/issues/10853
 base: [deployment-own-registry, service, httproute]
 ends: rejected policy-mismatch
-shows:
-- opaque
+rules: [linkerd-opaque-port]
+shows: [opaque]
 ---
 kind: Deployment
 spec:

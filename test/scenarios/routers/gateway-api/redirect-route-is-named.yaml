@@ -4,8 +4,8 @@ base: [deployment-own-registry, service-numeric-target]
 with:
   route: httproute/web-http
 ends: rejected route-not-found
-shows:
-- web-https
+rules: [route-no-stable-backend]
+shows: [web-https]
 ---
 kind: Deployment
 spec:

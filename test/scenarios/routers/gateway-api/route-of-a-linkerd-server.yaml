@@ -4,8 +4,8 @@ base: [deployment, service]
 with:
   route: httproute/web
 ends: rejected route-not-found
-shows:
-  - Server
+rules: [linkerd-inbound-route]
+shows: [Server]
 ---
 kind: Deployment
 spec:

@@ -2,8 +2,8 @@ scenario: a route with a rule for a Service that is gone is refused with its nam
 source: https://github.com/envoyproxy/gateway/issues/7483
 base: [deployment, service-numeric-target]
 ends: rejected route-not-accepted
-shows:
-  - archive
+rules: [route-not-accepted]
+shows: [archive]
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute

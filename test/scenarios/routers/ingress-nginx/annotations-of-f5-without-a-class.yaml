@@ -4,7 +4,8 @@ with:
   image: ghcr.io/acme/my-app:2
   deployment: my-app
 ends: rejected route-not-found
-shows: ["VirtualServer"]
+rules: [route-none-found]
+shows: [VirtualServer]
 hides: ["route: nginx/my-app-ingress"]
 ---
 apiVersion: apps/v1

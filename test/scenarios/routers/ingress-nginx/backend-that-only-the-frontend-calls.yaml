@@ -5,7 +5,8 @@ with:
   deployment: api
 users: service/api
 ends: rejected route-not-found
-shows: ['route: replicas']
+rules: [route-none-found]
+shows: ["route: replicas"]
 ---
 apiVersion: apps/v1
 kind: Deployment

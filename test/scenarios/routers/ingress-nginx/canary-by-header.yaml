@@ -3,7 +3,8 @@ source: https://github.com/fluxcd/flagger/issues/1838
 base: [deployment, service]
 users: ingress/web
 ends: rejected route-unsupported
-shows: ['web-testers']
+rules: [nginx-canary-exists]
+shows: [web-testers]
 ---
 apiVersion: apps/v1
 kind: Deployment

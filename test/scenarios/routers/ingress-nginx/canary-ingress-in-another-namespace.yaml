@@ -2,7 +2,8 @@ scenario: a path that has a canary Ingress in another namespace is refused with 
 source: https://github.com/kubernetes/ingress-nginx/issues/9944
 base: [deployment, service, ingress]
 ends: rejected route-unsupported
-shows: ['next/web']
+rules: [nginx-canary-elsewhere]
+shows: [next/web]
 ---
 kind: Deployment
 spec:

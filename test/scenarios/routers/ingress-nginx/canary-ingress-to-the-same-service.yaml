@@ -2,8 +2,8 @@ scenario: a canary Ingress left on the same Service as the main one is refused b
 source: https://github.com/kubernetes/ingress-nginx/issues/3952
 base: [deployment, service-numeric-target, ingress]
 ends: rejected route-unsupported
-shows:
-  - web-next
+rules: [nginx-canary-exists]
+shows: [web-next]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

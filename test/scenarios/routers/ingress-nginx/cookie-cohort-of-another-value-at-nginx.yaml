@@ -5,5 +5,5 @@ with:
   match: cookie type=insider
 users: ingress/web
 ends: rejected route-unsupported
-shows:
-  - always
+rules: [preview-route-unsupported]
+shows: [always]

@@ -5,8 +5,8 @@ with:
   route: nginx/web
 users: ingress/web
 ends: rejected route-unsupported
-shows:
-  - defaultBackend
+rules: [route-default-backend]
+shows: [defaultBackend]
 ---
 kind: Ingress
 spec:

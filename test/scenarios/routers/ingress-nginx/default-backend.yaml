@@ -4,7 +4,8 @@ base: [deployment, service]
 with:
   route: nginx/web
 ends: rejected route-unsupported
-shows: ['default backend', 'path']
+rules: [route-default-backend, route-no-stable-backend]
+shows: [default backend, path]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

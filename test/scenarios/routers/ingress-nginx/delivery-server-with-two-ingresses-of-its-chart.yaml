@@ -5,8 +5,8 @@ with:
   deployment: web
 users: ingress/web
 ends: rejected ambiguous-route
-shows:
-  - nginx/web-grpc
+rules: [route-ambiguous]
+shows: [nginx/web-grpc]
 ---
 apiVersion: apps/v1
 kind: Deployment

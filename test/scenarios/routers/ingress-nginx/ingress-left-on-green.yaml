@@ -6,8 +6,8 @@ with:
   route: nginx/web
 users: ingress/web
 ends: rejected route-not-found
-shows:
-- web-green
+rules: [preset-no-data, route-no-stable-backend]
+shows: [web-green]
 ---
 kind: Deployment
 spec:

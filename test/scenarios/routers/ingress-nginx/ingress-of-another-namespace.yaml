@@ -3,7 +3,8 @@ source: https://github.com/kubernetes/kubernetes/issues/17088
 base: [deployment, service]
 users: service/web
 ends: rejected route-not-found
-shows: ['route: replicas']
+rules: [route-none-found]
+shows: ["route: replicas"]
 ---
 apiVersion: v1
 kind: Service

@@ -4,7 +4,8 @@ base: [deployment, service, ingress]
 with:
   route: nginx/web
 ends: rejected route-unsupported
-shows: ['VirtualServer']
+rules: [nginx-other-controller]
+shows: [VirtualServer]
 ---
 kind: Ingress
 metadata: { annotations: { nginx.org/proxy-connect-timeout: 30s, nginx.org/client-max-body-size: 10m } }

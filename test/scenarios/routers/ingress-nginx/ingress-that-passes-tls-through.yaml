@@ -2,7 +2,8 @@ scenario: an Ingress that passes TLS through to the pods is refused with what ca
 source: https://github.com/kubernetes/ingress-nginx/issues/7370
 base: [deployment, service]
 ends: rejected route-unsupported
-shows: ['ssl-passthrough', 'route: replicas']
+rules: [nginx-ssl-passthrough]
+shows: [ssl-passthrough, "route: replicas"]
 ---
 kind: Deployment
 spec:

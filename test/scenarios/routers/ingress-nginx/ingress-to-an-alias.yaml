@@ -2,7 +2,8 @@ scenario: an Ingress that leads to the Service by an ExternalName beside it is r
 source: https://github.com/kubernetes/kubernetes/issues/40870
 base: [deployment, service]
 ends: rejected route-not-found
-shows: ['ExternalName', 'Service shop']
+rules: [route-none-found]
+shows: [ExternalName, Service shop]
 ---
 kind: Deployment
 spec:

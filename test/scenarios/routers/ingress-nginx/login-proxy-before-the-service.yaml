@@ -3,7 +3,8 @@ source: https://github.com/oauth2-proxy/oauth2-proxy/issues/1202
 base: [deployment, service]
 users: service/web
 ends: rejected route-not-found
-shows: ['route: replicas']
+rules: [route-none-found]
+shows: ["route: replicas"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -2,8 +2,8 @@ scenario: mergeable Ingresses of F5, whose class is nginx, are told the kind tha
 source: https://github.com/nginx/kubernetes-ingress/issues/464
 base: [deployment-own-registry, service]
 ends: rejected route-not-found
-shows:
-- VirtualServer
+rules: [route-none-found]
+shows: [VirtualServer]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -4,8 +4,8 @@ base: [deployment-own-registry, service-numeric-target, ingress]
 with:
   route: nginx/web
 ends: rejected route-unsupported
-shows:
-- nginx.ingress.kubernetes.io/canary
+rules: [nginx-canary-exists]
+shows: [nginx.ingress.kubernetes.io/canary]
 ---
 kind: Deployment
 spec:

@@ -6,9 +6,8 @@ with:
   namespace: shop
   route: nginx/shop-web
 ends: rejected service-not-found
-shows:
-- shop-web
-- web.component
+rules: [service-none-found]
+shows: [shop-web, web.component]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,7 +3,8 @@ source: https://github.com/istio/istio/issues/16943
 base: [deployment, service]
 users: virtualservice/web-public
 ends: rejected ambiguous-route
-shows: ['virtualservice/web-internal', 'virtualservice/web-public']
+rules: [route-ambiguous]
+shows: [virtualservice/web-internal, virtualservice/web-public]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -5,9 +5,8 @@ with:
   deployment: hello-deployment-pro
   route: virtualservice/hello-vs
 ends: rejected service-not-found
-shows:
-- hello-service
-- app=hello-deployment
+rules: [service-none-found]
+shows: [hello-service, "app=hello-deployment"]
 ---
 apiVersion: apps/v1
 kind: Deployment

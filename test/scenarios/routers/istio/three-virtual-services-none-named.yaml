@@ -3,9 +3,8 @@ source: https://github.com/argoproj/argo-rollouts/issues/1100
 base: [deployment, service-numeric-target]
 users: virtualservice/web
 ends: rejected ambiguous-route
-shows:
-  - virtualservice/web-partner
-  - virtualservice/web-mesh
+rules: [route-ambiguous]
+shows: [virtualservice/web-partner, virtualservice/web-mesh]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -4,7 +4,8 @@ with:
   image: ghcr.io/acme/frontend:2
   deployment: frontend
 ends: rejected ambiguous-route
-shows: ["virtualservice/frontend-ingress"]
+rules: [route-ambiguous]
+shows: [virtualservice/frontend-ingress]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   deployment: web
   route: virtualservice/public
 ends: rejected route-not-found
+rules: [route-no-stable-backend]
 shows: [trade, wallet]
 ---
 apiVersion: v1

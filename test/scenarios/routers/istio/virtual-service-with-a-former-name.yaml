@@ -5,6 +5,7 @@ with:
   deployment: web
   route: virtualservice/web-api
 ends: rejected route-not-found
+rules: [route-no-stable-backend]
 shows: [web-api]
 ---
 apiVersion: v1

@@ -3,8 +3,9 @@ source: AKS, with its add-on for Application Gateway
 base: [deployment, service]
 users: service/web
 ends: rejected route-not-found
-shows: ['azure-application-gateway', 'HTTPRoute', 'route: replicas']
-hides: ['`nginx/web`']
+rules: [route-none-found]
+shows: [azure-application-gateway, HTTPRoute, "route: replicas"]
+hides: ["`nginx/web`"]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

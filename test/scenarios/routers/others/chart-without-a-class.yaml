@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: rejected route-not-found
+rules: [route-none-found]
 shows: [Ingress web, nginx/web]
 ---
 apiVersion: v1

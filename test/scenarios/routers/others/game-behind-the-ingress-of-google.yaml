@@ -4,7 +4,8 @@ with:
   image: asia-northeast3-docker.pkg.dev/acme/arena/server:4f2a9c1
   deployment: web
 ends: rejected route-not-found
-shows: [arena, gce, 'route: replicas']
+rules: [route-none-found]
+shows: [arena, gce, "route: replicas"]
 ---
 apiVersion: v1
 kind: ConfigMap

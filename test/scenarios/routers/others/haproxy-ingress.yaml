@@ -2,7 +2,8 @@ scenario: an Ingress of class haproxy is refused with what works there
 source: https://github.com/argoproj/argo-rollouts/issues/1106
 base: [deployment, service, ingress]
 ends: rejected route-not-found
-shows: ['class haproxy', 'route: replicas']
+rules: [route-none-found]
+shows: [class haproxy, "route: replicas"]
 ---
 kind: Ingress
 spec:

@@ -4,7 +4,8 @@ base: [deployment, service]
 with:
   command: plan
 ends: rejected route-unsupported
-shows: ['weight', 'other']
+rules: [route-already-split]
+shows: [weight, other]
 ---
 kind: Deployment
 spec:

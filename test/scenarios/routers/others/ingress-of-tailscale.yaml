@@ -3,8 +3,9 @@ source: https://github.com/tailscale/tailscale/issues/10910
 base: [deployment, service]
 users: service/web
 ends: rejected route-not-found
-shows: ['route: replicas', 'tailscale']
-hides: ['`nginx/web`']
+rules: [route-none-found]
+shows: ["route: replicas", tailscale]
+hides: ["`nginx/web`"]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

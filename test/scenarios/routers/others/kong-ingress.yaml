@@ -2,7 +2,8 @@ scenario: an Ingress of class kong is refused with the HTTPRoute that Kong split
 source: https://github.com/argoproj/argo-rollouts/issues/782
 base: [deployment, service]
 ends: rejected route-not-found
-shows: ['class kong', 'HTTPRoute']
+rules: [route-none-found]
+shows: [class kong, HTTPRoute]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -4,8 +4,8 @@ base: [deployment-own-registry, service-numeric-target]
 with:
   route: mapping/web
 ends: rejected route-not-found
-shows:
-- getambassador.io/config
+rules: [route-missing]
+shows: [getambassador.io/config]
 ---
 kind: Deployment
 spec:

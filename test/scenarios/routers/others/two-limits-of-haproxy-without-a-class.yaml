@@ -2,9 +2,8 @@ scenario: two Ingresses without a class, with the limits of HAProxy, are told th
 source: https://github.com/jcmoraisjr/haproxy-ingress/issues/426
 base: [deployment, service]
 ends: rejected route-not-found
-shows:
-  - "route: replicas"
-  - ingress-global
+rules: [route-none-found]
+shows: ["route: replicas", ingress-global]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -7,9 +7,8 @@ with:
   weights: ""
   interval: 10s
 ends: rejected route-unsupported
-shows:
-  - weights
-  - "50"
+rules: [replicas-rounding]
+shows: [weights, "50"]
 ---
 apiVersion: apps/v1
 kind: Deployment

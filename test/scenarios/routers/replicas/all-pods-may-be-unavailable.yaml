@@ -8,7 +8,8 @@ with:
   weights: '25'
 users: service/ui
 ends: rejected unsafe-strategy
-shows: ["maxUnavailable"]
+rules: [strategy-max-unavailable]
+shows: [maxUnavailable]
 hides: ["allow: maxUnavailable"]
 ---
 apiVersion: apps/v1

@@ -7,7 +7,8 @@ with:
   weights: "10, 50"
 users: service/web-app
 ends: rejected ambiguous-service
-shows: ['canary-deployment: web-app-canary']
+rules: [service-shared]
+shows: ["canary-deployment: web-app-canary"]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,7 +6,8 @@ with:
   route: replicas
   weights: 5, 10, 20, 50, 80
 ends: rejected route-unsupported
-shows: [weights, 'allow: rounding']
+rules: [replicas-rounding]
+shows: [weights, "allow: rounding"]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -7,7 +7,8 @@ with:
   weights: 25, 50
 users: service/api
 ends: rejected ambiguous-service
-shows: ['api-canary']
+rules: [canary-name-taken, service-shared]
+shows: [api-canary]
 ---
 apiVersion: apps/v1
 kind: Deployment

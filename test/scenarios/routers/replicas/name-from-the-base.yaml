@@ -8,8 +8,8 @@ with:
   route: replicas
 users: service/production-service
 ends: rejected deployment-not-found
-shows:
-- production-storefront
+rules: [deployment-missing]
+shows: [production-storefront]
 ---
 apiVersion: apps/v1
 kind: Deployment

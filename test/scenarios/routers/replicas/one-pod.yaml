@@ -5,7 +5,8 @@ with:
   route: replicas
   weights: "20, 50"
 ends: rejected route-unsupported
-shows: ['weights: 50']
+rules: [replicas-rounding]
+shows: ["weights: 50"]
 ---
 kind: Deployment
 spec:

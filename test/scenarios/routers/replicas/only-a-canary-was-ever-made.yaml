@@ -8,8 +8,8 @@ with:
   route: replicas
 users: service/web
 ends: rejected deployment-not-found
-shows:
-- web-canary
+rules: [deployment-missing]
+shows: [web-canary]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -7,7 +7,8 @@ with:
   route: replicas
   weights: 25, 50
 ends: rejected unsafe-labels
-shows: ['patch deployment guestbook-next']
+rules: [pair-same-labels]
+shows: [patch deployment guestbook-next]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,8 +5,8 @@ with:
   route: replicas
   weights: 20, 50
 ends: rejected unsafe-strategy
-shows:
-  - maxUnavailable
+rules: [strategy-max-unavailable]
+shows: [maxUnavailable]
 ---
 kind: Deployment
 spec:

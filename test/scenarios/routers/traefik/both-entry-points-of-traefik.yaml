@@ -2,7 +2,8 @@ scenario: an IngressRoute for each entry point, of which none is named, are refu
 source: https://github.com/traefik/traefik/issues/7223
 base: [deployment, service]
 ends: rejected ambiguous-route
-shows: ['ingressroute/web-secure', 'route: |']
+rules: [route-ambiguous]
+shows: [ingressroute/web-secure, "route: |"]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute

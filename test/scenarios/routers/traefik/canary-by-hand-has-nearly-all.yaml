@@ -2,7 +2,8 @@ scenario: an IngressRoute whose canary was made by hand and has nearly all reque
 source: https://github.com/traefik/traefik/pull/4960
 base: [deployment, service]
 ends: rejected object-exists
-shows: ['web-canary', '99']
+rules: [canary-name-taken, route-canary-backend-exists]
+shows: [web-canary, "99"]
 ---
 kind: Deployment
 spec:

@@ -5,8 +5,8 @@ with:
   deployment: web
   route: ingressroute/web
 ends: rejected route-not-found
-shows:
-  - namespace
+rules: [route-missing]
+shows: [namespace]
 ---
 apiVersion: v1
 kind: Namespace

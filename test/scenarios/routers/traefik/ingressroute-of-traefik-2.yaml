@@ -4,6 +4,7 @@ base: [deployment, service]
 with:
   route: ingressroute/web
 ends: rejected route-not-found
+rules: [route-group-unsupported]
 shows: [traefik.containo.us, traefik.io]
 ---
 apiVersion: traefik.containo.us/v1alpha1

@@ -2,7 +2,8 @@ scenario: an Ingress with the weights of Traefik 1 in an annotation is refused w
 source: https://github.com/traefik/traefik/issues/4494
 base: [deployment, service]
 ends: rejected route-not-found
-shows: ['IngressRoute', 'route: replicas']
+rules: [route-none-found]
+shows: [IngressRoute, "route: replicas"]
 ---
 kind: Deployment
 spec:

@@ -5,8 +5,8 @@ with:
   canary-deployment: web-next
 users: httproute/web
 ends: rejected autoscaler
-shows:
-  - web-next
+rules: [autoscaler-on-canary]
+shows: [web-next]
 ---
 kind: Deployment
 spec:

@@ -5,6 +5,7 @@ with:
   deployment: web
   route: replicas
 ends: rejected unsafe-strategy
+rules: [pvc-read-write-once]
 shows: [ReadWriteOnce, PersistentVolumeClaim/cache]
 ---
 apiVersion: v1

@@ -5,7 +5,8 @@ with:
   route: replicas
   weights: 25, 50
 ends: rejected stable-not-healthy
-shows: ['ScaledObject web']
+rules: [stable-zero-replicas]
+shows: [ScaledObject web]
 ---
 kind: Deployment
 spec:

@@ -5,6 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: rejected unsafe-strategy
+rules: [pvc-read-write-once]
 shows: [PersistentVolumeClaim/web-data, PersistentVolumeClaim/web-logs, PersistentVolumeClaim/web-uploads]
 ---
 apiVersion: v1

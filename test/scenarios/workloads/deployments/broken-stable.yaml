@@ -2,7 +2,8 @@ scenario: the version that repairs a stable that never starts is refused with ho
 source: https://github.com/fluxcd/flagger/issues/639
 base: [deployment, service, httproute]
 ends: rejected stable-not-healthy
-shows: ['kubectl -n shop set image deployment/web web=ghcr.io/acme/web:2']
+rules: [stable-not-ready]
+shows: ["kubectl -n shop set image deployment/web web=ghcr.io/acme/web:2"]
 ---
 kind: Deployment
 spec:

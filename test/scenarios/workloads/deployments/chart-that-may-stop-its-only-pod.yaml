@@ -3,7 +3,8 @@ source: https://github.com/gravitee-io/helm-charts/pull/298
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected unsafe-strategy
-shows: ['kubectl -n shop patch deployment web', 'allow: maxUnavailable']
+rules: [strategy-max-unavailable]
+shows: [kubectl -n shop patch deployment web, "allow: maxUnavailable"]
 ---
 kind: Deployment
 spec:

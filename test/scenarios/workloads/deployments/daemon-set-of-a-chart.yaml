@@ -4,7 +4,8 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: rejected deployment-not-found
-shows: ['DaemonSet', 'kubectl']
+rules: [workload-kind-unsupported]
+shows: [DaemonSet, kubectl]
 ---
 apiVersion: apps/v1
 kind: DaemonSet

@@ -2,7 +2,8 @@ scenario: a Deployment that was scaled down for the night says by whom
 source: https://github.com/hjacobs/kube-downscaler/issues/87
 base: [deployment, service, httproute]
 ends: rejected stable-not-healthy
-shows: ['downscaler']
+rules: [stable-zero-replicas]
+shows: [downscaler]
 ---
 kind: Deployment
 metadata: { annotations: { downscaler/uptime: "Mon-Fri 07:00-19:00 Europe/Berlin", downscaler/original-replicas: "2" } }

@@ -5,7 +5,8 @@ with:
   deployment: web
 users: ingress/web
 ends: rejected deployment-not-found
-shows: ['web-green']
+rules: [deployment-missing]
+shows: [web-green]
 ---
 apiVersion: apps/v1
 kind: Deployment

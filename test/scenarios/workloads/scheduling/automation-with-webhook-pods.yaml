@@ -5,7 +5,8 @@ with:
   deployment: web
   route: nginx/web
 ends: rejected unsafe-strategy
-shows: ['allow: Recreate', RollingUpdate]
+rules: [strategy-recreate]
+shows: ["allow: Recreate", RollingUpdate]
 ---
 apiVersion: v1
 kind: ServiceAccount

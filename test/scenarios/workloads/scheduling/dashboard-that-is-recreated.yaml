@@ -5,8 +5,8 @@ with:
   deployment: logs-kibana
 users: ingress/logs-kibana
 ends: rejected unsafe-strategy
-shows:
-  - "allow: Recreate"
+rules: [strategy-recreate]
+shows: ["allow: Recreate"]
 ---
 apiVersion: apps/v1
 kind: Deployment

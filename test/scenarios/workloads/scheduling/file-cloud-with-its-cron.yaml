@@ -5,8 +5,9 @@ with:
   deployment: web
   route: nginx/web
 ends: rejected invalid-config
-shows: ['cloud=docker.io/library/cloud:34.0.2-fpm', 'cloud-cron=docker.io/library/cloud:34.0.2-fpm', Recreate]
-hides: [cloud-nginx=]
+rules: [image-container-ambiguous, strategy-recreate]
+shows: ["cloud=docker.io/library/cloud:34.0.2-fpm", "cloud-cron=docker.io/library/cloud:34.0.2-fpm", Recreate]
+hides: ["cloud-nginx="]
 ---
 apiVersion: v1
 kind: ConfigMap

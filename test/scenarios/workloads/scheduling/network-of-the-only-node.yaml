@@ -2,7 +2,8 @@ scenario: a pod in the network of the only node is refused with its port
 source: https://github.com/newrelic/nri-kubernetes/issues/356
 base: [deployment, service, httproute]
 ends: rejected unsafe-strategy
-shows: ['8080', 'allow: hostPort']
+rules: [host-port]
+shows: ["8080", "allow: hostPort"]
 ---
 kind: Deployment
 spec:

@@ -2,7 +2,8 @@ scenario: a quota that has no room for a second version is refused with what nee
 source: https://github.com/kubernetes/kubernetes/issues/89209
 base: [deployment, service, httproute]
 ends: rejected policy-mismatch
-shows: ['ResourceQuota', 'promote-at: last-step']
+rules: [quota-exceeded]
+shows: [ResourceQuota, "promote-at: last-step"]
 ---
 apiVersion: v1
 kind: ResourceQuota

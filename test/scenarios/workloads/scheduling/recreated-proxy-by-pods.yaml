@@ -10,8 +10,8 @@ with:
   allow: Recreate
 users: service/proxy-public
 ends: rejected unsafe-strategy
-shows:
-- Recreate
+rules: [strategy-recreate]
+shows: [Recreate]
 ---
 apiVersion: apps/v1
 kind: Deployment

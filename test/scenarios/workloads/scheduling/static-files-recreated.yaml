@@ -2,7 +2,8 @@ scenario: a server of static files with the strategy Recreate is told what lets 
 source: 5stackgg/5stack-example-plugin, k8s/base/deployment.yaml
 base: [deployment, service, ingress]
 ends: rejected unsafe-strategy
-shows: [Recreate, RollingUpdate, 'allow: Recreate']
+rules: [strategy-recreate]
+shows: [Recreate, RollingUpdate, "allow: Recreate"]
 ---
 kind: Deployment
 spec:

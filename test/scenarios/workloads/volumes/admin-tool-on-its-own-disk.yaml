@@ -5,8 +5,8 @@ with:
   deployment: pgadmin4
 users: ingress/pgadmin4
 ends: rejected unsafe-strategy
-shows:
-  - PersistentVolumeClaim/pgadmin4
+rules: [pvc-read-write-once]
+shows: [PersistentVolumeClaim/pgadmin4]
 ---
 apiVersion: apps/v1
 kind: Deployment

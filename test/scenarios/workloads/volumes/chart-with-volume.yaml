@@ -2,7 +2,8 @@ scenario: a Deployment with the volume of a chart that writes to disk
 source: helm install, Grafana and WordPress
 base: [deployment, service]
 ends: rejected unsafe-strategy
-shows: ['allow: PersistentVolumeClaim/web']
+rules: [pvc-read-write-once, strategy-recreate]
+shows: ["allow: PersistentVolumeClaim/web"]
 ---
 kind: Deployment
 spec:

@@ -5,7 +5,8 @@ with:
   deployment: grafana
 users: ingress/grafana
 ends: rejected unsafe-strategy
-shows: ['PersistentVolumeClaim shop/grafana', 'ReadWriteMany']
+rules: [pvc-read-write-once]
+shows: [PersistentVolumeClaim shop/grafana, ReadWriteMany]
 ---
 apiVersion: apps/v1
 kind: Deployment

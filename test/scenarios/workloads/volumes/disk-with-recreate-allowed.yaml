@@ -4,7 +4,8 @@ base: [deployment]
 with:
   allow: Recreate
 ends: rejected unsafe-strategy
-shows: ['web-data', 'ReadWriteOnce']
+rules: [pvc-read-write-once]
+shows: [web-data, ReadWriteOnce]
 ---
 kind: Deployment
 spec:

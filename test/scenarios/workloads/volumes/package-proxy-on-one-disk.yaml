@@ -5,6 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: rejected unsafe-strategy
+rules: [pvc-read-write-once, strategy-recreate]
 shows: [Recreate, ReadWriteOnce, PersistentVolumeClaim/web]
 ---
 apiVersion: v1

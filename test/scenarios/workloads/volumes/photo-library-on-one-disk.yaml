@@ -4,9 +4,8 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: rejected unsafe-strategy
-shows:
-  - ReadWriteOnce
-  - library
+rules: [pvc-read-write-once]
+shows: [ReadWriteOnce, library]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -5,9 +5,8 @@ with:
   deployment: uptime-kuma
   route: replicas
 ends: rejected unsafe-strategy
-shows:
-- uptime-kuma-pvc
-- ReadWriteOnce
+rules: [pvc-read-write-once]
+shows: [uptime-kuma-pvc, ReadWriteOnce]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -4,9 +4,8 @@ with:
   image: registry.example/mattermost:10.2
   deployment: chat
 ends: rejected unsafe-strategy
-shows:
-- PersistentVolumeClaim/chat
-- PersistentVolumeClaim/chat-plugins
+rules: [pvc-read-write-once]
+shows: [PersistentVolumeClaim/chat, PersistentVolumeClaim/chat-plugins]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

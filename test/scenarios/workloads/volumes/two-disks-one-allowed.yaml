@@ -8,8 +8,8 @@ with:
   allow: PersistentVolumeClaim/shop-assets
 users: ingress/shop-web
 ends: rejected unsafe-strategy
-shows:
-- shop-system
+rules: [pvc-read-write-once]
+shows: [shop-system]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -3,7 +3,8 @@ source: https://github.com/bitnami/charts/issues/16079
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected unsafe-strategy
-shows: ['PersistentVolumeClaim/wordpress', 'Recreate']
+rules: [pvc-read-write-once, strategy-recreate]
+shows: [PersistentVolumeClaim/wordpress, Recreate]
 ---
 kind: Deployment
 spec:
