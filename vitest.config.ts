@@ -8,12 +8,24 @@ process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.c
 
 /** Whole releases. */
 const ACCEPTANCE = 'test/{acceptance,explore,scenarios}/**/*.test.ts';
-/** All of them, which are more with every fault that somebody meets: `npm run scenarios`. `npm test` plays some. */
+/** All scenarios: `npm run scenarios`. `npm test` plays a sample, and the table of configuration errors. */
 const SCENARIOS = 'test/scenarios/part-*.test.ts';
+/** Long releases and sweeps over every phase or provider: `npm run test:slow`. */
+const SLOW = [
+  'test/acceptance/{realistic-app,github-rate-limit,waits}.test.ts',
+  'test/acceptance/{after-a-halt,promotion-safety,run-order,trouble-by-phase}.test.ts',
+  'test/acceptance/{engines-outcomes,provider-examples,vendors}.test.ts',
+];
 /** They need a real process: its post step, its signals, its proxy, code that is loaded late. The others have the same text and a clock that jumps. */
 const PROCESSES = ['test/acceptance/{good-release,migrate,proxy}.test.ts', 'test/acceptance/cancel.posix.test.ts'];
 /** The sandbox itself: its world runs on the same clock. Its runner is there for real processes. */
 const SANDBOX = 'test/sandbox/**/!(runner).test.ts';
+/** They wait for real shells and servers: in `npm test`, not in `npm run test:unit`. */
+const INTEGRATION = [
+  'test/rollout/watchdog/script.posix.test.ts',
+  'test/providers/*/conformance.test.ts',
+  'test/providers/prometheus/prometheus.test.ts',
+];
 /** They change or watch what belongs to the whole process: its environment, clock, signals, warnings and proxies. */
 const ALONE = [
   'test/action/{files,runner}.test.ts',
@@ -35,6 +47,9 @@ const EVERYWHERE = {
   // A walk of thousands of releases takes its time; one that never ends is still found.
   testTimeout: 120_000,
 } as const;
+
+/** Nothing of ours has module-level state, so that files can share the modules they import. */
+const IN_THREADS = { ...EVERYWHERE, isolate: false, pool: 'threads' } as const;
 
 const IN_VIRTUAL_TIME = {
   ...EVERYWHERE,
@@ -64,24 +79,23 @@ export default defineConfig({
     projects: [
       {
         test: {
-          ...EVERYWHERE,
+          ...IN_THREADS,
           name: 'units',
           include: ['test/**/*.test.ts'],
-          exclude: [ACCEPTANCE, SANDBOX, ...ALONE, ...NOT_HERE],
-          // Nothing of ours has module-level state, so that files can share the modules they import.
-          isolate: false,
-          pool: 'threads',
+          exclude: [ACCEPTANCE, SANDBOX, ...INTEGRATION, ...ALONE, ...NOT_HERE],
         },
       },
+      { test: { ...IN_THREADS, name: 'integration', include: INTEGRATION, exclude: NOT_HERE } },
       { test: { ...EVERYWHERE, name: 'units-alone', include: ALONE, exclude: NOT_HERE } },
       {
         test: {
           ...IN_VIRTUAL_TIME,
           name: 'acceptance',
           include: [ACCEPTANCE, SANDBOX],
-          exclude: [SCENARIOS, ...PROCESSES, ...NOT_HERE],
+          exclude: [SCENARIOS, ...SLOW, ...PROCESSES, ...NOT_HERE],
         },
       },
+      { test: { ...IN_VIRTUAL_TIME, name: 'slow', include: SLOW } },
       {
         test: {
           ...IN_VIRTUAL_TIME,
