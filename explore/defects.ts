@@ -42,8 +42,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'stable gets traffic before it is ready',
     file: 'src/rollout/machine/phases/promoting.ts',
-    find: "if (look === null) return 'a look at stable';",
-    put: "return look === null ? 'a look at stable' : null;",
+    find: "if (observed === null) return 'a look at stable';",
+    put: "return observed === null ? 'a look at stable' : null;",
   },
   {
     name: 'users stay on a canary without pods',
@@ -66,7 +66,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the way back leaves the preview open',
     file: 'src/routers/base/preview/sibling.ts',
-    find: '      ...closing(seen, target, guard, false),\n',
+    find: '      ...closing(cache, target, guard, false),\n',
     put: '',
   },
   {
@@ -78,7 +78,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the route of the preview is never removed',
     file: 'src/routers/base/preview/sibling.ts',
-    find: '      ...removal(seen, target, guard),\n      ...router.restore(',
+    find: '      ...removal(cache, target, guard),\n      ...router.restore(',
     put: '      ...router.restore(',
   },
   {
@@ -138,7 +138,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the holder’s mark is not tested',
     file: 'src/routers/base/weighted/patch.ts',
-    find: '[...identity, markTest(route, holder)]',
+    find: '[...identity, tokenTest(route, holder)]',
     put: 'identity',
   },
   {

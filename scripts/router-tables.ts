@@ -94,7 +94,7 @@ const kindsText = ({ kinds }: TrafficRouter): string =>
 const makes = ({ name, kinds, creates }: TrafficRouter): readonly string[] => {
   if (creates === undefined) return [];
   const all = kinds.flatMap((kind) =>
-    creates({ ...SAMPLE, router: name, routes: [objectRef(kind, 'shop', 'checkout')] }),
+    creates({ ...SAMPLE, router: name, routes: [objectRef(kind, 'shop', 'checkout')] } as Target),
   );
   return [...new Set(all.map(({ kind, name: made }) => `${code(`${kind} ${made}`)} for a route \`checkout\``))];
 };

@@ -1,6 +1,7 @@
 import { addCounts, type Reading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { Sample } from '../rollout/model/sample.ts';
+import { kindOf } from '../rollout/model/workload-kind.ts';
 import type { Arm, Ms } from '../util/units.ts';
 import { compare, type Scraped, settledOf } from './comparing.ts';
 import { type Counted, type CountingScope, countArm, tallyOf } from './counting.ts';
@@ -92,7 +93,7 @@ const scopeOf = (rollout: Rollout, metric: MetricState, arm: Arm, { spec, of, si
     scrapeMs: plan.timings.counterMs,
     ignoreFirstMs: plan.judgement.ignoreFirstMs,
     // What keeps its versions itself may scale them to nothing and back between two requests.
-    bornAfter: plan.target.succeeds === undefined ? undefined : (metric.sampledAt ?? undefined),
+    bornAfter: kindOf(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
     ...(isOwn && newSeriesScope(rollout, metric, { stable: of('stable'), since, signals })),
     ...(spec.store === undefined && { analysedSince: analysedSince(rollout, since) }),
     signals,

@@ -6,7 +6,8 @@ import type { MetricState, MetricVerdict } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatCount, formatDuration } from '../util/format.ts';
 import type { Arm } from '../util/units.ts';
-import { called } from './verdict-text.ts';
+
+export const called = (arm: 'stable' | 'canary'): string => (arm === 'canary' ? 'the canary' : 'stable');
 
 interface Counted {
   readonly spec: Pick<MetricSpec, 'kind'>;

@@ -1,8 +1,10 @@
 // Which of the canary's series began in this rollout. A series appears with its first request and outlives its canary: a
 // router's has the Service's name, and an earlier canary's pods of the same image have the same prefix.
+
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
 import type { Signals } from '../rollout/model/signals.ts';
+import { kindOf } from '../rollout/model/workload-kind.ts';
 import type { Ms } from '../util/units.ts';
 import type { CountingScope } from './counting.ts';
 
@@ -61,7 +63,7 @@ export const newSeriesScope = (
   const { target, timings, engine } = rollout.plan;
   const hasHistory = requestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
   const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
-  const arePodsNew = hasHistory || (!isResumed && target.pair === null && engine === undefined);
+  const arePodsNew = hasHistory || (!isResumed && kindOf(target).canary !== 'borrowed' && engine === undefined);
   const isOfCanary = (pod: string | null): boolean =>
     signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
   return {

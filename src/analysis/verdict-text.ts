@@ -6,7 +6,7 @@ import { formatCount, formatNumber, formatRatio } from '../util/format.ts';
 import type { Arm } from '../util/units.ts';
 import { type EvidenceSettings, failuresBelow, loudestStart, oddsOf, upperBound } from './evidence.ts';
 import { inForce } from './learning.ts';
-import { lackOfRequests } from './min-requests.ts';
+import { called, lackOfRequests } from './min-requests.ts';
 import { shownBy } from './overdispersion.ts';
 import { MATTERS, msPerUnit, type SlowdownState } from './slowdown.ts';
 
@@ -58,7 +58,6 @@ export interface Weighed extends Case {
 // --- words ------------------------------------------------------------------------
 
 const other = (arm: Arm): Arm => (arm === 'stable' ? 'canary' : 'stable');
-export const called = (arm: Arm): string => (arm === 'canary' ? 'the canary' : 'stable');
 
 /** `5.5`, `31`, `1 200`, `over a million` */
 export const formatOdds = (odds: number): string => {

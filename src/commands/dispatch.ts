@@ -20,7 +20,7 @@ import { sweep } from './sweep.ts';
 
 /** The implementations of the ports, as the front end chose them. */
 export interface Adapters
-  extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'witness'>,
+  extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'notifier'>,
     Pick<Control, 'storeOf' | 'listOpen'> {
   readonly controllers: readonly ExternalController[];
 }

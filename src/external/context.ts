@@ -9,7 +9,16 @@ import type { Ms } from '../util/units.ts';
 export interface Following
   extends Pick<
     Dependencies,
-    'cluster' | 'source' | 'workload' | 'presets' | 'clock' | 'cancelled' | 'log' | 'progress' | 'witness' | 'readsLogs'
+    | 'cluster'
+    | 'source'
+    | 'workload'
+    | 'presets'
+    | 'clock'
+    | 'cancelled'
+    | 'log'
+    | 'progress'
+    | 'notifier'
+    | 'readsLogs'
   > {
   readonly controllers: readonly ExternalController[];
   /** This job's own. */

@@ -3,9 +3,11 @@
 import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
 import { hasPosition } from '../findings/position.ts';
-import { DEPLOYMENT } from '../kube/objects/objects.ts';
+import { DEPLOYMENT, objectIn, objectRef, SERVICE } from '../kube/objects/objects.ts';
+import { selects } from '../kube/objects/selecting.ts';
 import { checkRbac } from '../preflight/rbac.ts';
 import type { ReasonCode } from '../rollout/model/reason.ts';
+import { readAll } from '../rollout/reconciler/read.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { deploymentOf } from '../workloads/deployment/read/shape.ts';
 import { ownerIn } from './arms.ts';
@@ -13,7 +15,7 @@ import { deadline, type PollResult } from './context.ts';
 import { controllerFor, holderIn, type Listed, listControllers, poll } from './observe.ts';
 import type { FollowedRelease } from './prepare.ts';
 
-const NOT_TAKEN_OVER: readonly (RuleId | undefined)[] = ['controller-not-ready', 'argo-workload-ref-pods'];
+const NOT_TAKEN_OVER: readonly RuleId[] = ['controller-not-ready', 'argo-workload-ref-pods'];
 
 /**
  * A Canary or Rollout may refer to a Deployment without managing it, during a migration or after the controller was
@@ -27,11 +29,15 @@ const isUnmanaged = async (input: FollowedRelease, found: PollResult): Promise<b
   if (polled.kind !== 'ok') return false;
   const holder = holderIn(polled.value);
   if (holder === null) return manifest !== null;
-  return (
-    deploymentOf(holder).replicas > 0 &&
-    (ownerIn(polled.value, 'stable') === null ||
-      found.controller.obstacles(polled.value).some(({ rule }) => NOT_TAKEN_OVER.includes(rule)))
-  );
+  const { replicas, labels } = deploymentOf(holder);
+  if (replicas === 0) return false;
+  if (ownerIn(polled.value, 'stable') === null) return true;
+  if (found.controller.obstacles(polled.value).some(({ rule }) => NOT_TAKEN_OVER.includes(rule))) return true;
+  // Flagger points the Service at its primary. Where it selects the Deployment's own pods, the Canary is a leftover.
+  const ref = objectRef(SERVICE, found.ref.namespace, input.spec.service ?? deployment);
+  const read = await readAll(input.cluster, [ref], deadline());
+  const service = read.kind === 'read' ? objectIn(read.seen, ref) : null;
+  return service !== null && selects(service, labels);
 };
 
 /** `owner`: the Canary or Rollout; null: this action releases the workload, also where those kinds are `unread`. */

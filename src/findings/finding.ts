@@ -31,7 +31,7 @@ export interface RollbackRisk {
 
 /** What a rule found before the first write. An error refuses the rollout; a warning is reported. */
 export interface Finding {
-  readonly rule?: RuleId;
+  readonly rule: RuleId;
   readonly severity: 'error' | 'warning';
   readonly code: ReasonCode;
   readonly message: string;
@@ -71,8 +71,7 @@ export const hasErrors = (findings: readonly Finding[]): boolean =>
   findings.some(({ severity }) => severity === 'error');
 
 /** `message [rule-id]`, as actionlint prints it. */
-export const withRuleId = (message: string, rule: string | undefined): string =>
-  rule === undefined ? message : `${message} [${rule}]`;
+export const withRuleId = (message: string, rule: string): string => `${message} [${rule}]`;
 
 /** `message [rule-id] → next`. */
 export const findingLine = ({ message, rule }: Pick<Finding, 'message' | 'rule'>, next: string): string =>

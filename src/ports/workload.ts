@@ -10,7 +10,7 @@ import type {
   Request,
 } from '../kube/objects/objects.ts';
 import type { Peak } from '../rollout/model/outcome.ts';
-import type { CopiedResource, Plan, Target } from '../rollout/model/plan.ts';
+import type { CopiedResource, Plan, Target, UnroutedTarget } from '../rollout/model/plan.ts';
 import type { ArmStatus, Progress, WorkloadStage } from '../rollout/model/rollout.ts';
 import type { CopiedKind, ImageChange, Manifest } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
@@ -70,7 +70,7 @@ export interface Workload {
   resolve(
     seen: ObjectCache,
     request: WorkloadRequest,
-  ): { readonly target: Omit<Target, 'router' | 'routes'> | null; readonly findings: readonly Finding[] };
+  ): { readonly target: UnroutedTarget | null; readonly findings: readonly Finding[] };
   /**
    * Further companions, where stable is scraped only through other Services than the route's; none where they are not needed or
    * cannot all be made. `seen`: the survey, with the monitors that could be listed.

@@ -5,7 +5,7 @@ import type { Cluster } from '../ports/cluster.ts';
 import type { RefusedRoute } from '../ports/refused-route.ts';
 import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import type { Target } from '../rollout/model/plan.ts';
+import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
 import type { RouteChoice, Spec } from '../rollout/model/spec.ts';
 import type { Routing } from '../rollout/reconciler/context.ts';
 import { nearest, someOf } from '../util/nearest.ts';
@@ -169,7 +169,7 @@ export const missingRoutes = (
   );
 
 /** The target with its routes, and with what the router makes beside them. */
-export const withRoutes = (resolved: Omit<Target, 'router' | 'routes'>, { router, routes }: Chosen): Target => {
+export const withRoutes = (resolved: UnroutedTarget, { router, routes }: Chosen): Target => {
   const target: Target = { ...resolved, router: router.name, routes };
   const made = router.creates?.(target) ?? [];
   return made.length === 0 ? target : { ...target, made };

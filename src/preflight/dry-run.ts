@@ -12,6 +12,7 @@ import type { Workload } from '../ports/workload.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { WorkloadStage } from '../rollout/model/rollout.ts';
 import { weightOnly } from '../rollout/model/traffic.ts';
+import { kindOf } from '../rollout/model/workload-kind.ts';
 import { claimRequest, withoutMarkTests } from '../rollout/reconciler/fencing.ts';
 import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
 import { madeRefs, sendableDry } from '../rollout/reconciler/router-objects.ts';
@@ -36,10 +37,10 @@ const stagesOf = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] 
   ...(target.autoscaler === null ? [] : [{ kind: 'hold-autoscaler' } as const]),
   ...(target.canaryService === null ? [] : [{ kind: 'canary-service' } as const]),
   ...(target.companions.length === 0 ? [] : [{ kind: 'companions' } as const]),
-  ...(target.succeeds === undefined ? [] : [{ kind: 'pin' } as const]),
+  ...(kindOf(target).updatesStable ? [] : [{ kind: 'pin' } as const]),
   ...(target.preview?.own == null ? [] : [{ kind: 'preview' } as const]),
   { kind: 'canary', replicas: abilities.unit === 'pods' ? 0 : (steps[0]?.canaryReplicas ?? 1) },
-  ...(target.succeeds === undefined ? [{ kind: 'update-stable' } as const] : []),
+  ...(kindOf(target).updatesStable ? [{ kind: 'update-stable' } as const] : []),
 ];
 
 /** Every kind of write that a rollout makes, as it would be made now: the marks, what is created, the weights, stable's update. */
@@ -149,8 +150,9 @@ const rewrittenTemplate = (
   answers: readonly CallResult<KubeObject>[],
 ): readonly Finding[] => {
   // Where the canary becomes stable, it is what has to be seen to run.
-  const stage: WorkloadStage =
-    plan.target.succeeds === undefined ? { kind: 'update-stable' } : { kind: 'canary', replicas: 1 };
+  const stage: WorkloadStage = kindOf(plan.target).updatesStable
+    ? { kind: 'update-stable' }
+    : { kind: 'canary', replicas: 1 };
   const update = workload.plan(seen, plan.target, stage, guard);
   const [request] = update.ok ? update.value : [];
   const answer = answers[requests.findIndex((one) => canonical(one) === canonical(request))];

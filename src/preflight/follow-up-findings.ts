@@ -10,9 +10,10 @@ import { type ServiceHost, serviceOfHost } from '../kube/objects/service-host.ts
 import type { Cluster } from '../ports/cluster.ts';
 import type { ClusterRule, Situation } from '../ports/rule.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { Target } from '../rollout/model/plan.ts';
+import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
 import { fittingWeights, tooCoarse } from '../rollout/model/pod-share.ts';
 import type { Spec } from '../rollout/model/spec.ts';
+import { kindOf } from '../rollout/model/workload-kind.ts';
 import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { withRoutes } from './choose-route.ts';
@@ -28,14 +29,15 @@ const servicesIn = (discovered: ObjectCache, namespace: string): readonly KubeOb
  */
 export const routeToTakenName = async (
   { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
-  resolved: Omit<Target, 'router' | 'routes'>,
+  resolved: UnroutedTarget,
   chosen: Chosen,
   discovered: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const taken = servicesIn(discovered, resolved.namespace).find(
     ({ metadata }) => metadata.name === resolved.canaryService,
   );
-  if (taken === undefined || taken.metadata.labels?.[MANAGED_BY] === MANAGER || resolved.pair !== null) return [];
+  if (taken === undefined || taken.metadata.labels?.[MANAGED_BY] === MANAGER || kindOf(resolved).canary === 'borrowed')
+    return [];
   const target = withRoutes(resolved, chosen);
   const read = await readAll(cluster, chosen.router.reads(target), signal);
   if (read.kind === 'failed') return [];
@@ -116,7 +118,7 @@ export const errorsWithoutRoute = async (
     readonly workload: Workload;
     readonly signal: AbortSignal;
   },
-  resolved: Omit<Target, 'router' | 'routes'> | null,
+  resolved: UnroutedTarget | null,
   discovered: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const { cluster, spec, paths, signal } = input;

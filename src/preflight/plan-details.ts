@@ -11,6 +11,7 @@ import { shortestDuration } from '../rollout/machine/make-plan.ts';
 import type { Forecast } from '../rollout/model/forecast.ts';
 import type { PlanDetails } from '../rollout/model/outcome.ts';
 import type { Plan } from '../rollout/model/plan.ts';
+import { kindOf } from '../rollout/model/workload-kind.ts';
 import { madeRefs } from '../rollout/reconciler/router-objects.ts';
 import { bindQueries } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
@@ -95,9 +96,7 @@ const ownTouches = ({ target }: Plan): readonly Touch[] =>
 
 const removed = ({ target, watchdog: asked }: Plan, watchdog: Watchdog | null): readonly Touch[] => {
   const refs = [
-    ...(target.pair === null && target.succeeds === undefined
-      ? [objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment)]
-      : []),
+    ...(kindOf(target).canary === 'created' ? [objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment)] : []),
     ...(target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)]),
     ...madeRefs(target),
     ...target.companions.map(({ ref }) => ref),

@@ -3,12 +3,12 @@ import { type Finding, finding } from '../findings/finding.ts';
 import { type ObjectCache, objectIn } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { cohortText, PLAIN_ADDRESS } from '../rollout/model/cohort-text.ts';
-import type { Target } from '../rollout/model/plan.ts';
+import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 
-type Resolved = Omit<Target, 'router' | 'routes'>;
+type Resolved = UnroutedTarget;
 type Analysed = { readonly metrics: readonly unknown[] };
 
 const WHERE = 'preview';

@@ -1,4 +1,5 @@
 // The folded sections of a report, and its warnings.
+
 import { markdownTable } from 'markdown-table';
 import { calibrationOf, type EvidenceSpec } from '../analysis/verdict.ts';
 import { refText } from '../kube/objects/objects.ts';
@@ -7,6 +8,7 @@ import type { Entry } from '../rollout/model/journal.ts';
 import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
+import { kindOf } from '../rollout/model/workload-kind.ts';
 import { formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
 import { consoleLines } from './console.ts';
 import { type Section, section } from './document.ts';
@@ -158,13 +160,14 @@ const evidenceList = (rollout: Rollout, spec: MetricSpec): string | null => {
 
 const objectsLine = (rollout: Rollout): Inline => {
   const { target } = rollout.plan;
-  const [made, stable] = target.succeeds === undefined ? [target.pair === null, [target.deployment]] : [false, []];
+  const { canary, updatesStable } = kindOf(target);
+  const [made, stable] = [canary === 'created', updatesStable ? [target.deployment] : []];
   const own = [
     ...(made ? [`Deployment ${target.namespace}/${target.canaryDeployment}`] : []),
     ...(target.canaryService === null ? [] : [`Service ${target.namespace}/${target.canaryService}`]),
     ...[...(target.made ?? []), ...previewObjects(target)].map(refText),
   ];
-  const pair = target.pair === null ? [] : [`Deployment ${target.namespace}/${target.canaryDeployment}`];
+  const pair = canary !== 'borrowed' ? [] : [`Deployment ${target.namespace}/${target.canaryDeployment}`];
   const written = [
     ...stable.map((name) => `Deployment ${target.namespace}/${name}`),
     ...pair,

@@ -3,6 +3,7 @@ import { allOfPlan } from '../rollout/machine/bypass-traffic.ts';
 import { isInPlace } from '../rollout/machine/phases/in-place.ts';
 import type { Peak, PlanDetails } from '../rollout/model/outcome.ts';
 import type { Plan } from '../rollout/model/plan.ts';
+import { kindOf } from '../rollout/model/workload-kind.ts';
 import { formatAmount, formatDuration, formatWeight } from '../util/format.ts';
 import { type Section, section } from './document.ts';
 import { markdownFence } from './escape.ts';
@@ -108,7 +109,7 @@ const inPlaceLine = (plan: Plan): Inline | null => {
 const stepTable = (plan: Plan): string => {
   const hasApproval = plan.steps.some(({ approval }) => approval);
   // Who splits the traffic between versions itself says how many pods each has.
-  const hasPods = plan.target.succeeds === undefined && plan.engine === undefined;
+  const hasPods = kindOf(plan.target).updatesStable && plan.engine === undefined;
   const rows = plan.steps.map((step, index) => [
     String(index + 1),
     step.asked === step.weight

@@ -192,7 +192,7 @@ const harmPart = (rollout: Rollout | null): ResultJson['harm'] => {
   };
 };
 
-const findingsOf = (outcome: Outcome): readonly (Omit<ResultFinding, 'rule'> & { readonly rule?: string })[] => {
+const findingsOf = (outcome: Outcome): readonly ResultFinding[] => {
   if (outcome.kind === 'finished')
     return (outcome.rollout.findings ?? []).map((one) => ({ ...one, severity: 'warning' }));
   if (outcome.kind === 'accepted') return [];
@@ -221,7 +221,7 @@ export const resultOf = (outcome: Outcome, cluster?: string, logged: readonly Fi
     steps: (rollout?.steps ?? []).map(stepPart),
     harm: harmPart(rollout),
     warnings: warningsOf(outcome),
-    findings: [...logged, ...findingsOf(outcome)].map(({ rule = '', severity, where, message }) => ({
+    findings: [...logged, ...findingsOf(outcome)].map(({ rule, severity, where, message }) => ({
       rule,
       severity,
       where,

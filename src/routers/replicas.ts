@@ -22,6 +22,7 @@ import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import { podShare, podsFor } from '../rollout/model/pod-share.ts';
 import { type Traffic, type Verification, weightOnly } from '../rollout/model/traffic.ts';
+import { kindOf } from '../rollout/model/workload-kind.ts';
 import { formatWeight } from '../util/format.ts';
 import { countOf, fieldsOf } from '../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem } from '../util/units.ts';
@@ -248,7 +249,7 @@ export const replicas: TrafficRouter = {
     [refKey(canaryRef(target))]: [
       'spec.replicas',
       // The user's own gets the new version by the patch that takes its pods out of the Service.
-      ...(target.pair === null ? [] : ['spec.template.spec.containers[].image']),
+      ...(kindOf(target).canary !== 'borrowed' ? [] : ['spec.template.spec.containers[].image']),
     ],
   }),
 };

@@ -271,7 +271,7 @@ describe('annotations', () => {
   });
 
   test('say the next step, and where the text to paste stands', () => {
-    const finding = { severity: 'error', code: 'forbidden', where: 'w', message: 'm.' } as const;
+    const finding = { rule: 'rbac-missing', severity: 'error', code: 'forbidden', where: 'w', message: 'm.' } as const;
     const reason = { code: 'forbidden', text: 'm', metric: null } as const;
     const findings = [
       { ...finding, advice: 'Apply this:\nkind: Role' },
@@ -280,9 +280,9 @@ describe('annotations', () => {
     ];
 
     expect(annotated({ kind: 'rejected', reason, findings, subject: null })).toEqual([
-      '::error title=w::m → Apply this (what to paste stands in the job summary)',
-      '::error title=w::m → Ask',
-      '::error title=w::m → Give the account of the kubeconfig this right, and run again',
+      '::error title=w::m [rbac-missing] → Apply this (what to paste stands in the job summary)',
+      '::error title=w::m [rbac-missing] → Ask',
+      '::error title=w::m [rbac-missing] → Give the account of the kubeconfig this right, and run again',
     ]);
   });
 

@@ -20,6 +20,7 @@ export const FIRST_STORIES: Readonly<Record<string, Story>> = {
       times: { startedAt: at('10:01:00'), finishedAt: at('10:02:00') },
       findings: [
         {
+          rule: 'manifest-unreleased-objects',
           severity: 'warning',
           code: 'invalid-config',
           where: 'k8s/checkout.yaml',

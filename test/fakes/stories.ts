@@ -272,6 +272,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
       subject,
       findings: [
         {
+          rule: 'stable-not-ready',
           severity: 'warning',
           code: 'stable-not-healthy',
           message: 'stable has one replica only',
@@ -279,6 +280,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
           advice: 'two or more survive a node',
         },
         {
+          rule: 'rbac-missing',
           severity: 'error',
           code: 'forbidden',
           message: 'may not `patch` `httproutes.gateway.networking.k8s.io` in `shop`; this Role allows it:',
@@ -319,6 +321,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
         plan: aPlan(),
         findings: [
           {
+            rule: 'route-delegates',
             severity: 'warning',
             code: 'route-unsupported',
             message: 'the route has no `timeouts`',

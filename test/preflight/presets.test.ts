@@ -12,11 +12,12 @@ import { aPlan, ERRORS } from '../rollout/plan.ts';
 const routeRef = (kind: string, name: string) =>
   objectRef({ apiVersion: 'gateway.networking.k8s.io/v1', kind, plural: `${kind.toLowerCase()}s` }, 'shop', name);
 
-const routed = (change: Partial<Target> = {}): Target => ({
-  ...aPlan().target,
-  routes: [routeRef('HTTPRoute', 'checkout')],
-  ...change,
-});
+const routed = (change: Partial<Target> = {}): Target =>
+  ({
+    ...aPlan().target,
+    routes: [routeRef('HTTPRoute', 'checkout')],
+    ...change,
+  }) as Target;
 
 const REPLICAS = routed({ router: 'replicas', routes: [], canaryService: null });
 const GRPC = routed({ routes: [routeRef('GRPCRoute', 'checkout')] });

@@ -11,7 +11,7 @@ const PAUSED = '/metadata/annotations/autoscaling.keda.sh~1paused';
 
 /** By hand is the only way out: stable was changed, and no abort is taken. */
 const commentWith = (changes: Partial<Target>): string => {
-  const plan = aPlan({ target: { ...aPlan().target, ...changes } });
+  const plan = aPlan({ target: { ...aPlan().target, ...changes } as Target });
   const observation = anObservation({
     restored: false,
     stable: { ...arm, template: 'new', rolledOut: false },

@@ -56,7 +56,14 @@ describe('size limits', () => {
 
   test('thousands of issues, findings and warnings are bounded', () => {
     const issue = findingAt('invalid-steps', atInput('weights'), 'x'.repeat(300));
-    const finding = { severity: 'error', code: 'forbidden', message: 'y', where: 'z', advice: 'a\nb' } as const;
+    const finding = {
+      rule: 'rbac-missing',
+      severity: 'error',
+      code: 'forbidden',
+      message: 'y',
+      where: 'z',
+      advice: 'a\nb',
+    } as const;
     const rejected = {
       kind: 'rejected',
       reason: { code: 'invalid-config', text: 'many', metric: null },

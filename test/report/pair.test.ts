@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { renderComment } from '../../src/report/comment.ts';
+import type { Target } from '../../src/rollout/model/plan.ts';
 import { anObservation, aPlan } from '../fakes/rollout.ts';
 import { promoted, type Story } from '../fakes/stories.ts';
 import { arm, canary, finished, halted } from './open-rollouts.ts';
@@ -11,7 +12,7 @@ const plan = aPlan({
   target: {
     ...target,
     pair: { replicas: 2, images: [{ container, image: 'registry.example/old:1' }], arms: 'app=shop' },
-  },
+  } as Target,
 });
 
 const commentOf = ({ situation, now }: Story): string =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Plan } from '../../src/rollout/model/plan.ts';
+import type { Plan, Target } from '../../src/rollout/model/plan.ts';
 import { CONDUCT } from '../fakes/conduct.ts';
 import { SLOW } from './bench.ts';
 import { AUTOSCALED, aPlan, ERRORS, JUDGEMENT, LATENCY, PAIR, PODS, SUCCESSION } from './plan.ts';
@@ -24,9 +24,9 @@ const approvedSteps: Plan['steps'] = aPlan().steps.map((step, index) => ({ ...st
 const atPromotion: Partial<Plan> = { conduct: { ...CONDUCT, until: { kind: 'promotion' } } };
 const lastStep: Partial<Plan> = { promoteAt: 'last-step' };
 const autoscaled: Partial<Plan> = { target: { ...aPlan().target, ...AUTOSCALED } };
-const paired: Partial<Plan> = { target: { ...aPlan().target, pair: PAIR } };
+const paired: Partial<Plan> = { target: { ...aPlan().target, pair: PAIR } as Target };
 const succession: Partial<Plan> = {
-  target: { ...aPlan().target, canaryDeployment: 'checkout-2', canaryService: null, succeeds: SUCCESSION },
+  target: { ...aPlan().target, canaryDeployment: 'checkout-2', canaryService: null, pair: null, succeeds: SUCCESSION },
   abilities: { ...aPlan().abilities, zeroWeightEntry: false },
 };
 const pauseAt = (at: number) => ({ at, name: 'pause' }) as const;

@@ -19,24 +19,25 @@ export const grpcRoute = (name = 'checkout'): ObjectRef => ({
   plural: 'grpcroutes',
 });
 
-export const targetOf = (routes: readonly ObjectRef[], changes: Partial<Target> = {}): Target => ({
-  rolloutId: 'r-1',
-  namespace: 'shop',
-  deployment: 'checkout',
-  canaryDeployment: 'checkout-canary',
-  service: 'checkout',
-  canaryService: 'checkout-canary',
-  router: 'gateway-api',
-  routes,
-  relabel: {},
-  images: [],
-  template: null,
-  companions: [],
-  autoscaler: null,
-  pair: null,
-  annotations: {},
-  ...changes,
-});
+export const targetOf = (routes: readonly ObjectRef[], changes: Partial<Target> = {}): Target =>
+  ({
+    rolloutId: 'r-1',
+    namespace: 'shop',
+    deployment: 'checkout',
+    canaryDeployment: 'checkout-canary',
+    service: 'checkout',
+    canaryService: 'checkout-canary',
+    router: 'gateway-api',
+    routes,
+    relabel: {},
+    images: [],
+    template: null,
+    companions: [],
+    autoscaler: null,
+    pair: null,
+    annotations: {},
+    ...changes,
+  }) as Target;
 
 export const routeOf = (ref: ObjectRef, rules: readonly unknown[], changes: Fields = {}): KubeObject => ({
   apiVersion: ref.apiVersion,

@@ -103,7 +103,7 @@ export interface Changes {
 export const situation = ({ spec = {}, plan = {}, target = {}, fields = FIELDS }: Changes = {}): Situation => {
   const made = aPlan(plan);
   const images = [{ container: 'app', image: 'registry.example:5000/checkout:1.4.2' }];
-  const whole = { ...made.target, routes: [ROUTE], images, ...target };
+  const whole = { ...made.target, routes: [ROUTE], images, ...target } as Target;
   return {
     spec: aSpec(spec),
     target: whole,

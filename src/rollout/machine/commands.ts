@@ -3,6 +3,7 @@ import type { Ms } from '../../util/units.ts';
 import type { Command } from '../model/command.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Rollout } from '../model/rollout.ts';
+import { kindOf } from '../model/workload-kind.ts';
 import { untilText } from './gates.ts';
 import { isCleaning } from './phases/cleaning.ts';
 import { currentStep } from './phases/progressing.ts';
@@ -69,7 +70,7 @@ const isUndoable = (rollout: Rollout): boolean =>
 
 /** Where the canary is the next stable, and once the route is being restored, there is nothing to return to. */
 export const canBeUndone = ({ plan, stage }: Rollout): boolean =>
-  plan.target.succeeds === undefined && !isCleaning(stage.name);
+  kindOf(plan.target).updatesStable && !isCleaning(stage.name);
 
 /** Past the point of no return, and not on its way: it was opened a moment ago, or waits for a deploy step or a person. */
 const isStopped = (rollout: Rollout): boolean =>

@@ -1,11 +1,12 @@
 // The reasons for which a rollout is rolled back or halted.
-import { canaryText, stableText } from '../../kube/objects/deployed.ts';
+
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import { hasUsers } from '../model/cohort.ts';
 import type { Reason, ReasonCode } from '../model/reason.ts';
 import { type ArmStatus, NEVER, type Observation, type Rollout, type StageName } from '../model/rollout.ts';
+import { canaryText, kindOf, stableText } from '../model/workload-kind.ts';
 import { canaryGone, isInPlace, isOldVersion, stableGone } from './phases/in-place.ts';
 import { isReturning } from './phases/promoting.ts';
 import { freshObservation, type StageRule } from './phases/rule.ts';
@@ -49,7 +50,7 @@ const isToBeHeld = ({ plan, phase, stage }: Rollout): boolean =>
 
 /** The user's own canary Deployment with another image than the released one. */
 const isForeign = ({ plan }: Rollout, canary: ArmStatus): boolean =>
-  plan.target.pair !== null &&
+  kindOf(plan.target).canary === 'borrowed' &&
   plan.target.images.some(
     ({ container, image }) => !isSameImage(canary.images.find((one) => one.container === container)?.image, image),
   );

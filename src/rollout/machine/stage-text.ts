@@ -1,4 +1,3 @@
-import { startingText } from '../../kube/objects/deployed.ts';
 import { copiedResourcesOf } from '../../kube/objects/managed.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
@@ -7,6 +6,7 @@ import { hasMatch } from '../model/cohort.ts';
 import { cohortText } from '../model/cohort-text.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Rollout, StageName } from '../model/rollout.ts';
+import { startingText } from '../model/workload-kind.ts';
 import { allTrafficOf } from './bypass-traffic.ts';
 import { isInPlace, isOldVersion } from './phases/in-place.ts';
 

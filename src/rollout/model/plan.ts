@@ -124,7 +124,7 @@ const revisionStrategy = z.object({
 /** The workload keeps its versions side by side, and makes the pods of each itself. */
 export type RevisionStrategy = Infer<typeof revisionStrategy>;
 
-const target = z.object({
+const targetFields = z.object({
   rolloutId: z.string().regex(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/),
   namespace: name,
   deployment: name,
@@ -169,8 +169,24 @@ const target = z.object({
   /** Run URL and commit, as annotations of what is created. */
   annotations: strings,
 });
+
+type Common = Omit<Infer<typeof targetFields>, 'pair' | 'succeeds'>;
+
+/** The saved state has no field for the kind: it is told by `pair` and `succeeds`, which exclude each other. */
+type OfKind =
+  | { readonly pair: null; readonly succeeds?: never }
+  | { readonly pair: Pair; readonly succeeds?: never }
+  | { readonly pair: null; readonly succeeds: RevisionStrategy };
+
 /** The names and labels of everything a rollout touches. Made once, before the first write, and kept in the state. */
-export type Target = Infer<typeof target>;
+export type Target = Common & OfKind;
+
+/** Before its routes are chosen. */
+export type UnroutedTarget = Omit<Common, 'router' | 'routes'> & OfKind;
+
+const target = targetFields
+  .refine(({ pair, succeeds }) => pair === null || succeeds === undefined, 'is of two kinds of workload')
+  .transform((fields) => fields as Target);
 
 const plannedStep = z.object({
   /** What the user asked for, and what the router can express. */

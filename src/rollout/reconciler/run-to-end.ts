@@ -21,7 +21,7 @@ export const released = (outcome: Outcome): Released => ({ outcome, pods: [] });
 
 /** Drives, reports each turn, takes the pods' last words when it turns back, and gives the lock back at the end. */
 export const reconcileToEnd = async (
-  input: Pick<Dependencies, 'progress' | 'witness'> & { readonly store: StateStore },
+  input: Pick<Dependencies, 'progress' | 'notifier'> & { readonly store: StateStore },
   context: ReconcileContext,
   start: Rollout,
   first: readonly Event[] = [],

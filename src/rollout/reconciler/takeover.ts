@@ -8,6 +8,7 @@ import type { Command } from '../model/command.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Event, Rollout } from '../model/rollout.ts';
 import type { Until } from '../model/spec.ts';
+import { kindOf } from '../model/workload-kind.ts';
 import { contextOf, type Dependencies, type ReconcileContext, workloadFor } from './context.ts';
 import { holdsLock, releaseLock } from './lease.ts';
 import { type Arms, peekArms } from './peek.ts';
@@ -120,7 +121,7 @@ export const takeOver = async <Input extends TakeOver>(
  */
 const hasNoStable = async (context: ReconcileContext, saved: Rollout, { why, command }: Opening): Promise<boolean> => {
   const isForward = saved.committedAt === null && saved.reopensAs !== null && saved.reopensAs !== 'rolling-back';
-  if (!isForward || (why === null && command?.name !== 'abort') || saved.plan.target.succeeds !== undefined)
+  if (!isForward || (why === null && command?.name !== 'abort') || !kindOf(saved.plan.target).updatesStable)
     return false;
   return isStableGone(saved, await peekArms(context, saved));
 };

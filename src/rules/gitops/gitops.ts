@@ -13,6 +13,7 @@ import {
 import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
+import { kindOf } from '../../rollout/model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { plain } from '../../workloads/deployment/read/shape.ts';
@@ -89,7 +90,7 @@ const findOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): r
     (objectIn(cache, ref)?.metadata.ownerReferences ?? [])
       .filter(({ controller }) => controller !== true)
       .map((owner) => findingFor(ref, owner, effect, refusal));
-  const [own] = target.succeeds === undefined ? [] : target.routes;
+  const [own] = kindOf(target).updatesStable ? [] : target.routes;
   const advice =
     own === undefined
       ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/gitops.md).'
@@ -99,7 +100,7 @@ const findOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): r
       ? []
       : of(own ?? deploymentRef(target, 'stable'), 'it will undo the promotion', advice);
   const canary =
-    target.pair === null
+    kindOf(target).canary !== 'borrowed'
       ? []
       : of(
           deploymentRef(target, 'canary'),
@@ -111,7 +112,7 @@ const findOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): r
 };
 
 const stableFindings = ({ spec, target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
-  const [own] = target.succeeds === undefined ? [] : target.routes;
+  const [own] = kindOf(target).updatesStable ? [] : target.routes;
   const ref = own ?? deploymentRef(target, 'stable');
   const owner = ownerIn(cache, ref, templatePaths(target));
   if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : firstFlux(cache, ref);
@@ -147,7 +148,7 @@ const HELM_ADVICE =
 // --- what else is written ---------------------------------------------------------
 
 const canaryFindings = ({ target }: Situation, cache: ObjectCache): readonly Finding[] => {
-  if (target.pair === null) return [];
+  if (kindOf(target).canary !== 'borrowed') return [];
   const ref = deploymentRef(target, 'canary');
   const owner = ownerIn(cache, ref, [...templatePaths(target), ['f:spec', 'f:replicas']]);
   if (owner === null || owner.tool === 'helm') return [];

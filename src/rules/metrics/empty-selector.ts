@@ -163,14 +163,20 @@ export const joined = (found: readonly Diagnosis[]): Diagnosis => ({
   notices: found.flatMap(({ notices }) => notices),
 });
 
+const UNKNOWN = {
+  metric: 'selector-unknown-metric',
+  label: 'selector-unknown-label',
+  value: 'selector-unknown-value',
+} as const;
+
 const selectorFinding = (
-  unknown: 'metric' | 'label' | 'value',
+  unknown: keyof typeof UNKNOWN,
   { metric, what }: Empty,
   severity: Finding['severity'],
   message: string,
   advice: string | null,
 ): Finding =>
-  finding(`selector-unknown-${unknown}`, whereOf({ metric }), `${what} ${message}`, advice, {
+  finding(UNKNOWN[unknown], whereOf({ metric }), `${what} ${message}`, advice, {
     severity,
     ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
   });

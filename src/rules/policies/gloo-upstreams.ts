@@ -8,6 +8,7 @@ import {
   objectIn,
 } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
+import { kindOf } from '../../rollout/model/workload-kind.ts';
 import { type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
 import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
 import { mismatch } from './mismatch.ts';
@@ -56,7 +57,7 @@ const discovered = (cache: ObjectCache, { router, routes, namespace, service }: 
 
 /** In the namespace of Gloo, mostly: a Role for the rollout's cannot give the right, and docs/routers/gloo.md has it. */
 export const upstreamReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
-  target.canaryService === null || target.pair !== null ? [] : discovered(cache, target);
+  target.canaryService === null || kindOf(target).canary === 'borrowed' ? [] : discovered(cache, target);
 
 /** What Gloo makes of the Service itself, and so of the canary's too (serviceconverter/): by annotations, and names of ports. */
 const isOfService = (service: KubeObject | null, field: string): boolean => {

@@ -1,4 +1,5 @@
 // Helpers for findings about a policy that covers one version only.
+
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, finding } from '../../findings/finding.ts';
 import { copiedKindOf } from '../../kube/objects/copied-kinds.ts';
@@ -14,6 +15,7 @@ import {
 import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { COPIED_KINDS } from '../../rollout/model/spec.ts';
+import { kindOf } from '../../rollout/model/workload-kind.ts';
 import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
 import { type Covered, copyRef, isCounterpart } from '../../workloads/deployment/canary/copied-policies.ts';
 import { type Coverage, podLabels } from '../../workloads/deployment/canary/coverage.ts';
@@ -26,7 +28,7 @@ export const coveredIn = (cache: ObjectCache, target: Target): Covered | null =>
   const stable = service === null ? null : objectIn(cache, serviceRef(target, service));
   if (pods === null) return null;
   if (stable === null || canaryService === null) return { namespace, pods, services: null, hosts };
-  const existing = target.pair === null ? null : objectIn(cache, serviceRef(target, canaryService));
+  const existing = kindOf(target).canary !== 'borrowed' ? null : objectIn(cache, serviceRef(target, canaryService));
   const canary = existing?.metadata.labels ?? copiedLabels(stable);
   return { namespace, pods, services: { stable: stable.metadata.labels ?? {}, canary }, hosts };
 };

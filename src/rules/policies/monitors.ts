@@ -1,4 +1,5 @@
 // Monitors that miss the canary's pods, or label their series so that a query misses them.
+
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { predictingRollback } from '../../findings/rollback-risk.ts';
@@ -7,6 +8,7 @@ import { type KubeObject, listIn, listRef, type ObjectCache, refText } from '../
 import type { Situation } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { AskedMetric } from '../../rollout/model/spec.ts';
+import { kindOf } from '../../rollout/model/workload-kind.ts';
 import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
 import { coverageIn } from '../../workloads/deployment/canary/copied-policies.ts';
@@ -17,7 +19,7 @@ import { coveredIn, isMade } from './mismatch.ts';
 
 const scrapedIn = (cache: ObjectCache, target: Target): readonly Scraped[] => {
   const stable = deploymentIn(cache, target, 'stable');
-  const pair = target.pair === null ? null : deploymentIn(cache, target, 'canary');
+  const pair = kindOf(target).canary !== 'borrowed' ? null : deploymentIn(cache, target, 'canary');
   return stable === null ? [] : metricsServicesOf(cache, target, stable, pair);
 };
 

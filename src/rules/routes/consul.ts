@@ -4,6 +4,7 @@ import { asKind } from '../../kube/objects/built-in.ts';
 import { type KubeObject, type ObjectCache, refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
+import { kindOf } from '../../rollout/model/workload-kind.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { deploymentIn, deploymentRef, podsIn } from '../../workloads/deployment/canary/arms.ts';
 import { texts } from '../../workloads/deployment/read/shape.ts';
@@ -24,7 +25,7 @@ interface Registered {
 }
 
 const registered = (cache: ObjectCache, target: Target, service: string): Registered | null => {
-  const isPair = target.pair !== null;
+  const isPair = kindOf(target).canary === 'borrowed';
   const arm = isPair ? 'canary' : 'stable';
   const deployment = deploymentIn(cache, target, arm);
   if (deployment === null) return null;

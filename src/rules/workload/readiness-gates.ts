@@ -3,6 +3,7 @@ import type { PodSpec } from '../../kube/objects/built-in.ts';
 import { listIn, listRef, type ObjectCache, POD, REPLICA_SET, refText } from '../../kube/objects/objects.ts';
 import { entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
 import type { Target } from '../../rollout/model/plan.ts';
+import { kindOf } from '../../rollout/model/workload-kind.ts';
 import { textOf } from '../../util/shape.ts';
 import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { newPodSpec } from '../../workloads/deployment/capacity.ts';
@@ -23,7 +24,7 @@ const gatesOf = (spec: Partial<PodSpec>): readonly string[] =>
  * docs/deploy/pod_readiness_gate.md): only a gate that stable's pods have too is waited for.
  */
 export const gateFindings = (cache: ObjectCache, target: Target, stable: Deployment): readonly Finding[] => {
-  if (target.canaryService === null || target.pair !== null) return [];
+  if (target.canaryService === null || kindOf(target).canary === 'borrowed') return [];
   const { namespace } = target;
   const pods = podsOf(stable, listIn(cache, listRef(REPLICA_SET, namespace)), listIn(cache, listRef(POD, namespace)));
   const kept = new Set(pods.flatMap((pod) => gatesOf(podSpecOf(pod))));

@@ -5,7 +5,7 @@ import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import { runsImages } from '../../kube/objects/pair.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
-import type { Target } from '../../rollout/model/plan.ts';
+import type { UnroutedTarget } from '../../rollout/model/plan.ts';
 import { copiesFor, namesTaken } from './canary/copies.ts';
 import { findService, sharingOf } from './find-service.ts';
 import { adoptPair } from './pair/pair.ts';
@@ -116,7 +116,7 @@ const resolveFor = (cache: ObjectCache, discovery: Discovery, stable: Deployment
       ? null
       : previewPod(next, service, relabel);
   const preview = request.preview === undefined ? null : { cohort: request.preview, own };
-  const target: Omit<Target, 'router' | 'routes'> = {
+  const target: UnroutedTarget = {
     rolloutId: request.rolloutId,
     namespace: request.namespace,
     deployment: stable.name,
@@ -132,7 +132,7 @@ const resolveFor = (cache: ObjectCache, discovery: Discovery, stable: Deployment
     companions: scaling.companions,
     autoscaler: scaling.autoscaler,
     ...(scaling.hpa !== undefined && { hpa: scaling.hpa }),
-    pair: adopted?.pair ?? null,
+    ...(adopted === null ? { pair: null } : { pair: adopted.pair }),
     ...(preview === null ? {} : { preview }),
     annotations: request.annotations,
   };

@@ -12,7 +12,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import { runsImages } from '../../kube/objects/pair.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
-import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
+import type { ContainerImage, UnroutedTarget } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
 import { containersOf, texts, toJson } from '../deployment/read/shape.ts';
 import { podSpecWithImages } from '../deployment/read/template.ts';
@@ -113,11 +113,7 @@ const olderFindings = (service: KubeObject, request: WorkloadRequest): readonly 
   return [finding('knative-older-revision', where, message)];
 };
 
-const targetOf = (
-  service: KubeObject,
-  request: WorkloadRequest,
-  images: readonly ContainerImage[],
-): Omit<Target, 'router' | 'routes'> => {
+const targetOf = (service: KubeObject, request: WorkloadRequest, images: readonly ContainerImage[]): UnroutedTarget => {
   const template = templateOf(service);
   return {
     rolloutId: request.rolloutId,

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { transition } from '../../../src/rollout/machine/decide.ts';
 import { silentMetric } from '../../../src/rollout/machine/phases/promoting.ts';
 import { reopen } from '../../../src/rollout/machine/reopen.ts';
+import type { Target } from '../../../src/rollout/model/plan.ts';
 import type { ArmStatus, Effect, Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { AUTOSCALED, aPlan, PAIR } from '../plan.ts';
 import { walk } from '../walk.ts';
@@ -318,7 +319,7 @@ test('going back after `until: promotion` leaves a route alone that was put back
 
 test('a pair that cannot be given back is told with what it had, because the state goes', () => {
   const found: Rollout[] = [];
-  const plan = aPlan({ target: { ...aPlan().target, pair: PAIR } });
+  const plan = aPlan({ target: { ...aPlan().target, pair: PAIR } as Target });
   const isGiving = ({ stage, open }: Rollout): boolean =>
     stage.name === 'give-back' && open.some(({ kind }) => kind === 'write');
   walk(plan, { ...CALM, canaryErrors: 0.3 }, { each: ({ after }) => void (isGiving(after) && found.push(after)) });

@@ -92,7 +92,7 @@ const succeeding = (plan: Plan): Plan => ({
   abilities: { ...aPlan().abilities, zeroWeightEntry: false },
   promoteAt: 'all-traffic',
   conduct: { ...plan.conduct, until: plan.conduct.until?.kind === 'promotion' ? null : plan.conduct.until },
-  target: { ...aPlan().target, canaryService: null, succeeds: SUCCESSION },
+  target: { ...aPlan().target, canaryService: null, pair: null, succeeds: SUCCESSION },
 });
 
 const walkSeed = (

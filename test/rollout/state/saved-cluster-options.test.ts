@@ -8,7 +8,7 @@ const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRout
 const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [HTTP_ROUTE] };
 
 const whyNot = (changes: Partial<Target>): string | null => {
-  const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, ...changes } }) });
+  const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, ...changes } as Target }) });
   const saved = deserialise(serialise(rollout, { id: 'run-1', runUrl: null }), BOUNDS);
   return saved.kind === 'unreadable' ? saved.why : null;
 };

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { SavedRollout } from '../../../src/ports/state-store.ts';
 import { transition } from '../../../src/rollout/machine/decide.ts';
+import type { Target } from '../../../src/rollout/model/plan.ts';
 import { NEVER, type Rollout } from '../../../src/rollout/model/rollout.ts';
 import { deserialise, LARGEST_STATE_BYTES, serialise, stepText } from '../../../src/rollout/state/saved-rollout.ts';
 import { anObservation, aPlan, aRollout, aStep, counted } from '../../fakes/rollout.ts';
@@ -91,7 +92,7 @@ describe('a saved rollout', () => {
     const { plan, stage } = full();
     const open = {
       ...full(),
-      plan: { ...plan, target: { ...plan.target, pair } },
+      plan: { ...plan, target: { ...plan.target, pair } as Target },
       stage: { ...stage, name: 'give-back' as const },
     };
 

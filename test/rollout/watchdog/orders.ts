@@ -10,7 +10,7 @@ import {
   SERVICE,
 } from '../../../src/kube/objects/objects.ts';
 import type { WatchdogOrders } from '../../../src/ports/watchdog.ts';
-import type { Plan } from '../../../src/rollout/model/plan.ts';
+import type { Plan, Target } from '../../../src/rollout/model/plan.ts';
 import type { WatchdogSpec } from '../../../src/rollout/model/spec.ts';
 import { jobWatchdog as watchdogFor } from '../../../src/rollout/watchdog/index.ts';
 import { grpcRoute, httpRoute } from '../../routers/routes.ts';
@@ -33,7 +33,7 @@ export const aPlan = (change: Partial<Plan> = {}): Plan => {
     ...change,
   });
   const routes = plan.abilities.unit === 'pods' ? [] : [httpRoute(), grpcRoute('checkout-grpc')];
-  return { ...plan, target: { ...plan.target, routes, ...change.target } };
+  return { ...plan, target: { ...plan.target, routes, ...change.target } as Target };
 };
 
 const markTest = (kind: string) => testOf(markPath(kind, guard.wayBack), guard.wayBack.value);

@@ -1,12 +1,21 @@
 import type { Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
-import { freshObservation, notWritten, type StageRule, splitsRequests, stage, succeeds, unreached } from './rule.ts';
+import { kindOf } from '../../model/workload-kind.ts';
+import {
+  canaryBecomesStable,
+  freshObservation,
+  notWritten,
+  type StageRule,
+  splitsRequests,
+  stage,
+  unreached,
+} from './rule.ts';
 
 const restored = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
   if (freshObservation(rollout)?.restored !== true) return 'the route to be as it was';
   // What is deployed and what splits it are one object, which is whole again when the router has taken it.
-  return succeeds(rollout) ? unreached(rollout) : null;
+  return canaryBecomesStable(rollout) ? unreached(rollout) : null;
 };
 
 const canaryLeft = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
@@ -47,14 +56,14 @@ export const cleaning: readonly StageRule[] = [
     onFailure: 'go-on',
   }),
   stage('remove-canary', 'promote-failed', {
-    applies: (rollout) => rollout.plan.target.pair === null && !succeeds(rollout),
+    applies: (rollout) => kindOf(rollout.plan.target).canary === 'created',
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-canary' } }),
     waitingFor: canaryLeft,
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'go-on',
   }),
   stage('give-back', 'promote-failed', {
-    applies: ({ plan }) => plan.target.pair !== null,
+    applies: ({ plan }) => kindOf(plan.target).canary === 'borrowed',
     intent: (rollout) => ({ kind: 'workload', stage: givenBack(rollout) }),
     watches: givenBack,
     waitingFor: pairLeft,

@@ -3,7 +3,7 @@
 import { ALL_TRAFFIC } from '../../../util/units.ts';
 import type { ArmStatus, Rollout, StageName } from '../../model/rollout.ts';
 import { isInPlace, servingPods } from './in-place.ts';
-import { type StageRule, stage, succeeds, trafficWith, unverified } from './rule.ts';
+import { canaryBecomesStable, type StageRule, stage, trafficWith, unverified } from './rule.ts';
 
 export type Failover = 'without-canary' | 'without-stable';
 
@@ -11,7 +11,7 @@ type Arms = Readonly<Record<'stable' | 'canary', ArmStatus | null>>;
 
 /** Which side has traffic and no pods while the other has some; null when users are served, or nothing can be done. */
 export const failoverFor = (rollout: Rollout, arms: Arms): Failover | null => {
-  if (rollout.committedAt === null || !rollout.plan.abilities.allTraffic || succeeds(rollout)) return null;
+  if (rollout.committedAt === null || !rollout.plan.abilities.allTraffic || canaryBecomesStable(rollout)) return null;
   const [weight, stable, canary] = [rollout.traffic.wanted.canary, servingPods(arms.stable), servingPods(arms.canary)];
   if (weight > 0 && canary === 0 && stable > 0) return 'without-canary';
   return weight < ALL_TRAFFIC && stable === 0 && canary > 0 ? 'without-stable' : null;

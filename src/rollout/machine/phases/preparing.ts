@@ -3,13 +3,13 @@ import { hasMatch } from '../../model/cohort.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { weightOnly } from '../../model/traffic.ts';
 import {
+  canaryBecomesStable,
   freshObservation,
   notWritten,
   podsMissing,
   type StageRule,
   splitsRequests,
   stage,
-  succeeds,
   trafficWith,
   unfinished,
   unreached,
@@ -64,7 +64,7 @@ export const preparing: readonly StageRule[] = [
   }),
   // Before the canary: what is deployed last may get all traffic as soon as it is ready.
   stage('pin', 'refused-by-cluster', {
-    applies: succeeds,
+    applies: canaryBecomesStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'pin' } }),
     watches: () => ({ kind: 'pin' }),
     waitingFor: unfinished,

@@ -11,13 +11,13 @@ import { cleaning } from './cleaning.ts';
 import { failovers } from './failover.ts';
 import { canaryGone, fullReplicas, isDeployedByUser, isInPlace, keptWeight } from './in-place.ts';
 import {
+  canaryBecomesStable,
   canaryScalesItself,
   freshObservation,
   notWritten,
   podsMissing,
   type StageRule,
   stage,
-  succeeds,
   trafficWith,
   unverified,
 } from './rule.ts';
@@ -26,7 +26,7 @@ import {
 const takesAllOf = (plan: Plan): boolean => plan.abilities.allTraffic && !isInPlace(plan);
 const takesAll = ({ plan }: Rollout): boolean => takesAllOf(plan);
 /** Stable is a Deployment of its own. Else the canary, which has all traffic, is stable from the point of no return on. */
-const isUpdated = (rollout: Rollout): boolean => !succeeds(rollout);
+const isUpdated = (rollout: Rollout): boolean => !canaryBecomesStable(rollout);
 /** The updated stable is judged before all users are back on it. */
 const returnsInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic;
 

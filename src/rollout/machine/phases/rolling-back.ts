@@ -5,12 +5,12 @@ import { weightOnly } from '../../model/traffic.ts';
 import { isDrained } from '../drain.ts';
 import { cleaning } from './cleaning.ts';
 import {
+  canaryBecomesStable,
   freshObservation,
   lingeringPods,
   type StageRule,
   splitsRequests,
   stage,
-  succeeds,
   unfinished,
   unreached,
   unverified,
@@ -73,7 +73,7 @@ export const rollingBack: readonly StageRule[] = [
   }),
   // Before the route is put back: by its own form it may lead to what is deployed.
   stage('withdraw', 'canary-not-ready', {
-    applies: succeeds,
+    applies: canaryBecomesStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'withdraw' } }),
     watches: () => ({ kind: 'withdraw' }),
     waitingFor: unfinished,

@@ -4,6 +4,7 @@ import type { Plan } from '../../model/plan.ts';
 import type { ReasonCode } from '../../model/reason.ts';
 import type { Intent, Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
 import { isSameTraffic, type Traffic, weightOnly } from '../../model/traffic.ts';
+import { kindOf } from '../../model/workload-kind.ts';
 
 /** One stage as data: what it writes, when it is over, and what its failure means. */
 export interface StageRule {
@@ -113,7 +114,8 @@ export const podsMissing = (rollout: Rollout, wanted: number): string | null => 
   if (observed === null) return 'a look at the pods';
   const { canary } = observed;
   // Pods of the user's own canary Deployment may be those of the version before: only the adapter tells.
-  if (rollout.plan.target.pair !== null && observed.progress?.kind === 'pending') return observed.progress.waitingFor;
+  if (kindOf(rollout.plan.target).canary === 'borrowed' && observed.progress?.kind === 'pending')
+    return observed.progress.waitingFor;
   if (canary === null) return 'the canary Deployment';
   const ready = canary.endpoints === null ? canary.ready : Math.min(canary.ready, canary.endpoints);
   if (ready >= wanted && canary.replicas >= wanted) return null;
@@ -122,7 +124,7 @@ export const podsMissing = (rollout: Rollout, wanted: number): string | null => 
 };
 
 /** What is released keeps its versions itself, and the canary is the next stable. */
-export const succeeds = ({ plan }: Rollout): boolean => plan.target.succeeds !== undefined;
+export const canaryBecomesStable = ({ plan }: Rollout): boolean => !kindOf(plan.target).updatesStable;
 
 /** What the workload still waits for in the stage that it was asked about. */
 export const unfinished = (rollout: Rollout): string | null => {

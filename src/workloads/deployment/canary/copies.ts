@@ -13,7 +13,7 @@ import {
 } from '../../../kube/objects/objects.ts';
 import { copiedAnnotations, copiedLabels } from '../../../kube/objects/tracking.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
-import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
+import type { CopiedResource, UnroutedTarget } from '../../../rollout/model/plan.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
 import { type Fields, fieldsOf, listOf } from '../../../util/shape.ts';
 import { asCanary } from '../preview/pod.ts';
@@ -35,7 +35,7 @@ export interface Copies {
 const MOST_COPIES = 50;
 export const LONGEST_NAME = 253;
 
-type Named = Omit<Target, 'router' | 'routes'>;
+type Named = UnroutedTarget;
 
 /** What copies are made from. `canary`: a user's own Deployment that is the canary; null: it is made. */
 export interface CopySources {

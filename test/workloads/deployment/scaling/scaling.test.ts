@@ -5,7 +5,7 @@ import {
   refText,
   SCALED_OBJECT,
 } from '../../../../src/kube/objects/objects.ts';
-import type { Target } from '../../../../src/rollout/model/plan.ts';
+import type { UnroutedTarget } from '../../../../src/rollout/model/plan.ts';
 import { type Changes, deployment, guard, naming, object, ofRule, resolveIn, service } from '../world.ts';
 
 const HEALTHY = [deployment(), service('checkout', { app: 'checkout' })];
@@ -38,7 +38,7 @@ const resolved = (others: readonly KubeObject[], changes: Changes = {}) =>
 
 const found = (others: readonly KubeObject[], changes: Changes = {}) => resolved(others, changes).findings;
 
-const targetOf = (others: readonly KubeObject[], changes: Changes = {}): Omit<Target, 'router' | 'routes'> => {
+const targetOf = (others: readonly KubeObject[], changes: Changes = {}): UnroutedTarget => {
   const { target, findings } = resolved(others, changes);
   expect(findings).toEqual([]);
   if (target === null) throw new Error('no target');
