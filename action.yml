@@ -171,7 +171,7 @@ inputs:
     description: 'How long missing data may hold a step before it is rolled back as "could not be judged". Default: 5m.'
     required: false
   allow:
-    description: "What is only warned of, as the refusal names them: `NetworkPolicy/deny-all`, `drift`; one per line."
+    description: "Rule ids of warnings to hide (docs/rules.md), and pre-flight errors to downgrade to warnings, as the error names them: `NetworkPolicy/deny-all`, `drift`; comma or newline."
     required: false
   copy:
     description: "Kinds of policies of which the canary must get copies, removed at the end, such as `NetworkPolicy` (all of them: docs/policies.md); comma or newline. Default: those that the credentials may copy."

@@ -112,7 +112,7 @@ const TABLES: Readonly<Record<string, () => string>> = {
   outputs,
   reasons,
   role,
-  rooms: importGraph,
+  imports: importGraph,
   rules: ruleSections,
   routers: () => fewRoutersTable('docs/routers/'),
   'all-routers': () => routersTable(''),

@@ -30,7 +30,8 @@ jobs:
       - run: npm ci
       - run: npm run check
       - run: npm test
-      - run: npm run situations
+      - run: npm run test:slow
+      - run: npm run scenarios
 
   # Everything that a release must pass: formats, dist, workflows, the example under act, the short e2e suites.
   whole:

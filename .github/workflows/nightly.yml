@@ -25,6 +25,7 @@ jobs:
           node-version: 24
       - run: npm ci
       - run: FULL=1 npm test
+      - run: FULL=1 npm run test:slow
       - run: WALKS=100000 WALK_SEED=$(date +%y%m%d)000000 npx vitest run --project units test/rollout/machine/walk.test.ts
 
   e2e:

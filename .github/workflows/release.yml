@@ -37,7 +37,8 @@ jobs:
       - run: npm run build
       - run: test -z "$(git status --porcelain -- dist)"
       - run: npm test
-      - run: npm run situations
+      - run: npm run test:slow
+      - run: npm run scenarios
 
   attest:
     needs: verify

@@ -1,6 +1,6 @@
 import type { Exposed, Labels } from '../counters.ts';
 
-/** One of `metric_relabel_configs`, as far as situations need them: prometheus v3.5, model/relabel/relabel.go. */
+/** One of `metric_relabel_configs`, as far as scenarios need them: prometheus v3.5, model/relabel/relabel.go. */
 export interface RelabelRule {
   readonly source_labels?: readonly string[] | undefined;
   /** Must match the whole value. */
