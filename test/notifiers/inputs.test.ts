@@ -43,10 +43,13 @@ test.each([
 });
 
 test('a secret that is empty stops no release, and one that is wrong no abort', () => {
-  const warned = (text: RegExp) => ({ messages: [], warnings: expect.arrayContaining([expect.stringMatching(text)]) });
+  const warned = (rule: string) => ({
+    messages: [],
+    warnings: expect.arrayContaining([expect.objectContaining({ rule })]),
+  });
 
-  expect(read({ 'slack-channel': 'releases', 'slack-token': '' })).toMatchObject(warned(/does the secret exist/));
-  expect(read({ command: 'abort', 'teams-webhook': 'nowhere' })).toMatchObject(warned(/not one address/));
+  expect(read({ 'slack-channel': 'releases', 'slack-token': '' })).toMatchObject(warned('notifier-secret-missing'));
+  expect(read({ command: 'abort', 'teams-webhook': 'nowhere' })).toMatchObject(warned('invalid-notifier'));
 });
 
 test.each(RECEIVER_INPUTS)('the config file cannot give $name', ({ name }) => {
