@@ -8,11 +8,12 @@ import { TestRunner } from 'vitest';
  */
 // biome-ignore lint/style/noDefaultExport: Vitest loads a runner by its default export
 export default class VirtualRunner extends TestRunner {
-  #setups = 0;
+  /** Static, because a worker gets a new runner for each file when there are several workers. */
+  static #setups = 0;
 
   override importFile(path: string, source: 'collect' | 'setup'): unknown {
     if (source !== 'setup') return super.importFile(path, source);
-    this.#setups += 1;
-    return import(`${pathToFileURL(path).href}?setup=${this.#setups}`);
+    VirtualRunner.#setups += 1;
+    return import(`${pathToFileURL(path).href}?setup=${VirtualRunner.#setups}`);
   }
 }
