@@ -5,8 +5,9 @@ with:
   deployment: web
   route: replicas
 ends: promoted completed
-shows: ['clear-pid=gate:3.10']
-hides: ['proxy=gate:3.10 clear-pid']
+rules: [image-container-left-behind]
+shows: ['clear-pid=IMAGE']
+hides: ['proxy=IMAGE clear-pid']
 ---
 apiVersion: v1
 kind: ServiceAccount
