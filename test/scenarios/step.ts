@@ -43,7 +43,7 @@ const PRINTED_ID = new RegExp(`(?:\\[|&#91;)(${Object.keys(RULES).join('|')})(?:
 
 export const expectReported = (step: Step, ends: string, run: Release): void => {
   const shown = shownOf(run);
-  // Warnings about the configuration are printed with their id, but are not in `result`.
+  // An id counts as reported whether it is in `result` or only printed.
   const printed = [...shown.matchAll(PRINTED_ID)].map(([, rule]) => rule);
   const rules = [...new Set([...run.result.findings.map(({ rule }) => rule), ...printed])].sort();
   // A word in a rule id is not the data that `shows` and `hides` are about.
