@@ -5,9 +5,8 @@ import { inputInstead } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
 import { INPUTS, inputNamed } from './inputs/inputs.ts';
 import { holdsCredentials } from './providers/prometheus-address.ts';
-import { parseYaml } from './text/document.ts';
 import { unquoted } from './text/quotes.ts';
-import { type Entry, inputTree, type MapTree, type Place } from './text/tree.ts';
+import { type Entry, inputTree, type MapTree, type Place, parseYaml } from './text/tree.ts';
 import { listed, nearest, quote, suggestion } from './text/words.ts';
 
 export interface ConfigFile {

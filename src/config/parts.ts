@@ -1,8 +1,18 @@
 // Reads each input by itself. Rules between inputs are in release-spec.ts and control-spec.ts.
+
 import type { ProviderSpec } from '../rollout/model/providers-spec.ts';
-import type { AskedMetric, ImageChange, RouteChoice, Spec, Step } from '../rollout/model/spec.ts';
-import { readClusterOptions } from './cluster-options.ts';
+import {
+  type AskedMetric,
+  type ClusterOptionsSpec,
+  COPIED_KINDS,
+  type CopiedKind,
+  type ImageChange,
+  type RouteChoice,
+  type Spec,
+  type Step,
+} from '../rollout/model/spec.ts';
 import { readAnalysis } from './metrics/analysis.ts';
+import { readMetrics } from './metrics/metrics.ts';
 import { withPodsApart } from './metrics/pods-preset.ts';
 import { readChecks } from './release/checks.ts';
 import { readCohorts, readMirror } from './release/cohort.ts';
@@ -14,8 +24,73 @@ import { readSteps } from './release/steps.ts';
 import { readWatchdog } from './release/watchdog.ts';
 import { MINUTE, SECOND } from './text/durations.ts';
 import { choiceOf, durationOf, flagOf, nameOf, type Reading, soundOf } from './text/fields.ts';
-import { under } from './text/tree.ts';
-import { readMetricsAndVendor } from './vendors/metrics.ts';
+import { type Part, piecesOf, under } from './text/tree.ts';
+import { quote, suggestion } from './text/words.ts';
+import { queryWarnings, withCost, withNeeds } from './vendors/queries.ts';
+import { readVendor } from './vendors/vendor.ts';
+
+// `drift`, `NetworkPolicy/deny-all`: a word, or a kind and the name of an object.
+const ALLOWED = /^[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
+
+/** What the release is told about the cluster around it. */
+const readClusterOptions = (reading: Reading): ClusterOptionsSpec => ({
+  allow: listOf(reading, 'allow', (part) => {
+    // As a refusal has it in a sentence: `NetworkPolicy "deny-all"`.
+    const text = part.text.replace(/^([A-Za-z]+)\s+"?([^"\s]+)"?$/, '$1/$2');
+    if (ALLOWED.test(text)) return text;
+    reading.report(
+      part.place,
+      `${quote(part.text)} names nothing that could be allowed; write it as the refusal does, such as \`NetworkPolicy/deny-all\` or \`drift\``,
+    );
+    return null;
+  }),
+  copy: listOf(reading, 'copy', (part) => copiedKind(reading, part)),
+  promoteAt: choiceOf(reading, 'promote-at', ['100', 'last-step'], '100') === '100' ? 'all-traffic' : 'last-step',
+});
+
+/** `kubectl api-resources` */
+const SHORT: Readonly<Record<string, string>> = {
+  netpol: 'networkpolicy',
+  pdb: 'poddisruptionbudget',
+  smon: 'servicemonitor',
+  pmon: 'podmonitor',
+  dr: 'destinationrule',
+};
+
+const copiedKind = (reading: Reading, { text, place }: Part): CopiedKind | null => {
+  const lower = text.toLowerCase();
+  const word = SHORT[lower] ?? lower.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
+  const kind = COPIED_KINDS.find((known) => known.toLowerCase() === word || known.toLowerCase() === lower);
+  if (kind === undefined)
+    reading.report(place, `objects of the kind ${quote(text)} cannot be copied${suggestion(text, COPIED_KINDS)}`);
+  return kind ?? null;
+};
+
+/** Each once, in the order written. */
+const listOf = <Value>(reading: Reading, name: string, read: (part: Part) => Value | null): readonly Value[] => {
+  const tree = soundOf(reading, name);
+  const parts = tree === null ? [] : piecesOf(tree);
+  return [...new Set(parts.flatMap((part) => read(part) ?? []))];
+};
+
+/** The store comes first: it says in which language the metrics are. Of one that nobody knows they cannot be read. */
+const readMetricsAndVendor = (
+  reading: Reading,
+  { presets, stores = [] }: Catalogue,
+): { readonly metrics: readonly AskedMetric[] | null; readonly store: ProviderSpec | null } => {
+  const store = readVendor(reading, stores);
+  if (store === null && reading.given('store') !== null) return { metrics: null, store };
+  const tree = soundOf(reading, 'metrics');
+  const metrics = tree === null ? [] : readMetrics(tree, presets, reading, store);
+  if (store === null) return { metrics, store };
+  if (metrics?.every((metric) => metric.store === undefined))
+    reading.warn(
+      'store-unused',
+      '`store` is not used: no metric has `requests` and `failures`, or `query`, in its language',
+    );
+  for (const warning of queryWarnings(metrics ?? [], store.kind)) reading.warn(...warning);
+  return { metrics: metrics && withCost(metrics, store), store: store.spec && withNeeds(store.spec, metrics ?? []) };
+};
 
 /** What can be read without knowing what is asked for: nothing is missed here. null: not given, or reported. */
 export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace' | 'steps' | 'metrics' | 'sources'> & {

@@ -16,12 +16,11 @@ import type { Catalogue } from './release/routes.ts';
 import { releaseSpec } from './release-spec.ts';
 import { withoutCredentials } from './secrets/without-credentials.ts';
 import { readSettings, type Settings } from './settings.ts';
-import { parseYaml } from './text/document.ts';
 import { choiceOf, type Given, type Reading } from './text/fields.ts';
 import type { WorkspaceText } from './text/path.ts';
-import { inputTree, type MapTree, type Tree } from './text/tree.ts';
+import { inputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
 import { quote, suggestion } from './text/words.ts';
-import { asList, normalisedChoice, typedInput } from './typed-inputs.ts';
+import { asList, normalisedChoice, typedInput, YAML_INPUTS } from './typed-inputs.ts';
 
 /** What the user wrote, as texts. */
 export interface ConfigText {
@@ -51,9 +50,6 @@ export type ConfigRead = (
   | { readonly control: ControlSpec }
   | { readonly issues: readonly ConfigFinding[] }
 ) & { readonly settings: Settings; readonly warnings: readonly Finding[]; readonly allow: readonly string[] };
-
-/** YAML inside an input has positions of its own. */
-const YAML_INPUTS = ['metrics', 'steps', 'checks'];
 
 /**
  * Inputs and config file to what is asked for, or every mistake in them at once, in the order of file, line and column.

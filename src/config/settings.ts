@@ -1,11 +1,89 @@
 import { CLUSTER_NAME_RULE, isClusterName } from '../rollout/model/cluster-name.ts';
 import type { ReceiverSettings } from '../rollout/model/notification.ts';
 import { type FleetSettings, readFleet } from './fleet/settings.ts';
+import { RECEIVER_INPUTS, type ReceiverInput } from './inputs/receiver-inputs.ts';
+import { type Header, readHeaders } from './providers/prometheus-headers.ts';
 import { warnOfSources } from './providers/providers.ts';
-import { readReceivers } from './receivers.ts';
 import { choiceOf, type Reading, scalarOf, textOf } from './text/fields.ts';
-import { under } from './text/tree.ts';
+import { unquoted } from './text/quotes.ts';
+import { type Place, under } from './text/tree.ts';
 import { quote } from './text/words.ts';
+
+/** `@here`, `<@U123>` and `<!subteam^S123>` as Slack writes them. */
+const people = (text: string): string | null => {
+  const all = text
+    .split(/[\s,]+/)
+    .filter((one) => one !== '')
+    .map((one) => one.replace(/^<?[@!]?(?:subteam\^)?|>$/g, ''));
+  return all.length > 0 && all.every((one) => /^(?:here|channel|[UWS][A-Z\d]{6,20})$/.test(one)) ? all.join(' ') : null;
+};
+
+/** Nothing that was written is quoted: any of it may be a secret. */
+const FORMS: Readonly<
+  Record<Exclude<ReceiverInput['form'], 'headers'>, readonly [read: (text: string) => string | null, expected: string]>
+> = {
+  address: [
+    (text) => (/^https?:\/\/[^\s/]\S*$/i.test(text) && URL.canParse(text) ? text : null),
+    'this is not one address; give all of it in one line, from `https://` on, as the runner reaches it',
+  ],
+  token: [
+    (text) => (/^[!-~]+$/.test(text) ? text : null),
+    'this is not one token: it has spaces, several lines or letters outside of ASCII; store the token alone in the secret',
+  ],
+  channel: [
+    (text) =>
+      /^https:\/\/\S+\/([CG][A-Z\d]{6,20})\/?$/.exec(text)?.[1] ??
+      /^#?[\p{L}\p{M}\p{N}_.-]{1,80}$/u.exec(text)?.[0] ??
+      null,
+    'this is not one channel; give its ID, such as `C0123456789`, or its name',
+  ],
+  people: [
+    people,
+    'Slack mentions by ID, not by name; give `here`, `channel`, or IDs of members (`U…`) and groups (`S…`)',
+  ],
+};
+
+const isSecret = (name: string): boolean => RECEIVER_INPUTS.some((one) => one.name === name && one.secret);
+
+/** A run without secrets, as Dependabot's are, must still release: only what the workflow itself lacks is a mistake. */
+const checkNeeds = (reading: Reading, { name, needs }: ReceiverInput, place: Place): void => {
+  if (needs.length === 0 || needs.some((other) => reading.given(other) !== null)) return;
+  const wanted = needs.map((other) => `\`${other}\``).join(' or ');
+  const hint = wanted.includes('channel') ? '; in YAML a `#` begins a comment, so write the name without it' : '';
+  if (needs.every(isSecret))
+    reading.warn('notifier-secret-missing', `\`${name}\` does nothing without ${wanted}; does the secret exist?`);
+  else reading.report(place, `it needs ${wanted} beside it${hint}`);
+};
+
+const readValue = (
+  reading: Reading,
+  { form, mistaken }: ReceiverInput,
+  written: string,
+  place: Place,
+): string | null => {
+  if (form === 'headers') return null;
+  const text = unquoted(written.trim()).replace(/^bearer\s+/i, '');
+  const [read, expected] = FORMS[form];
+  const known = mistaken.find(([pattern]) => pattern.test(text))?.[1];
+  const value = known === undefined ? read(text) : null;
+  if (value === null) reading.report(place, known ?? expected);
+  return value;
+};
+
+/** To be spread into the settings: nothing where no receiver is asked for. */
+const readReceivers = (reading: Reading): { readonly receivers?: ReceiverSettings } => {
+  const values: Record<string, string> = {};
+  const headers: Record<string, readonly Header[]> = {};
+  for (const definition of RECEIVER_INPUTS) {
+    const tree = scalarOf(reading, definition.name);
+    if (tree === null) continue;
+    const value = readValue(reading, definition, tree.text, tree.place);
+    if (value !== null) values[definition.name] = value;
+    if (definition.form === 'headers') headers[definition.name] = readHeaders(tree, reading.report) ?? [];
+    if (value !== null || definition.form === 'headers') checkNeeds(reading, definition, tree.place);
+  }
+  return Object.keys(values).length === 0 ? {} : { receivers: { values, headers } };
+};
 
 /** Inputs that only the surroundings need: they say nothing about the rollout itself. */
 export interface Settings extends FleetSettings {

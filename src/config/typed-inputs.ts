@@ -1,8 +1,7 @@
 // Normalises the ways in which an input can be written: quotes, lists, short forms, booleans.
+import { fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
 import { intendedNumber } from './hints/numbers.ts';
 import { inputNamed } from './inputs/inputs.ts';
-import { imagesInJson } from './release/build-output.ts';
-import { parseWithin, parseYaml } from './text/document.ts';
 import { unquoted } from './text/quotes.ts';
 import {
   type Entry,
@@ -10,11 +9,56 @@ import {
   type ListTree,
   type MapTree,
   type Place,
+  parseWithin,
+  parseYaml,
   piecesOf,
   relocated,
   type ScalarTree,
   type Tree,
 } from './text/tree.ts';
+
+/**
+ * Images in the JSON that build tools print, as `IMAGE` or `CONTAINER=IMAGE`; null: there is none in it.
+ *
+ * - `json` of docker/metadata-action has `tags`: https://github.com/docker/metadata-action#outputs
+ * - `metadata` of docker/build-push-action has `image.name`, several with commas, and `containerimage.digest`:
+ *   https://docs.docker.com/reference/cli/docker/buildx/build/#metadata-file
+ * - that of docker/bake-action has the same for each target: https://docs.docker.com/reference/cli/docker/buildx/bake/#metadata-file
+ * - a map from containers to images is what people write themselves.
+ */
+const imagesInJson = (text: string): readonly string[] | null => {
+  const content = parsed(text);
+  if (!isFields(content)) return null;
+  const own = built(content);
+  if (own !== null) return own;
+  const members = Object.entries(content).map(([name, value]) => ({ name, images: textOf(value) ?? built(value) }));
+  const named = members.flatMap(({ name, images }) => {
+    // Of one target the name says nothing: it may be `default`.
+    const isOnly = members.length === 1 && typeof images !== 'string';
+    return (typeof images === 'string' ? [images] : (images ?? [])).map((one) => (isOnly ? one : `${name}=${one}`));
+  });
+  return named.length === 0 ? null : named;
+};
+
+const parsed = (text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+};
+
+const built = (value: unknown): readonly string[] | null => {
+  const { tags, 'image.name': names, 'containerimage.digest': digest } = fieldsOf(value);
+  const pushed = listOf(tags).flatMap((tag) => textOf(tag) ?? []);
+  if (pushed.length > 0) return pushed;
+  const mark = textOf(digest) === null ? '' : `@${textOf(digest)}`;
+  return (
+    textOf(names)
+      ?.split(',')
+      .map((name) => `${name.trim()}${mark}`) ?? null
+  );
+};
 
 /** The config file may have a list there, and so may an input: `toJSON(…)` of an expression, or lines with `- `. */
 const LISTS = ['image', 'route', 'weights', 'allow', 'copy', 'approvers'];
@@ -31,14 +75,15 @@ export const typedInput = (name: string, text: string): Tree => {
   return list ?? normalisedChoice(name, inputTree(name, bare));
 };
 
-const LISTS_OF_MAPS = ['metrics', 'steps', 'checks'];
+/** Lists of maps. YAML inside an input has positions of its own. */
+export const YAML_INPUTS = ['metrics', 'steps', 'checks'];
 
 /**
  * The list that can only be meant: by one metric or step without its `- `, with the name of the input before it once more, or
  * by words and numbers alone.
  */
 export const asList = (name: string, tree: Tree): Tree => {
-  if (!LISTS_OF_MAPS.includes(name)) return tree;
+  if (!YAML_INPUTS.includes(name)) return tree;
   const own = (tree.kind === 'scalar' ? parseWithin(tree) : null) ?? tree;
   const [only, ...others] = own.kind === 'map' ? own.entries : [];
   if (only?.key === name && others.length === 0) return asList(name, relocated(only.value, withoutKey(name)));

@@ -11,8 +11,17 @@ import type { Leaving } from './leave/order.ts';
 import { filesOf } from './print/files.ts';
 import { keysOf, settle } from './print/settle.ts';
 import { keyOf, partsOf, placeOf, type Source, specOf, titleOf, wholeOf } from './read/field.ts';
-import { CANARY, EXPERIMENT, KRUISE_ROLLOUT, NAMED_KINDS, ROLLOUT, WORKFLOW } from './read/kinds.ts';
-import { isA, type Read, type Skipped } from './read/sources.ts';
+import {
+  CANARY,
+  EXPERIMENT,
+  isA,
+  KRUISE_ROLLOUT,
+  NAMED_KINDS,
+  type Read,
+  ROLLOUT,
+  type Skipped,
+  WORKFLOW,
+} from './read/sources.ts';
 import type { Release, World } from './release.ts';
 import { type Row, unaccounted } from './row.ts';
 

@@ -1,4 +1,5 @@
 // `kubectl` commands for reports.
+import { COMMAND } from '../kube/objects/command-annotation.ts';
 import { stateName } from '../kube/objects/state-name.ts';
 import { refusal } from '../rollout/machine/commands.ts';
 import { reopen } from '../rollout/machine/reopen.ts';
@@ -7,8 +8,6 @@ import type { Target } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { markdownFence } from './escape.ts';
 import { code, type Inline, joined, say, toMarkdown } from './inline.ts';
-
-const COMMAND = 'canary-rollout.github.io/command';
 
 /** Names that can stand in a command someone will paste. */
 export const isPlainName = (name: string): boolean => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(name);

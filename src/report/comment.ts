@@ -1,19 +1,19 @@
 // Assembles the pull request comment and the job summary.
 import { nextStep } from '../findings/advice-by-reason.ts';
 import type { Entry } from '../rollout/model/journal.ts';
+import type { PodNote } from '../rollout/model/outcome.ts';
 import type { PodDiagnostics } from '../rollout/model/pod-diagnostics.ts';
 import type { ReasonCode } from '../rollout/model/reason.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { auditSection } from './audit.ts';
 import { commandsLine, leftBlocks } from './commands.ts';
-import { decisionSection, journalSection, type PodWords, podSection, warningSection } from './details.ts';
+import { decisionSection, journalSection, podSection, warningSection } from './details.ts';
 import { COMMENT_LIMIT, type Document, render, type Section, SUMMARY_LIMIT, section } from './document.ts';
 import { markdownFence } from './escape.ts';
 import { followedDecision, followedSections } from './external/sections.ts';
-import { armLines, haltedLines } from './halted.ts';
+import { armLines, haltedLines, leftHeldLine } from './halted.ts';
 import { headlineMarkdown } from './headline.ts';
-import { leftHeldLine } from './held-autoscaler.ts';
 import { code, joined, prose, say, strong, toMarkdown } from './inline.ts';
 import { type OtherCluster, otherClusterSection } from './other-cluster.ts';
 import { overviewSections } from './overview.ts';
@@ -30,7 +30,7 @@ import { testingLines, workflowSection } from './workflows.ts';
 export interface Extras {
   readonly now: Ms;
   readonly journal: readonly Entry[];
-  readonly pods: readonly PodWords[];
+  readonly pods: readonly PodNote[];
   /** Whether the pods' own lines may be shown in this place. */
   readonly podLines: boolean;
   /** What this run calls the cluster; absent: nothing. A rollout knows its own. */

@@ -5,6 +5,7 @@ import { calibrationOf, type EvidenceSpec } from '../analysis/verdict.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { previewObjects } from '../kube/objects/preview-objects.ts';
 import type { Entry } from '../rollout/model/journal.ts';
+import type { PodNote } from '../rollout/model/outcome.ts';
 import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
@@ -19,20 +20,13 @@ import { directScrapeLine } from './pod-diagnostics.ts';
 import { adviceBlock } from './rejected.ts';
 import { routeNames, VERIFICATION_LEVELS } from './subject.ts';
 
-/** What a pod said last; hostile text. */
-export interface PodWords {
-  readonly pod: string;
-  readonly state: string;
-  readonly lines: readonly string[];
-}
-
 const POD_LIMIT = 10;
 const POD_LINES = 20;
 const WARNING_LIMIT = 20;
 
 /** `withLines`: the user allowed the pods' output here; else only their state is reported. */
 export const podSection = (
-  pods: readonly PodWords[],
+  pods: readonly PodNote[],
   withLines: boolean,
   whose = "the canary's pods",
 ): Section | null => {

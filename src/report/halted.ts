@@ -1,17 +1,73 @@
-import type { ObjectRef } from '../kube/objects/objects.ts';
+import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
 import { stateName } from '../kube/objects/state-name.ts';
 import { isDeployedByUser, isInPlace } from '../rollout/machine/phases/in-place.ts';
 import { isStableGone } from '../rollout/machine/transitions.ts';
 import type { CommandName } from '../rollout/model/command.ts';
-import type { ContainerImage, Pair, RevisionStrategy, Target } from '../rollout/model/plan.ts';
+import type { Autoscaler, ContainerImage, Pair, RevisionStrategy, Target } from '../rollout/model/plan.ts';
 import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
 import { formatTime, formatWeight } from '../util/format.ts';
-import { ALL_TRAFFIC } from '../util/units.ts';
+import { ALL_TRAFFIC, type Json } from '../util/units.ts';
 import { accepts, annotateLine, canaryEnds, isPlainName, kubectlLine } from './commands.ts';
 import { markdownFence } from './escape.ts';
-import { copyWords, heldLine, madeWords, releaseCommands } from './held-autoscaler.ts';
 import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
 import { isOldStable, knownWeight, versionOf, versions } from './subject.ts';
+
+type Field = Autoscaler['fields'][number];
+
+const nameOf = ({ path }: Field): string =>
+  (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
+
+const textOf = (value: Json): Inline => (value === null ? say`absent` : code(JSON.stringify(value)));
+
+/** That the autoscaler stays held while a rollout stands, with what it had; null without one. */
+const heldLine = ({ plan: { target } }: Rollout): Inline | null => {
+  const { autoscaler } = target;
+  if (autoscaler === null) return null;
+  const { kind, name } = autoscaler.ref;
+  const fields = autoscaler.fields.map(
+    (field) => say`${code(nameOf(field))} at ${textOf(field.held)} (before: ${textOf(field.was)})`,
+  );
+  return say`${kind} ${code(name)} stays held until the rollout ends: ${joined(fields, ', ')}.`;
+};
+
+/** The same for one that was left on purpose: its autoscaler waits with it. */
+export const leftHeldLine = (rollout: Rollout): string | null => {
+  const line = rollout.phase === 'left' ? heldLine(rollout) : null;
+  return line === null ? null : toMarkdown(line);
+};
+
+const isAnnotation = ({ path }: Field): boolean => path.startsWith('/metadata/annotations/');
+
+const annotationBack = (field: Field): string =>
+  typeof field.was === 'string' ? `${nameOf(field)}=${field.was}` : `${nameOf(field)}-`;
+
+/** Gives the autoscaler back what it had; [] without one, null for what could not be pasted safely. */
+const releaseCommands = (target: Target): readonly (string | null)[] => {
+  const { autoscaler } = target;
+  if (autoscaler === null) return [];
+  const { ref, fields } = autoscaler;
+  const annotations = fields.filter(isAnnotation);
+  const spec = fields.filter((field) => !isAnnotation(field));
+  const isSafe = isPlainName(ref.name) && spec.every(({ was }) => was === null || typeof was === 'number');
+  const object = `${ref.plural}.${groupOf(ref)}/${ref.name}`;
+  const patch = JSON.stringify({ spec: Object.fromEntries(spec.map((field) => [nameOf(field), field.was])) });
+  const line = isSafe ? kubectlLine(target, 'patch', object) : null;
+  return [
+    ...(spec.length === 0 ? [] : [line === null ? null : `${line} --type merge -p '${patch}'`]),
+    ...annotations.map((field) => {
+      const back = kubectlLine(target, 'annotate', object, annotationBack(field));
+      return back === null ? null : `${back} --overwrite`;
+    }),
+  ];
+};
+
+/** What the router made, as words of `kubectl delete`. */
+const madeWords = ({ made = [] }: Target): readonly string[] =>
+  made.map((ref) => `${ref.plural}.${groupOf(ref)}/${ref.name}`);
+
+/** The canary's copies as words of `kubectl delete`. */
+const copyWords = ({ companions }: Target): readonly string[] =>
+  companions.map(({ ref }) => `${ref.plural}${groupOf(ref) === '' ? '' : `.${groupOf(ref)}`}/${ref.name}`);
 
 /** For `halted`: what is where, what a person can do, and the commands. The first ones only read. */
 export const haltedLines = (rollout: Rollout): readonly string[] => {

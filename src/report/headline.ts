@@ -1,24 +1,25 @@
+import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
 import { hasPosition } from '../findings/position.ts';
+import { rollbackRiskOf } from '../findings/rollback-risk.ts';
 import { allTrafficOf } from '../rollout/machine/bypass-traffic.ts';
 import { startTrouble } from '../rollout/machine/describe-pods.ts';
 import { isInPlace } from '../rollout/machine/phases/in-place.ts';
 import { isKeeping } from '../rollout/machine/phases/promoting.ts';
 import { countsCohort } from '../rollout/model/cohort.ts';
-import type { FirstRelease, Outcome } from '../rollout/model/outcome.ts';
+import type { FirstRelease, Outcome, PlanDetails } from '../rollout/model/outcome.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import { PODS } from '../rollout/model/pod-health.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import type { Rollout, StageName, StepMetric, Wait } from '../rollout/model/rollout.ts';
 import type { Cause } from '../rollout/model/signals.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
-import { formatDuration as duration, formatWeight as share } from '../util/format.ts';
+import { formatDuration as duration, formatDuration, formatWeight, formatWeight as share } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
 import { cut } from './escape.ts';
-import { followedLine } from './external/headline.ts';
+import { releaseStatusText } from './external/describe.ts';
 import { code, type Inline, linkedRuns, prose, say, toMarkdown, toPlain } from './inline.ts';
 import { instant } from './numbers.ts';
 import { acceptedLine, unchangedLine } from './overview.ts';
-import { plannedLine } from './plan-headline.ts';
 import {
   approvalEnd,
   currentStep,
@@ -37,6 +38,93 @@ import {
   versions,
   wasAborted,
 } from './subject.ts';
+
+/** Of an end that no job saw, neither the weight nor the time is known. */
+const endedAt = (rollout: Rollout, now: Ms): string => {
+  if (rollout.followed?.wasWatched !== true) return '';
+  const step = currentStep(rollout);
+  return `${step === null ? '' : ` at ${formatWeight(step.weight)}`} after ${formatDuration(elapsed(rollout, now))}`;
+};
+
+/** The first line of a release that an engine carries out. `ofOurs`: why, where a metric of ours decided. */
+const followedLine = (rollout: Rollout, now: Ms, ofOurs: Inline): Inline => {
+  const { plan, reason, step, followed } = rollout;
+  const name = deploymentIn(plan.target.deployment, plan.run.cluster);
+  const { to } = versions(plan);
+  const title = plan.engine?.title ?? '';
+  // The controller's own check may have the name of one of our metrics.
+  const isOurs =
+    reason !== followed?.standing.reason &&
+    reason?.code === 'metric-failed' &&
+    plan.metrics.some((one) => one.name === reason.metric);
+  const why = isOurs || reason === null ? ofOurs : say`: ${prose(reason.text.replace(/\.$/, ''))}`;
+  const count = followed?.standing.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
+  const does = say`${prose(releaseStatusText(rollout))}${count}`;
+  switch (rollout.phase) {
+    case 'promoted':
+      return say`🟢 ${name}: ${to} promoted by ${title}${followed?.wasWatched === true ? ` · ${formatDuration(elapsed(rollout, now))}` : ''}`;
+    case 'rolled-back':
+      if (reason?.code === 'superseded') return say`⏹️ ${name}: ${to} superseded${endedAt(rollout, now)}${why}`;
+      return wasAborted(rollout)
+        ? say`⏹️ ${name}: ${to} aborted${endedAt(rollout, now)}${why}`
+        : say`🔴 ${name}: ${to} rolled back${endedAt(rollout, now)}${why}`;
+    case 'rolling-back':
+      return say`🔴 ${name}: rolling ${to} back${why} · waiting for ${title} to return the traffic`;
+    case 'halted':
+      return say`⛔ ${name}: ${to} halted: ${prose(reason?.text ?? '')}`;
+    case 'left':
+      return say`🟠 ${name}: ${to} is under way without a job: ${does}`;
+    default:
+      return say`${rollout.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${to}: ${does}`;
+  }
+};
+
+/** The first thing that somebody should see to before the release; null: nothing. */
+const planWarning = ({ plan, foresight, findings }: PlanDetails): string | null => {
+  const { placebo = null, metrics = [] } = foresight ?? {};
+  const deciding = metrics.filter(({ dryRun }) => !dryRun);
+  if (plan.metrics.length === 0 && !plan.engine) return 'but nothing judges it beyond the readiness of its pods';
+  if (placebo?.kind === 'replayed' && 30 * placebo.rolledBack > placebo.releases)
+    return 'but good releases would be rolled back by chance';
+  if (deciding.length > 0 && deciding.every((metric) => metric.kind === 'known' && metric.cost === null))
+    return 'but not even a total failure would be noticed';
+  const warnings = findings.filter(({ severity }) => severity === 'warning').length;
+  return warnings === 0 ? null : `with ${warnings === 1 ? '1 warning' : `${warnings} warnings`}`;
+};
+
+const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
+  'too-little-traffic': 'too little user traffic to analyse it',
+  'pods-do-not-start': 'its pods cannot become ready',
+  'no-nodes': 'the nodes have no room for its pods',
+  'no-series': 'a metric would have no data for it',
+  metric: 'stable already fails a metric',
+  image: 'an image looks like a mistake',
+  check: 'stable does not pass a check',
+};
+
+/** The most certain rollback that a warning predicts. Metrics that only report roll nothing back. */
+const predictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | null => {
+  const deciding = plan.judgement.mode === 'dry-run' ? [] : plan.metrics.filter(({ dryRun }) => !dryRun);
+  const risks = findings
+    .flatMap((finding) => rollbackRiskOf(finding) ?? [])
+    .filter(
+      ({ cause, isCertain }) => isCertain || deciding.length > 0 || (cause !== 'metric' && cause !== 'no-series'),
+    );
+  return risks.find(({ isCertain }) => isCertain) ?? risks[0] ?? null;
+};
+
+export const plannedLine = (outcome: Outcome & { readonly kind: 'planned' }): Inline => {
+  const { plan, durationMs } = outcome.details;
+  const steps = plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
+  const { to } = versions(plan);
+  const deployment = deploymentIn(plan.target.deployment, plan.run.cluster);
+  const risk = predictedRollback(outcome.details);
+  if (risk !== null)
+    return say`⚠️ ${deployment}: plan: ${to} ${risk.isCertain ? 'would' : 'may'} be rolled back: ${RISK_TEXTS[risk.cause]}; nothing was written`;
+  const warning = planWarning(outcome.details);
+  const [sign, but] = warning === null ? ['🟢', ''] : ['⚠️', `, ${warning}`];
+  return say`${sign} ${deployment}: plan: ${to} can be released${but}: ${steps}, at least ${formatDuration(durationMs)}; nothing was written`;
+};
 
 /** The first line: it alone answers "is it fine?". `cluster`: its name, for what is no rollout yet. */
 export const headline = (situation: Situation, now: Ms, cluster: string | null = null): Inline => {

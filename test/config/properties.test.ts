@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { COMMANDS, isControl } from '../../src/config/inputs/commands.ts';
 import { INPUTS } from '../../src/config/inputs/inputs.ts';
 import { type ConfigText, readSpec } from '../../src/config/read.ts';
-import { formatPercent } from '../../src/config/release/weights.ts';
+import { formatPercent } from '../../src/config/release/steps.ts';
 import { secretsOf } from '../../src/config/secrets/secrets.ts';
 import { formatDuration, parseDuration } from '../../src/config/text/durations.ts';
 import { renderFinding } from '../../src/findings/position.ts';

@@ -3,7 +3,7 @@ import { files, textOf } from '../../scripts/sources.ts';
 import { objectRef } from '../../src/kube/objects/objects.ts';
 import type { Owner } from '../../src/kube/objects/owner.ts';
 import { routers } from '../../src/routers/index.ts';
-import { snippetFor } from '../../src/rules/gitops/snippets.ts';
+import { snippetFor } from '../../src/rules/gitops/gitops.ts';
 import { aPlan } from '../rollout/plan.ts';
 
 const PAGE = 'docs/gitops.md';

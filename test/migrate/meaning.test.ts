@@ -2,8 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { readCondition } from '../../src/migrate/argo/condition.ts';
-import { WIDER } from '../../src/migrate/metrics/prometheus.ts';
-import { givesOneSeries, isTotal } from '../../src/migrate/metrics/shape.ts';
+import { givesOneSeries, isTotal, WIDER } from '../../src/migrate/metrics/prometheus.ts';
 import { canary, configOf, fromObjects, ofArgo, ofFlagger, ROUTED, rollout, rowsOf } from './translated.ts';
 
 const address = 'http://p.monitoring:9090';

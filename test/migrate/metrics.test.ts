@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { readCondition } from '../../src/migrate/argo/condition.ts';
 import { CANARY_HASH, forArms, READS_STABLE, STABLE_HASH } from '../../src/migrate/metrics/arms.ts';
-import { reachable } from '../../src/migrate/metrics/prometheus.ts';
-import { asCounted } from '../../src/migrate/metrics/share.ts';
+import { asCounted, reachable } from '../../src/migrate/metrics/prometheus.ts';
 import { logOf, summaryOf } from '../../src/migrate/print/report.ts';
 import {
   canary,

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import { finestWeights } from '../../src/preflight/finest-weight.ts';
 import type { Step } from '../../src/rollout/model/spec.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
-import { openshift } from '../../src/routers/openshift/openshift.ts';
+import { openshift } from '../../src/routers/openshift.ts';
 import { seenOf } from '../conformance/world.ts';
 import { type FakeClusterOptions, fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';

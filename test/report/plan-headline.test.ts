@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { type Finding, finding } from '../../src/findings/finding.ts';
 import { predictingRollback } from '../../src/findings/rollback-risk.ts';
+import { plannedLine } from '../../src/report/headline.ts';
 import { toMarkdown } from '../../src/report/inline.ts';
-import { plannedLine } from '../../src/report/plan-headline.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 

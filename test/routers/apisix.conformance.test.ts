@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { apisix } from '../../src/routers/apisix/apisix.ts';
+import { apisix } from '../../src/routers/apisix.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';

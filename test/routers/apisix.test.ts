@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { apisix } from '../../src/routers/apisix/apisix.ts';
+import { apisix } from '../../src/routers/apisix.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { mapWorld, objectFor } from './lists.ts';

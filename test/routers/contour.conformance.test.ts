@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { contour } from '../../src/routers/contour/contour.ts';
+import { contour } from '../../src/routers/contour.ts';
 import { fieldsOf, isFields, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { contour } from '../../src/routers/contour/contour.ts';
+import { contour } from '../../src/routers/contour.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World, worldOf } from '../conformance/world.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { emissary } from '../../src/routers/emissary/emissary.ts';
+import { emissary } from '../../src/routers/emissary.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { emissary } from '../../src/routers/emissary/emissary.ts';
+import { emissary } from '../../src/routers/emissary.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import type { Json } from '../../src/util/units.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';

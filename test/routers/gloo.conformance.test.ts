@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { glooRouteTable, glooVirtualService } from '../../e2e/schemas/gloo.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { gloo } from '../../src/routers/gloo/gloo.ts';
+import { gloo } from '../../src/routers/gloo.ts';
 import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { gloo } from '../../src/routers/gloo/gloo.ts';
+import { gloo } from '../../src/routers/gloo.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, seenOf, sendAll, type World, worldOf, write } from '../conformance/world.ts';

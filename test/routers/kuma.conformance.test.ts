@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { meshHttpRoute, meshTcpRoute } from '../../e2e/schemas/kuma.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { kuma } from '../../src/routers/kuma/kuma.ts';
+import { kuma } from '../../src/routers/kuma.ts';
 import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { kuma } from '../../src/routers/kuma/kuma.ts';
+import { kuma } from '../../src/routers/kuma.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, seenOf, sendAll, type World, worldOf } from '../conformance/world.ts';
 import {

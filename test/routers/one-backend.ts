@@ -47,7 +47,7 @@ export const httpRouteSettings: OneBackend = {
   'timeouts and buffers': untouched(`${HTTP_TYPES}, HTTPRouteRule.Timeouts`),
   retries: untouched(`${HTTP_TYPES}, HTTPRouteRule.Retry`),
   'rate limits': untouched(`${HTTP_TYPES} has none; ${ON_THE_SERVICE}`),
-  'choice of a pod': untouched(`src/rules/policies/envoy-gateway.ts refuses Envoy Gateway's ConsistentHash`),
+  'choice of a pod': untouched(`src/rules/policies/services.ts refuses Envoy Gateway's ConsistentHash`),
 };
 
 // --- Istio ------------------------------------------------------------------------------
@@ -68,7 +68,7 @@ export const virtualServiceSettings: OneBackend = {
       return entryIn(entriesOf(rule), hostOf, service, 'headers');
     },
   },
-  stickiness: untouched(`src/rules/policies/destination-rules.ts warns of consistentHash; ${ON_THE_HOST}`),
+  stickiness: untouched(`src/rules/policies/unapplied-routes.ts warns of consistentHash; ${ON_THE_HOST}`),
   'health checks': untouched(`outlierDetection: ${ON_THE_HOST}`),
   'TLS to the pods': untouched(ON_THE_HOST),
   'timeouts and buffers': untouched(`${VIRTUAL_SERVICE}, HTTPRoute.timeout`),

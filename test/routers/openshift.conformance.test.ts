@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { openshift } from '../../src/routers/openshift/openshift.ts';
+import { openshift } from '../../src/routers/openshift.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { openshift } from '../../src/routers/openshift/openshift.ts';
+import { openshift } from '../../src/routers/openshift.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World, write } from '../conformance/world.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { apisix } from '../../src/routers/apisix/apisix.ts';
+import { apisix } from '../../src/routers/apisix.ts';
 import type { Fields } from '../../src/util/shape.ts';
 import { objectFor } from './lists.ts';
 import { beside, COOKIE, HEADER, opened, refOf, refusal, refusalOf } from './preview-opening.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Cohort } from '../../src/rollout/model/traffic.ts';
-import { contour } from '../../src/routers/contour/contour.ts';
+import { contour } from '../../src/routers/contour.ts';
 import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { emissary } from '../../src/routers/emissary/emissary.ts';
+import { emissary } from '../../src/routers/emissary.ts';
 import type { Fields } from '../../src/util/shape.ts';
 import { objectFor } from './lists.ts';
 import { beside, COOKIE, HEADER, opened, PATTERN, refOf, refusal, refusalOf } from './preview-opening.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { glooRouteTable, glooVirtualService } from '../../e2e/schemas/gloo.ts';
-import { gloo } from '../../src/routers/gloo/gloo.ts';
+import { gloo } from '../../src/routers/gloo.ts';
 import { objectAt } from '../conformance/world.ts';
 import { schemaFaults } from './faults.ts';
 import {

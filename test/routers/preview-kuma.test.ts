@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { meshHttpRoute } from '../../e2e/schemas/kuma.ts';
-import { kuma } from '../../src/routers/kuma/kuma.ts';
+import { kuma } from '../../src/routers/kuma.ts';
 import { objectAt } from '../conformance/world.ts';
 import { schemaFaults } from './faults.ts';
 import { byLabels, byName, byTag, meshRoute, routeOf, ruleOf, toOf } from './kuma-routes.ts';

@@ -4,7 +4,7 @@ import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { emissary } from '../../src/routers/emissary/emissary.ts';
+import { emissary } from '../../src/routers/emissary.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
 import { fieldsOf } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';

@@ -1,10 +1,9 @@
 import { atInput } from '../../findings/position.ts';
 import { CLUSTER_NAME_RULE, isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
 import type { Run } from '../../rollout/model/plan.ts';
-import { parseYaml } from '../text/document.ts';
 import { choiceOf, type Reading, scalarOf, textOf } from '../text/fields.ts';
 import { pathProblem, variableIn } from '../text/path.ts';
-import { linesOf, type ScalarTree, type Tree } from '../text/tree.ts';
+import { linesOf, parseYaml, type ScalarTree, type Tree } from '../text/tree.ts';
 import { quote, suggestion, unfilled } from '../text/words.ts';
 
 export interface HistorySource {

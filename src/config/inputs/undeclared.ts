@@ -1,6 +1,5 @@
 import { inputInstead } from '../hints/input-aliases.ts';
-import { parseYaml } from '../text/document.ts';
-import { entryOf, type Tree } from '../text/tree.ts';
+import { entryOf, parseYaml, type Tree } from '../text/tree.ts';
 import { nearest, quote } from '../text/words.ts';
 import { INPUTS } from './inputs.ts';
 

@@ -1,13 +1,25 @@
+// Reads `metrics`, with the thresholds of each: `min`, `max`, `max-increase`, `ceiling`, `slo`.
+import { constantOf } from '../../promql/arithmetic.ts';
+import { isOperator, parseQuery } from '../../promql/expression.ts';
 import { PODS } from '../../rollout/model/pod-health.ts';
 import { SIGNALS } from '../../rollout/model/signals.ts';
-import type { AskedMetric, CountedSpec } from '../../rollout/model/spec.ts';
+import type { AskedMetric, CountedSpec, MeasuredSpec } from '../../rollout/model/spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { atEndpoint, isOfEndpoint, readEndpoint, readEndpointQuery, withQuery } from '../endpoints/metric.ts';
 import { keyInstead, type Listed } from '../hints/input-aliases.ts';
 import { unitOfBound } from '../hints/numbers.ts';
-import { presetNamed } from '../hints/preset-names.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { formatDuration } from '../text/durations.ts';
+import { formatDuration, parseDuration } from '../text/durations.ts';
+import {
+  burnRateLimit,
+  ceilingOf,
+  formatPercentage,
+  increaseProblem,
+  isRatio,
+  objectiveProblem,
+  parsePercentage,
+  ratioProblem,
+} from '../text/ratios.ts';
 import {
   entryOf,
   type MapTree,
@@ -18,7 +30,7 @@ import {
   type Tree,
   type Warn,
 } from '../text/tree.ts';
-import { below, quote, suggestion } from '../text/words.ts';
+import { below, listed, quote, suggestion } from '../text/words.ts';
 import { asVendorMetric, isForVendor, readVendorQuery } from '../vendors/queries.ts';
 import type { ProviderRead } from '../vendors/vendor.ts';
 import { conversionsOf, reportAmbiguousUnit, unitWarnings } from './limit-units.ts';
@@ -27,7 +39,149 @@ import { corrections, normalisedQuery } from './normalise-query.ts';
 import { isOfPods, reportPodsKeys } from './pods-preset.ts';
 import { withQueryChecks } from './query-checks.ts';
 import { type PromqlUse, promqlProblems } from './syntax.ts';
-import { readEvidenceLimits, readMeasuredLimits } from './thresholds.ts';
+
+/** Other names of what a preset is for, and of what it finds. */
+const WORDS: Readonly<Record<string, string>> = {
+  'ingress-nginx': 'nginx',
+  'nginx-ingress': 'nginx',
+  opentelemetry: 'otel',
+  otlp: 'otel',
+  'spring-boot': 'http',
+  micrometer: 'http',
+  grpc: 'http',
+  spring: 'http',
+  springboot: 'http',
+  rack: 'frameworks',
+  rails: 'frameworks',
+  django: 'frameworks',
+  flask: 'frameworks',
+  starlette: 'frameworks',
+  echo: 'frameworks',
+  gin: 'frameworks',
+  axum: 'frameworks',
+  ktor: 'frameworks',
+};
+
+/** The preset that a user names, in its own spelling. */
+const presetNamed = (text: string): string => {
+  const lower = text.trim().toLowerCase();
+  return Object.hasOwn(WORDS, lower) ? (WORDS[lower] ?? lower) : lower;
+};
+
+const EVERY_DEFAULT_MS = 10_000;
+const SHORTEST_EVERY_MS = 1_000;
+const LIMITS = ['min', 'max', 'max-increase'];
+
+type Limits = Pick<MeasuredSpec, 'min' | 'max' | 'maxIncrease' | 'failureLimit' | 'failedChecks' | 'everyMs'>;
+
+/** Limits on the number that a query gives. What is wrong is reported and has its default here. */
+const readMeasuredLimits = (fields: MetricFields): Limits => {
+  const { tree, number, report } = fields;
+  const [min, max] = [number('min'), number('max')];
+  if (!LIMITS.some((key) => entryOf(tree, key) !== null))
+    report(
+      tree.place,
+      `a metric with \`query\` needs a limit: at least one of ${listed(LIMITS)}${limitWithin(fields.scalar('query')?.text ?? '')}`,
+    );
+  reportAmbiguousUnit(fields, ['min', 'max']);
+  if (min !== null && max !== null && min > max) report(tree.place, `\`min\` ${min} is above \`max\` ${max}`);
+  if (entryOf(tree, 'failure-limit') !== null && entryOf(tree, 'failed-checks') !== null)
+    report(
+      fields.placeOf('failed-checks'),
+      '`failure-limit` lets the weight go on while a measurement fails, and `failed-checks` holds it; give one of them',
+    );
+  return {
+    min,
+    max,
+    maxIncrease: readIncrease(fields),
+    failureLimit: number('failure-limit') ?? 0,
+    failedChecks: number('failed-checks'),
+    everyMs: readEvery(fields),
+  };
+};
+
+/** An alert compares for what is bad, a condition for what is good: only the user knows which this is. */
+const limitWithin = (query: string): string => {
+  const whole = parseQuery(query) ?? undefined;
+  const limit = isOperator(whole, '>', '>=', '<', '<=') ? constantOf(whole?.args[1]) : null;
+  if (limit === null) return '';
+  const [alert, condition] = isOperator(whole, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
+  return `; take the comparison out of the query, and write \`${alert}: ${limit}\` if it says what is bad, as an alert does, else \`${condition}: ${limit}\``;
+};
+
+const readEvery = ({ scalar, report }: MetricFields): number => {
+  const tree = scalar('every');
+  const every = tree === null ? null : parseDuration(tree.text, SHORTEST_EVERY_MS);
+  if (tree !== null && every?.ok === false) report(tree.place, every.problem);
+  return every?.ok === true ? every.value : EVERY_DEFAULT_MS;
+};
+
+/** `20%` is 0.2. */
+const readIncrease = ({ scalar, report }: MetricFields): number | null => {
+  const tree = scalar('max-increase');
+  if (tree === null) return null;
+  const increase = parsePercentage(tree.text.trim());
+  if (increase === null) report(tree.place, increaseProblem(tree.text.trim()));
+  return increase;
+};
+
+/** What burns the budget of 30 days in 50 hours: https://sre.google/workbook/alerting-on-slos/ */
+const BURN_RATE_DEFAULT = 14.4;
+
+type EvidenceLimits = Pick<CountedSpec, 'ceiling' | 'floor' | 'slo'>;
+
+/** Limits on the failure ratio itself, beside the comparison with stable. What is wrong is reported and null here. */
+const readEvidenceLimits = (fields: MetricFields): EvidenceLimits => {
+  const slo = readSlo(fields);
+  const given = readRatio(fields, 'ceiling');
+  const floor = readRatio(fields, 'floor');
+  const isGiven = (key: string): boolean => entryOf(fields.tree, key) !== null;
+  if (isGiven('slo') && isGiven('ceiling'))
+    fields.report(fields.placeOf('ceiling'), '`slo` makes a ceiling of its own; give either `slo` or `ceiling`');
+  if (isGiven('burn-rate') && !isGiven('slo'))
+    fields.report(fields.placeOf('burn-rate'), 'there is no `slo` that `burn-rate` would multiply');
+  const ceiling = slo === null ? given : ceilingOf(slo.objective, slo.burnRate);
+  reportBelow(fields, ceiling, floor, slo === null ? 'ceiling' : 'slo');
+  return { ceiling, floor, slo };
+};
+
+const reportBelow = (fields: MetricFields, ceiling: number | null, floor: number | null, name: string): void => {
+  if (ceiling === null || floor === null || floor < ceiling) return;
+  const [low, high] = [formatPercentage(floor), formatPercentage(ceiling)];
+  const of = name === 'slo' ? 'the ceiling that `slo` makes' : '`ceiling`';
+  fields.report(fields.placeOf('floor'), `\`floor\` ${low} is not below ${of}, ${high}`);
+};
+
+/** A number or a percentage, above 0 and below 1. */
+const readRatio = ({ scalar, report }: MetricFields, key: string): number | null => {
+  const tree = scalar(key);
+  if (tree === null) return null;
+  const text = tree.text.trim();
+  const isText = typeof tree.value === 'string';
+  const value = isText ? parsePercentage(text) : Number(tree.value);
+  if (value !== null && isRatio(value)) return value;
+  const quoted = isText && text !== '' && isRatio(Number(text));
+  report(tree.place, quoted ? `expected a number, got the text ${quote(text)}; remove the quotes` : ratioProblem(text));
+  return null;
+};
+
+const readSlo = ({ scalar, number, placeOf, report }: MetricFields): EvidenceLimits['slo'] => {
+  const tree = scalar('slo');
+  const burnRate = number('burn-rate') ?? BURN_RATE_DEFAULT;
+  if (tree === null) return null;
+  const objective = parsePercentage(tree.text.trim());
+  if (objective === null || !isRatio(objective)) {
+    report(tree.place, objectiveProblem(tree.text.trim()));
+    return null;
+  }
+  const ceiling = ceilingOf(objective, burnRate);
+  if (isRatio(ceiling)) return { objective, burnRate };
+  report(
+    placeOf('slo'),
+    `${quote(tree.text)} with a \`burn-rate\` of ${burnRate} makes a ceiling of ${formatPercentage(ceiling)}, which no failure ratio is above; the \`burn-rate\` must be below ${burnRateLimit(objective)}`,
+  );
+  return null;
+};
 
 const LONGEST_NAME = 80;
 const LONGEST_UNIT = 16;

@@ -1,13 +1,290 @@
 // A mistake that the expression proves is an error. A guess is a warning, and an error only once stable's data confirms it.
+
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { parseQuery, selectorsOf } from '../../promql/expression.ts';
-import type { AskedMetric, StableCheck } from '../../rollout/model/spec.ts';
+import { constantOf, rounded } from '../../promql/arithmetic.ts';
+import {
+  type Expression,
+  isCall,
+  isOperator,
+  parseQuery,
+  partsOf,
+  type Selector,
+  selectorsOf,
+} from '../../promql/expression.ts';
+import type { Matcher } from '../../promql/matcher.ts';
+import { patternInstead } from '../../promql/statuses.ts';
+import { placeholdersIn } from '../../rollout/model/placeholders.ts';
+import type { AskedMetric, MeasuredSpec, StableCheck } from '../../rollout/model/spec.ts';
+import { unitNamed } from '../hints/numbers.ts';
 import type { Reports, Warn } from '../text/tree.ts';
 import { quote } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
-import { beforeThePods, meaningProblems, ofBothAsOne, ofStableAlone } from './query-mistakes.ts';
+import { scaleOf } from './query-scale.ts';
+import { risesWith, type Share, shareOf, wholeOf } from './shares.ts';
 import { metricNameOf, selectsByVersion } from './syntax.ts';
-import { unreachableThresholds } from './unreachable-threshold.ts';
+
+type Limited = Pick<MeasuredSpec, 'query' | 'min' | 'max' | 'maxIncrease' | 'unit' | 'onNoData' | 'written'>;
+
+interface UnreachableThreshold {
+  readonly key: 'min' | 'max';
+  readonly message: string;
+  /** The expression alone proves it. Otherwise it rests on names or status codes, and is only a warning. */
+  readonly isSure: boolean;
+  /** The values of stable that confirm it. */
+  readonly confirmedBy?: StableCheck['when'];
+}
+
+/** Limits that say nothing about the number that the query gives: no version could pass them, or none could fail. */
+const unreachableThresholds = (metric: Limited): readonly UnreachableThreshold[] => {
+  const whole = parseQuery(metric.query);
+  if (whole === null) return [];
+  const share = shareOf(whole);
+  const found = (share && ofShare(metric, share)) ?? ofFilter(metric, valuesOf(whole)) ?? ofSeconds(metric, whole);
+  return found === null ? [] : [found];
+};
+
+const ofShare = (metric: Limited, share: Share): UnreachableThreshold | null => {
+  const whole = wholeOf(share);
+  if (whole === null) return ofItself(metric, share) ?? ofEnds(metric, share);
+  return (
+    ofItself(metric, share) ??
+    (whole === 1 ? inPercent(metric) : ofEnds(metric, share)) ??
+    onWrongSide(metric, share, whole) ??
+    (whole === 1 ? null : notInPercent(metric, share))
+  );
+};
+
+const ofItself = ({ min }: Limited, { isConstant, keptLabel }: Share): UnreachableThreshold | null => {
+  if (!isConstant && keptLabel === null) return null;
+  const instead =
+    keptLabel === null
+      ? 'select the successes or the failures before the `/` alone, such as `code!~"5.."`'
+      : `take ${quote(keptLabel)} out of both \`by (…)\`${keptLabel === 'le' ? ', and divide by the `_count` of the histogram' : ''}`;
+  const message = `the query divides a number by itself, and always gives the same; ${instead}`;
+  return { key: min === null ? 'max' : 'min', message, isSure: true };
+};
+
+const onWrongSide = ({ min, max }: Limited, share: Share, whole: number): UnreachableThreshold | null => {
+  const of = risesWith(share);
+  if (of === 'successes' && min === null && max !== null && max < whole) {
+    const message = `the query appears to return the success rate: with \`max: ${max}\` a good version fails; write \`min: ${max}\``;
+    return { key: 'max', message, isSure: false, confirmedBy: { above: Math.max(max, whole / 2), upTo: null } };
+  }
+  if (of !== 'failures' || max !== null || min === null || min <= 0 || min > whole) return null;
+  const message = `the query appears to return the error rate: with \`min: ${min}\` a good version fails; write \`max: ${rounded(Math.min(min, whole - min))}\``;
+  return { key: 'min', message, isSure: false, confirmedBy: { above: -1, upTo: Math.min(min, whole) / 2 } };
+};
+
+const notInPercent = ({ min, unit, written }: Limited, share: Share): UnreachableThreshold | null => {
+  const isExplicit = written?.min !== undefined || unitNamed(unit)?.name === 'percent';
+  if (risesWith(share) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit) return null;
+  const message = `the query gives a percentage: with \`min: ${min}\` a version passes that fails 99 % of its requests; write \`min: ${rounded(min * 100)}\`, or set \`unit: percent\` to keep the limit`;
+  return { key: 'min', message, isSure: false, confirmedBy: { above: min * 100, upTo: null } };
+};
+
+/** `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` is never above 1; Flagger's own queries give percentages. */
+const inPercent = ({ min, max, maxIncrease }: Limited): UnreachableThreshold | null => {
+  const isAlone = min === null && maxIncrease === null;
+  const limit = min !== null && min > 1 ? min : isAlone && max !== null && max >= 1 ? max : null;
+  if (limit === null) return null;
+  const key = limit === min ? 'min' : 'max';
+  const effect = key === 'min' ? 'no version can pass' : 'no version can fail';
+  const intended = limit < 100 ? `write \`${key}: ${rounded(limit / 100)}\`, or ` : '';
+  const message = `the query gives a share, between 0 and 1: with \`${key}: ${limit}\` ${effect}; ${intended}multiply the query by 100`;
+  return { key, message, isSure: true };
+};
+
+/** `1 - successes / all * 100` is between -99 and 1. */
+const ofEnds = ({ min, max, maxIncrease }: Limited, share: Share): UnreachableThreshold | null => {
+  const { ends } = share;
+  if (!ends.every(Number.isFinite) || (min ?? max) === null) return null;
+  const [least, most] = [Math.min(...ends), Math.max(...ends)];
+  const [lower, upper] = [min ?? Number.NEGATIVE_INFINITY, max ?? Number.POSITIVE_INFINITY];
+  const passesAlways = maxIncrease === null && lower <= least && most <= upper;
+  if (!passesAlways && most >= lower && least <= upper) return null;
+  const key = max === null || most < lower ? 'min' : 'max';
+  const message = `the query gives between ${least} and ${most}: with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}; see to the limit and the parentheses: the percentage that fails is \`(1 - successes / all) * 100\``;
+  // `max: 100` on a percentage is a way to report a value without gating on it.
+  return { key, message, isSure: wholeOf(share) === null };
+};
+
+/** `A and B` has values of `A` alone. */
+const valuesOf = (expression: Expression): Expression => {
+  const [left] = expression.args;
+  return left !== undefined && isOperator(expression, 'and', 'unless') ? valuesOf(left) : expression;
+};
+
+const MIRRORED: Readonly<Record<string, string>> = { '>': '<', '>=': '<=', '<': '>', '<=': '>=' };
+
+/** The expression of an alert: a comparison lets only values through that are bad, and a good version has none. */
+const ofFilter = ({ min, max, onNoData }: Limited, whole: Expression): UnreachableThreshold | null => {
+  if (onNoData === 'ignore' || whole.kind !== 'binary' || whole.isBool) return null;
+  const [before = null, after = null] = whole.args.map(constantOf);
+  const [operator, than] = after === null ? [MIRRORED[whole.operator], before] : [whole.operator, after];
+  if (than === null) return null;
+  const isAbove = (operator === '>' || operator === '>=') && max !== null && than >= max;
+  const isBelow = (operator === '<' || operator === '<=') && min !== null && than <= min;
+  if (!isAbove && !isBelow) return null;
+  const [key, limit] = isAbove ? (['max', max] as const) : (['min', min] as const);
+  const letsLimitThrough = than === limit && operator?.endsWith('=') === true;
+  // `errors >= 0` with `max: 0` lets the good value through.
+  if (letsLimitThrough && than === 0) return null;
+  const message = `the comparison with ${than} lets only bad values through, so a good version has no data; leave it out of the query: \`${key}\` says it`;
+  return { key, message, isSure: !letsLimitThrough };
+};
+
+/** Hardly any histogram of requests has a bucket for so many seconds, and Flagger's limits are in milliseconds. */
+const FAR_TOO_SLOW = 100;
+
+const ofSeconds = ({ query, min, max, unit, written }: Limited, whole: Expression): UnreachableThreshold | null => {
+  const [key, limit] = max === null ? (['min', min] as const) : (['max', max] as const);
+  if (limit === null || limit < 1 || scaleOf(query, 'time')?.factor !== 1) return null;
+  const seconds = rounded(limit / 1000);
+  if (unitNamed(unit)?.name === 'milliseconds' && (written?.[key] === undefined || unit === 'milliseconds')) {
+    const message = `the query appears to return seconds, and \`unit\` is ${quote(unit ?? '')}; write \`${key}: ${seconds}\` and \`unit: s\`, or multiply the query by 1000`;
+    return { key, message, isSure: false, confirmedBy: { above: 0, upTo: seconds } };
+  }
+  const isBare = unit === null && written === undefined && key === 'max';
+  if (!isBare || !isCall(whole, 'histogram_quantile') || limit < FAR_TOO_SLOW) return null;
+  const message = `the query gives seconds; if ${limit} ms are meant, write \`max: ${seconds}\`, else \`unit: s\``;
+  return { key, message, isSure: false };
+};
+
+export interface MeaningProblem {
+  readonly rule: RuleId;
+  readonly message: string;
+  /** The expression alone proves it. Otherwise the query may be right as it is, and this is only a warning. */
+  readonly isSure: boolean;
+  /** A query that confirms it by returning nothing. */
+  readonly probe?: string;
+}
+
+/** What a valid query does that is probably not intended: whatever a version does, it would look well, or have no data. */
+const meaningProblems = (query: string): readonly MeaningProblem[] => {
+  const expression = parseQuery(query);
+  const parts = partsOf(expression);
+  const each = (of: (matcher: Matcher, selector: Selector) => MeaningProblem | null): readonly MeaningProblem[] =>
+    selectorsOf(expression).flatMap((selector) => selector.matchers.flatMap((one) => of(one, selector) ?? []));
+  const found = [
+    ...each(variableIn),
+    ...each(patternAsText),
+    ...(parts.some((part) => isOperator(part, 'unless')) ? [] : each(ofOneVersion).slice(0, 1)),
+    ...parts.flatMap((part) => quantileWithoutBounds(part) ?? []),
+  ];
+  return [...new Map(found.map((problem) => [problem.message, problem])).values()];
+};
+
+const probeOf = ({ text, matches }: Matcher, { metric }: Selector): Pick<MeaningProblem, 'probe'> =>
+  metric === null || matches('') ? {} : { probe: `count({__name__=${JSON.stringify(metric)}, ${text}})` };
+
+/** `$namespace` of a dashboard or a shell. Later in a value, as in `/products/$id`, a `$` is an ordinary character. */
+const VARIABLE = /^\$\{?([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)\}/;
+/** In a regular expression `$` is the end of the text, so no letter can follow it. */
+const AFTER_THE_END = /^[\w.*+/-]*\$\{?([A-Za-z_]\w*)[^|]*$/;
+
+const variableIn = (matcher: Matcher, selector: Selector): MeaningProblem | null => {
+  const { operator, value } = matcher;
+  const impossible = operator === '=~' ? AFTER_THE_END.exec(value)?.[1] : undefined;
+  const name = impossible ?? VARIABLE.exec(value)?.slice(1).join('');
+  if (name === undefined) return null;
+  const instead = value.startsWith('/')
+    ? 'in a regular expression, write `[$]` for a dollar sign'
+    : 'write `{{pods}}` for the pods of each version, and `{{namespace}}`, `{{deployment}}` or `{{service}}` for their names';
+  const message = `nothing fills in ${quote(`$${name}`)} here; ${instead}`;
+  return {
+    rule: 'query-unexpanded-variable',
+    message,
+    isSure: impossible !== undefined,
+    ...probeOf(matcher, selector),
+  };
+};
+
+/** As Flagger's queries name a version: https://github.com/fluxcd/flagger/issues/739. Among alternatives another may match. */
+const ofOneVersion = (matcher: Matcher, selector: Selector): MeaningProblem | null => {
+  const { operator, value } = matcher;
+  const [name] = placeholdersIn(value).flatMap(({ name, from, to }) => {
+    const suffix = ['deployment', 'service'].includes(name) ? /^-(?:primary|canary)\b/.exec(value.slice(to)) : null;
+    return suffix === null ? [] : [value.slice(from, to) + suffix[0]];
+  });
+  if (name === undefined || operator.startsWith('!') || value.includes('|')) return null;
+  const message = `${quote(name)} is not the name of a version: the query is asked once for each, and the placeholder is its whole name; write it for one version, and compare with stable by \`max-increase\`, or by \`requests\` and \`failures\``;
+  return { rule: 'query-version-suffix', message, isSure: false, ...probeOf(matcher, selector) };
+};
+
+/** Preflight refuses it where stable's series show that the label holds status codes. */
+const patternAsText = (matcher: Matcher): MeaningProblem | null => {
+  const instead = patternInstead(matcher);
+  if (instead === null) return null;
+  return {
+    rule: 'query-regex-as-literal',
+    message: `${quote(matcher.text)} compares with the literal text; for a regular expression write ${quote(instead)}`,
+    isSure: false,
+  };
+};
+
+/** `vmrange` is what VictoriaMetrics has instead: https://github.com/VictoriaMetrics/metrics/issues/44 */
+const BOUNDS = ['le', 'vmrange'];
+
+/** Of native histograms a quantile needs no label; those have no `_bucket` series. */
+const quantileWithoutBounds = (expression: Expression): MeaningProblem | null => {
+  const sum = isCall(expression, 'histogram_quantile') ? expression.args[1] : undefined;
+  if (sum?.kind !== 'call' || !isCall(sum, 'sum', 'avg', 'max', 'min')) return null;
+  if (!selectorsOf(sum).some(({ metric }) => metric?.endsWith('_bucket'))) return null;
+  const { grouping } = sum;
+  if (grouping !== null && grouping.labels.some((label) => BOUNDS.includes(label)) !== grouping.isExcluding)
+    return null;
+  const message =
+    'the aggregation drops the label `le`, without which `histogram_quantile` gives nothing; write `sum by (le) (…)`';
+  return { rule: 'quantile-without-le', message, isSure: true };
+};
+
+/** Labels that say whose series they are, by the name of the workload or its Service: the canary's are called otherwise. */
+const WHOSE =
+  /^(?:app|k8s_app|app_kubernetes_io_(?:name|instance)|deployment|k8s_deployment_name|kubernetes_name|workload|service|job|destination_(?:app|workload|service|service_name))$/;
+
+/** The matcher by which a query appears to read stable alone, whichever version it is asked about; null: there is none. */
+const ofStableAlone = (query: string, deployment: string): string | null =>
+  matchersFor(query, deployment).find(
+    ({ label, value, matches }) =>
+      WHOSE.test(label) &&
+      !matches(`${deployment}-canary`) &&
+      (matches(deployment) || (value.startsWith(`${deployment}.`) && value.includes('.svc'))),
+  )?.text ?? null;
+
+/**
+ * The matcher by which a query appears to read both versions as one: OpenTelemetry's name of a service comes from the
+ * environment, which the canary has too. The greatest or least of all pods would show a bad one. null: there is none.
+ */
+const ofBothAsOne = (query: string, deployment: string): string | null =>
+  isCall(parseQuery(query) ?? undefined, 'max', 'min', 'topk', 'bottomk')
+    ? null
+    : (matchersFor(query, deployment).find(({ label, matches }) => label === 'service_name' && matches(deployment))
+        ?.text ?? null);
+
+const matchersFor = (query: string, deployment: string): readonly Matcher[] =>
+  selectsByVersion(query)
+    ? []
+    : selectorsOf(parseQuery(query))
+        .flatMap(({ matchers }) => matchers)
+        .filter(
+          ({ operator, value }) => !operator.startsWith('!') && value.includes(deployment) && !value.includes('|'),
+        );
+
+/** Shorter ones the canary's pods may live to see. */
+const LONG_AGO_MS = 3_600_000;
+
+/** The `offset` by which a query reads the pods of a version before they existed; null: there is none, or `or` fills it in. */
+const beforeThePods = (query: string): string | null => {
+  const parts = partsOf(parseQuery(query));
+  if (parts.some((part) => isOperator(part, 'or', 'unless'))) return null;
+  // The parser puts `offset` round a whole binary expression; it belongs to the last selector.
+  const isOfPods = (part: Expression): boolean =>
+    placeholdersIn(selectorsOf(part).at(-1)?.text ?? '').some(({ name }) => name === 'pods');
+  const [found = null] = parts.flatMap((part) =>
+    part.kind === 'shift' && (part.ms ?? 0) >= LONG_AGO_MS && isOfPods(part) ? [part.text] : [],
+  );
+  return found;
+};
 
 /** By their keys. */
 const queriesOf = (metric: AskedMetric): Readonly<Record<string, string>> => {
@@ -23,12 +300,9 @@ const queriesOf = (metric: AskedMetric): Readonly<Record<string, string>> => {
   }
 };
 
-interface Problem {
+interface Problem extends Omit<UnreachableThreshold, 'key'> {
   readonly rule: RuleId;
   readonly key: string;
-  readonly message: string;
-  readonly isSure: boolean;
-  readonly confirmedBy?: StableCheck['when'];
 }
 
 const problemsOf = (metric: AskedMetric): readonly Problem[] => [

@@ -8,8 +8,8 @@ import type { Parts } from '../parts.ts';
 import { type Reading, scalarOf, soundOf, textOf } from '../text/fields.ts';
 import { entryOf, type MapTree } from '../text/tree.ts';
 import { listed } from '../text/words.ts';
-import { addressWarnings } from './normalise-address.ts';
 import { prometheusOf } from './prometheus.ts';
+import { addressWarnings } from './prometheus-address.ts';
 import { headerWarnings } from './prometheus-headers.ts';
 import { OFF, parseRouterScrape, parseScrape, scrapeWarnings } from './scrape.ts';
 

@@ -1,4 +1,4 @@
-import { JOB_PLACEHOLDERS, type JobCheck, type SmokeCheck } from '../../rollout/model/checks.ts';
+import { JOB_PLACEHOLDERS, type JobCheck, type SmokeCheck, type WorkflowCheck } from '../../rollout/model/checks.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 import { isPodPath } from '../../util/pod-path.ts';
 import { fieldsOf, listOf } from '../../util/shape.ts';
@@ -13,7 +13,53 @@ import { pathProblem, variableIn } from '../text/path.ts';
 import { entryOf, inputTree, type MapTree, type Place, type ScalarTree } from '../text/tree.ts';
 import { nearest, quote } from '../text/words.ts';
 import { readDocuments } from './manifest-documents.ts';
-import { readTests, readWorkflows } from './workflow-checks.ts';
+
+const MINUTE: Ms = 60_000;
+const WORKFLOW_DEFAULT: Ms = 10 * MINUTE;
+/** As long as a job of GitHub may run on GitHub's own runners. */
+const WORKFLOW_LONGEST: Ms = 360 * MINUTE;
+
+/** Workflows that test the canary. */
+const readWorkflows = (trees: readonly MapTree[], reading: Reading): readonly WorkflowCheck[] =>
+  readTests(trees, reading, { key: 'workflow', shortestMs: MINUTE, fileOf });
+
+interface TestKind {
+  readonly key: string;
+  readonly shortestMs: Ms;
+  readonly fileOf: (text: string, place: Place, reading: Reading) => string;
+}
+
+/** What workflows and Jobs have in common. */
+const readTests = (trees: readonly MapTree[], reading: Reading, kind: TestKind): readonly WorkflowCheck[] => {
+  const known = new Set<string>();
+  return trees.map((tree) => {
+    const scalar = (key: string): ScalarTree | null => {
+      const value = entryOf(tree, key)?.value;
+      return value?.kind === 'scalar' && !reading.broken(value.place.path) ? value : null;
+    };
+    const given = scalar(kind.key);
+    const file = given === null ? '' : kind.fileOf(given.text.trim(), given.place, reading);
+    if (given !== null && known.has(file)) reading.report(given.place, `${quote(file)} is there twice; once is enough`);
+    known.add(file);
+    return {
+      file,
+      withinMs: withinOf(scalar('within'), kind.shortestMs, WORKFLOW_LONGEST, reading) ?? WORKFLOW_DEFAULT,
+      at: scalar('at') === null ? 'weights' : 'start',
+    };
+  });
+};
+
+/** `smoke-test.yml`, also with its folder. */
+const fileOf = (text: string, place: Place, { report }: Reading): string => {
+  const file = text.replace(/^(?:\.?\/)?\.github\/workflows\//, '');
+  if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file)) report(place, `${quote(text)} is no workflow${intended(text)}`);
+  return file;
+};
+
+const intended = (text: string): string => {
+  if (/\/\.github\/workflows\/|@/.test(text)) return ' of this repository; write the name of its file alone';
+  return '; write the name of its file in `.github/workflows`, such as `smoke-test.yml`';
+};
 
 const SECOND: Ms = 1_000;
 const WITHIN_DEFAULT: Ms = 5 * SECOND;
@@ -77,7 +123,7 @@ const readCheck = (tree: MapTree, reading: Reading): SmokeCheck => {
     ...portOf(scalar('port'), reading),
     status: statusOf(scalar('status'), reading),
     body: body?.text ?? null,
-    withinMs: withinOf(scalar('within'), reading),
+    withinMs: withinOf(scalar('within'), SECOND, WITHIN_LONGEST, reading) ?? WITHIN_DEFAULT,
   };
 };
 
@@ -113,11 +159,11 @@ const statusOf = (given: ScalarTree | null, { report }: Reading): number | null 
   return given.value;
 };
 
-const withinOf = (given: ScalarTree | null, { report }: Reading): Ms => {
-  if (given === null) return WITHIN_DEFAULT;
-  const within = parseDuration(given.text.trim(), SECOND, WITHIN_LONGEST);
+const withinOf = (given: ScalarTree | null, shortest: Ms, longest: Ms, { report }: Reading): Ms | null => {
+  if (given === null) return null;
+  const within = parseDuration(given.text.trim(), shortest, longest);
   if (!within.ok) report(given.place, within.problem);
-  return within.ok ? within.value : WITHIN_DEFAULT;
+  return within.ok ? within.value : null;
 };
 
 const SHORTEST: Ms = 5_000;

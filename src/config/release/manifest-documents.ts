@@ -12,8 +12,7 @@ import {
 } from 'yaml';
 import { type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { syntaxMessage, withSpaces } from '../text/document.ts';
-import type { Place, Warn } from '../text/tree.ts';
+import { type Place, syntaxMessage, type Warn, withSpaces } from '../text/tree.ts';
 import { below, quote } from '../text/words.ts';
 
 /** What `kustomize build` prints of a large application is far below it. */

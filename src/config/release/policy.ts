@@ -5,7 +5,7 @@ import { formatDuration, HOUR, SECOND } from '../text/durations.ts';
 import { choiceOf, durationOf, flagOf, type Reading, soundOf } from '../text/fields.ts';
 import { type Part, type Place, piecesOf, type Report, type Tree } from '../text/tree.ts';
 import { listed, nearest, quote } from '../text/words.ts';
-import { formatPercent, parseWeight } from './weights.ts';
+import { formatPercent, parseWeight } from './steps.ts';
 
 const LONGEST_HOLD: Ms = 24 * HOUR;
 

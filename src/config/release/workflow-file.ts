@@ -1,6 +1,5 @@
 import type { WorkflowFile } from '../../rollout/model/checks.ts';
-import { parseYaml } from '../text/document.ts';
-import { entryOf, type MapTree, type Tree } from '../text/tree.ts';
+import { entryOf, type MapTree, parseYaml, type Tree } from '../text/tree.ts';
 
 /**
  * What a workflow of GitHub says of starting it; null: it cannot be read as one. `on` is a name, a list of names or a map:

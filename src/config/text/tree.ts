@@ -1,7 +1,21 @@
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  parseAllDocuments,
+  parseDocument,
+  Scalar,
+  type YAMLError,
+} from 'yaml';
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Position } from '../../findings/finding.ts';
-import { atInput } from '../../findings/position.ts';
+import { atInput, type ConfigFinding, findingAt } from '../../findings/position.ts';
 import { unquoted } from './quotes.ts';
+import { below, quote } from './words.ts';
 
 /** Where a piece of what the user wrote stands. Lines and columns start at 1. */
 export type Place = Position;
@@ -145,4 +159,218 @@ export const piecesOf = (tree: Tree): readonly Part[] => {
     const after = marks[index] ?? '\n';
     return piece.text !== '' || (before === ',' && after === ',') || (before === '\n' && after === ',');
   });
+};
+
+/** Aliases can make a small text unfold into a huge document. */
+const MOST_NODES = 20_000;
+const DEEPEST = 30;
+/** `- a: 1 - b: 2`, with nothing behind it. */
+const FOLDED = /^\s*- [\w-]+: .* - [\w-]+: [^\n]*\s*$/;
+/** `query: "up{job="web"}"` */
+const QUOTES_WITHIN = /^[\s-]*\w+: +(?:"[^"]*[=~] ?"|'[^']*[=~] ?')\S/;
+/** A query that begins as a map or a list does, or stands within one. */
+const QUERY_AS_YAML = /(?:^[\s-]*|[{,]\s*)(query|requests|failures|histogram): +(?:[{[`]|(?<=[{,]\s*\w+: +)\w[^{]*\{)/;
+const LONGEST_TEXT = 512 * 1024;
+
+export interface Parsed {
+  /** null when the text is empty or could not be read at all. */
+  readonly tree: Tree | null;
+  readonly issues: readonly ConfigFinding[];
+}
+
+interface Reading {
+  readonly file: string;
+  readonly text: string;
+  readonly lines: LineCounter;
+  readonly document: Document;
+  readonly issues: ConfigFinding[];
+  readonly count: { nodes: number };
+}
+
+/**
+ * What is copied from a page has spaces that do not break, which are no spaces to YAML. Only where it is wrong with them are
+ * they taken for some: in a text they may be meant.
+ */
+export const withSpaces = (text: string): string =>
+  text.includes('\u00a0') && text.length <= LONGEST_TEXT && parseAllDocuments(text).some(hasErrors)
+    ? text.replaceAll('\u00a0', ' ')
+    : text;
+
+const hasErrors = ({ errors }: Document): boolean => errors.length > 0;
+
+/**
+ * YAML with the place of every part. `file` is the config file, or the input that holds YAML; `root` is the path of
+ * the whole text (`metrics` for the input of that name, '' for the file).
+ */
+export const parseYaml = (file: string, written: string, root: string): Parsed => {
+  const text = withSpaces(written);
+  const start: Place = { file, line: 1, column: 1, path: root };
+  const refuse = (message: string): Parsed => ({ tree: null, issues: [findingAt('invalid-yaml', start, message)] });
+  if (text.length > LONGEST_TEXT) return refuse('the text is longer than 512 KiB');
+  const lines = new LineCounter();
+  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
+  const reading: Reading = { file, text, lines, document, issues: [], count: { nodes: 0 } };
+  // One typo causes parser errors in all that follows, so only the first is reported.
+  const [first] = document.errors;
+  if (first !== undefined) {
+    const message = typoIn(text, first, lines.linePos(first.pos[0]).line);
+    return { tree: null, issues: [findingAt('invalid-yaml', placeOf(reading, first.pos[0], root), message)] };
+  }
+  const tree = document.contents === null ? null : build(reading, document.contents, root, 0);
+  return { tree, issues: reading.issues };
+};
+
+const typoIn = (text: string, error: YAMLError, line: number): string => {
+  const written = text.split('\n')[line - 1] ?? '';
+  if (FOLDED.test(text))
+    return 'invalid YAML: the list stands on one line; `>` joins lines, so write `|` behind the name';
+  if (QUOTES_WITHIN.test(written))
+    return 'invalid YAML: the value has its own quotes within it; write `|` behind the key, and the value without the outer ones on the next line';
+  // Behind a text without quotes the parser takes the tab for a part of it, and stumbles later on the line.
+  if (/(?:^|\n) *\t[^\n]*$/.test(text.slice(0, error.pos[0] + 1)))
+    return syntaxMessage({ code: 'TAB_AS_INDENT', message: '' }, text);
+  const key = QUERY_AS_YAML.exec(written)?.[1];
+  return key === undefined
+    ? syntaxMessage(error, text)
+    : `invalid YAML: the marks of the query are read as those of YAML; write \`${key}: |\`, and the query on the next line`;
+};
+
+/** Not the text of a check, which is a path. */
+const LIST_OR_MAP = /^\s*(?:- |\[|\{|[\w-]+:\s)/;
+
+/**
+ * What stands behind `metrics: |`, as an input of a workflow needs it and whoever moves it into the config file leaves it.
+ * Its places are those in the file. null: it is no YAML by itself.
+ */
+export const parseWithin = (scalar: ScalarTree): Tree | null => {
+  if (!LIST_OR_MAP.test(scalar.text)) return null;
+  const { tree, issues } = parseYaml(scalar.place.file, scalar.text, scalar.place.path);
+  if (tree === null || tree.kind === 'scalar' || issues.length > 0) return null;
+  const lines = scalar.text.split('\n');
+  return relocated(tree, ({ line, column, path }) => {
+    const before = lines.slice(0, (line ?? 1) - 1).reduce((sum, one) => sum + one.length + 1, 0);
+    return { ...scalar.at(before + (column ?? 1) - 1), path };
+  });
+};
+
+/** An error of the parser in our words. */
+export const syntaxMessage = (
+  error: { readonly code: string; readonly message: string; readonly pos?: readonly number[] },
+  text: string,
+): string => {
+  if (/^\s*<(?:!doctype\s+)?html/i.test(text))
+    return 'this is a page in HTML, and no YAML; download the raw file, not the page that shows it';
+  if (/^<{7} /m.test(text) && /^>{7} /m.test(text))
+    return 'invalid YAML: it has the markers of a merge conflict, `<<<<<<<` to `>>>>>>>`; resolve that, and commit again';
+  if (error.code === 'MULTIPLE_DOCS') return 'invalid YAML: one document only, without a second `---`';
+  if (error.code === 'TAB_AS_INDENT') return 'invalid YAML: tabs cannot indent; use spaces';
+  if (error.code === 'BLOCK_AS_IMPLICIT_KEY') {
+    const [at = 0] = error.pos ?? [];
+    const [line = ''] = text.slice(text.lastIndexOf('\n', at) + 1).split('\n', 1);
+    if (/:\s.*:(?:\s|$)/.test(line)) return 'invalid YAML: a second `: ` on the line; put the value in quotes';
+    return /^\s*-\w/.test(line)
+      ? 'invalid YAML: the dash of a list needs a space behind it'
+      : 'invalid YAML: the next key is indented further than this one, which has a value; let both begin in one column';
+  }
+  return `invalid YAML: ${error.message.split('\n')[0] ?? ''}`;
+};
+
+const placeOf = (reading: Reading, offset: number, path: string): Place => {
+  const { line, col } = reading.lines.linePos(offset);
+  return { file: reading.file, line: Math.max(1, line), column: Math.max(1, col), path };
+};
+
+const startOf = (node: Node | null): number => node?.range?.[0] ?? 0;
+
+const build = (reading: Reading, node: Node, path: string, depth: number): Tree => {
+  const place = placeOf(reading, startOf(node), path);
+  reading.count.nodes += 1;
+  if (depth > DEEPEST || reading.count.nodes > MOST_NODES) {
+    if (reading.count.nodes <= MOST_NODES + 1)
+      reading.issues.push(findingAt('invalid-yaml', place, 'nested too deeply, or too long'));
+    reading.count.nodes = MOST_NODES + 1;
+    return emptyAt(place);
+  }
+  if (isAlias(node)) {
+    const target = node.resolve(reading.document);
+    if (target !== undefined) return build(reading, target, path, depth + 1);
+    reading.issues.push(findingAt('invalid-yaml', place, `unknown alias ${quote(`*${node.source}`)}`));
+    return emptyAt(place);
+  }
+  if (isMap(node)) return { kind: 'map', place, entries: entriesOf(reading, node.items, path, depth) };
+  if (isSeq(node)) {
+    const items = node.items.map((item, index) => build(reading, item as Node, below(path, index), depth + 1));
+    return { kind: 'list', place, items };
+  }
+  return isScalar(node) ? scalarTree(reading, node, place) : emptyAt(place);
+};
+
+const emptyAt = (place: Place): Tree => ({ kind: 'scalar', value: null, text: '', place, at: () => place });
+
+const entriesOf = (
+  reading: Reading,
+  items: readonly { readonly key: unknown; readonly value: unknown }[],
+  path: string,
+  depth: number,
+): readonly Entry[] => {
+  const lineOfKey = new Map<string, number | null>();
+  const entries: Entry[] = [];
+  const merged: Entry[] = [];
+  for (const item of items) {
+    const key = item.key as Node | null;
+    const name = isScalar(key) ? (key.source ?? String(key.value)) : null;
+    if (name === '<<' && item.value !== null) {
+      merged.push(...mergedIn(build(reading, item.value as Node, path, depth + 1)));
+      continue;
+    }
+    const place = placeOf(reading, startOf(key), name === null ? path : below(path, name));
+    const first = name === null ? undefined : lineOfKey.get(name);
+    if (name === null) reading.issues.push(findingAt('invalid-yaml', place, 'a key must be a plain name'));
+    else if (first !== undefined) {
+      reading.issues.push(
+        findingAt('invalid-yaml', place, `duplicate key ${quote(name)}; the first is on line ${first}`),
+      );
+    } else {
+      lineOfKey.set(name, place.line);
+      const value = item.value as Node | null;
+      const tree = value === null ? emptyAt(place) : build(reading, value, place.path, depth + 1);
+      entries.push({ key: name, place, value: tree });
+    }
+  }
+  const others = merged.filter(({ key }, index) => merged.findIndex((one) => one.key === key) === index);
+  return [...entries, ...others.filter(({ key }) => !lineOfKey.has(key))];
+};
+
+/** Of `<<: *one` or `<<: [*one, *other]`; the first that has a key counts: https://yaml.org/type/merge.html */
+const mergedIn = (tree: Tree): readonly Entry[] => {
+  if (tree.kind === 'map') return tree.entries;
+  return tree.kind === 'list' ? tree.items.flatMap(mergedIn) : [];
+};
+
+const scalarTree = (reading: Reading, node: Scalar, place: Place): Tree => {
+  const { value } = node;
+  if (typeof value === 'string')
+    return { kind: 'scalar', value, text: value, place, at: locate(reading, node, value, place) };
+  const text = typeof value === 'number' ? (node.source ?? String(value)) : value === null ? '' : String(value);
+  const known = typeof value === 'number' || typeof value === 'boolean' || value === null ? value : text;
+  return { kind: 'scalar', value: known, text, place, at: () => place };
+};
+
+/** From an offset in a scalar's value to its place in the file. Exact unless escapes or folding changed the text. */
+const locate = (reading: Reading, node: Scalar, value: string, place: Place): ((offset: number) => Place) => {
+  const [start, end] = node.range ?? [0, 0];
+  const source = reading.text.slice(start, end);
+  if (node.type === Scalar.BLOCK_LITERAL) {
+    const [header = '', ...rest] = source.split('\n');
+    const indent = /^ */.exec(rest.find((line) => line.trim() !== '') ?? '')?.[0].length ?? 0;
+    return (offset) => {
+      const before = value.slice(0, offset).split('\n');
+      const skipped = rest.slice(0, before.length - 1).join('\n').length + (before.length > 1 ? 1 : 0);
+      const column = indent + (before.at(-1)?.length ?? 0);
+      return placeOf(reading, start + header.length + 1 + skipped + column, place.path);
+    };
+  }
+  const verbatim = source.indexOf(value);
+  if (verbatim < 0 || value === '') return () => place;
+  return (offset) => placeOf(reading, start + verbatim + offset, place.path);
 };

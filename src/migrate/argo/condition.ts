@@ -1,5 +1,5 @@
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { Limits } from '../metrics/share.ts';
+import type { Limits } from '../metrics/prometheus.ts';
 
 // What conditions mean: argo-rollouts 9f8d111, utils/evaluate/evaluate.go.
 

@@ -1,18 +1,24 @@
+import { isCredentialName } from '../../config/text/credentials.ts';
 import { formatDuration } from '../../config/text/durations.ts';
 import { canonical } from '../../util/shape.ts';
-import { ok, problem, type Result } from '../../util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { MINUTE } from '../course.ts';
+import { CANARY_HASH, type Names, STABLE_HASH } from '../metrics/arms.ts';
 import {
   type AnalysisInput,
+  accepted,
   addressRow,
+  dryKeys,
   headersRow,
   type Limited,
   leftOut,
   prometheusMetric,
+  reachable,
   type Translated,
   UNVERIFIED,
   withFallbackPreset,
 } from '../metrics/prometheus.ts';
+import { filled } from '../metrics/variables.ts';
 import { vendorMetric, whyNotOf } from '../metrics/vendors.ts';
 import {
   at,
@@ -25,13 +31,203 @@ import {
   numberAt,
   numberIn,
   partsOf,
+  type Source,
   specOf,
   textAt,
+  wholeOf,
 } from '../read/field.ts';
+import { ANALYSIS_TEMPLATE, CLUSTER_TEMPLATE, named } from '../read/sources.ts';
+import { notRead, type World } from '../release.ts';
 import { byHand, carried, changed, type Fates, fatesIn, type Keys, lost, type Row, remark } from '../row.ts';
 import { type Condition, readCondition } from './condition.ts';
-import { type Measuring, readAnalysis, settingOf } from './templates.ts';
-import { webMetric } from './web.ts';
+
+/** A metric of a template, as one analysis of a Rollout runs it. */
+interface Measuring {
+  readonly metric: Field;
+  readonly isDry: boolean;
+  /** The analysis that runs it. */
+  readonly analysis: Field;
+  /** The text of a field with the arguments put in. */
+  readonly fill: (field: Field) => Result<string, string>;
+}
+
+const OF_ANALYSIS: Fates = [
+  ['args', carried, 'put into the metrics'],
+  ['dryRun', carried, '`dry-run`'],
+  ['startingStep', changed, 'Metrics are judged from the first step on.'],
+  ['measurementRetention analysisRunMetadata', lost, 'There is no AnalysisRun: measurements stand in the report.'],
+];
+
+/** `metadata.labels['app']`, `spec.template.spec.containers[0].name` */
+const fieldOf = (rollout: Source, path: string): string | null => {
+  if (path === 'metadata.namespace') return '{{namespace}}';
+  if (path === 'status.currentPodHash') return CANARY_HASH;
+  // The rest of the status is that of one release, and the environment of pods may hold secrets.
+  if (/^status\.|\benv\b/.test(path)) return null;
+  const keys = [...path.matchAll(/\[['"]([^'"]+)['"]\]|([^.[\]]+)/g)].map(
+    ([, quoted, key = '']) => quoted ?? numberIn(key) ?? key,
+  );
+  return textAt(wholeOf(rollout), ...keys) || null;
+};
+
+const argumentOf = (argument: Field, rollout: Source): string | null => {
+  const hash = textAt(argument, 'valueFrom', 'podTemplateHashValue');
+  if (hash !== '') return hash === 'Latest' ? CANARY_HASH : STABLE_HASH;
+  if (!isGiven(at(argument, 'value'))) return fieldOf(rollout, textAt(argument, 'valueFrom', 'fieldRef', 'fieldPath'));
+  return isCredentialName(textAt(argument, 'name')) ? null : textAt(argument, 'value');
+};
+
+/** The Rollout's own argument wins over a template's. */
+const fillOf = (holders: readonly Field[], rollout: Source): Measuring['fill'] => {
+  const all = holders
+    .flatMap((one) => itemsOf(at(one, 'args')))
+    .filter((one) => isGiven(at(one, 'value')) || isGiven(at(one, 'valueFrom')));
+  return (field) =>
+    filled(textAt(field), (name) => {
+      const argument = all.find((one) => `args.${textAt(one, 'name')}` === name);
+      return argument === undefined ? null : argumentOf(argument, rollout);
+    });
+};
+
+/** Letters, `.`, `.*`, anchors and alternatives. Any other pattern is not run: one from a file could take forever. */
+const isPlain = (pattern: string): boolean => /^[\w .^$|-]*$/.test(pattern.replaceAll('.*', ''));
+
+/** `metricName` is an unanchored regular expression: argo-rollouts 9f8d111, utils/analysis/helpers.go. */
+const isNamedBy = (pattern: string, name: string): boolean =>
+  isPlain(pattern) &&
+  pattern.split('|').some((alternative) => {
+    const end = alternative.split('.*').reduce((from, piece) => {
+      const search = Object.assign(new RegExp(piece, 'g'), { lastIndex: from });
+      return search.test(name) ? search.lastIndex : Number.POSITIVE_INFINITY;
+    }, 0);
+    return end <= name.length;
+  });
+
+/** The metrics of all templates that an analysis names, and of those that they name. */
+const readAnalysis = (
+  analysis: Field,
+  { sources }: World,
+): { readonly metrics: readonly Measuring[]; readonly rows: readonly Row[] } => {
+  const holders = [analysis];
+  const rows: Row[] = [];
+  for (const holder of holders) {
+    // Older versions name one template, in the analysis itself.
+    for (const reference of isGiven(at(holder, 'templateName')) ? [holder] : itemsOf(at(holder, 'templates'))) {
+      const [kind, name] = [
+        isOn(reference, 'clusterScope') ? CLUSTER_TEMPLATE : ANALYSIS_TEMPLATE,
+        textAt(reference, 'templateName'),
+      ];
+      const template = named(sources, analysis.source, kind, name, kind === CLUSTER_TEMPLATE ? null : undefined);
+      if (template === null) rows.push(notRead(reference, kind.kind, name));
+      else rows.push(...fatesIn(reference, [['templateName clusterScope', carried, '`metrics`']]));
+      if (template !== null && !holders.some(({ source }) => source === template)) holders.push(specOf(template));
+    }
+  }
+  const fill = fillOf(holders, analysis.source);
+  const dry = holders.flatMap((one) => itemsOf(at(one, 'dryRun')));
+  const all = holders.slice(1).flatMap((one) => itemsOf(at(one, 'metrics')));
+  const fits = (one: Field, metric: Field): boolean => isNamedBy(textAt(one, 'metricName'), textAt(metric, 'name'));
+  const unmet = dry.filter((one) => !all.some((metric) => fits(one, metric)));
+  return {
+    metrics: all.map((metric) => ({ metric, analysis, fill, isDry: dry.some((one) => fits(one, metric)) })),
+    rows: [
+      ...rows,
+      ...holders.flatMap((one) => fatesIn(one, OF_ANALYSIS)),
+      ...unmet.map((one) =>
+        byHand(
+          one,
+          `${isPlain(textAt(one, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can roll a release back. Add \`dry-run: true\` to those that should only report.`,
+        ),
+      ),
+    ],
+  };
+};
+
+/** '': it has none, or an argument of it is unknown. */
+const settingOf = ({ metric, fill }: Measuring, ...path: readonly string[]): string => {
+  const text = fill(at(metric, ...path));
+  return text.ok ? text.value : '';
+};
+
+/** How long an analysis holds up its step: until the last measurement of its slowest metric. */
+export const lengthOf = (analysis: Field, world: World): Ms =>
+  Math.max(
+    0,
+    ...readAnalysis(analysis, world).metrics.map((one) => {
+      const waits = Math.max(0, (numberIn(settingOf(one, 'count')) ?? 1) - 1);
+      return (durationIn(settingOf(one, 'initialDelay')) ?? 0) + waits * (durationIn(settingOf(one, 'interval')) ?? 0);
+    }),
+  );
+
+const OF_WEB: Fates = [
+  ['method jsonPath', carried, '`query`'],
+  ['timeoutSeconds', lost, 'The time for an answer cannot be chosen.'],
+  ['insecure', lost, 'Certificates are checked: `web-ca` takes an authority of your own.'],
+];
+
+const OF_A_SERVICE =
+  /^http:\/\/([a-z0-9-]+)(?:\.(?:[a-z0-9-]+|\{\{namespace\}\})(?:\.svc[a-z.]*)?)?(?::(\d+))?(\/[\w./-]*)?$/;
+/** `result == "ok"`, `result.healthy == true` */
+const VERDICT = /^result((?:\.\w+)*)(?: *== *(?:true|["']([\w -]+)["']))?$/;
+
+const holdsSomething = (field: Field): boolean => textAt(field) !== '' || partsOf(field).some(holdsSomething);
+
+/** A parameter is printed only where its value is the name of a version: any other may be a key. */
+const urlOf = (written: string, { services, byPods }: Names): string | null => {
+  const [, service = '', port = '80', path = '/'] = OF_A_SERVICE.exec(written) ?? [];
+  if (services.includes(service)) return `service://{{namespace}}/{{service}}:${port}${path}`;
+  const [base = '', ...search] = written.split(/[?&]/);
+  const parameters = search.map((one) => {
+    const [, key, value = ''] = /^([\w-]+)=(.*)$/.exec(one) ?? [];
+    return services.includes(value) ? `${key}={{${byPods ? 'deployment' : 'service'}}}` : null;
+  });
+  const address = base.includes('HASH_OF') ? null : reachable(base);
+  return address === null || parameters.includes(null)
+    ? null
+    : [address, parameters.join('&')].filter(Boolean).join('?');
+};
+
+const thresholdsOf = (measuring: Measuring, condition: Result<Condition, string>): Result<Keys, string> => {
+  const root = `$${settingOf(measuring, 'provider', 'web', 'jsonPath').replace(/^\{?\$?|\}$/g, '')}`;
+  if (condition.ok) return ok({ query: `${root}${condition.value.path}`, ...condition.value.limits });
+  const [, path, word] = VERDICT.exec(settingOf(measuring, 'successCondition')) ?? [];
+  return path === undefined
+    ? condition
+    : ok({ query: `${root}${path}${word === undefined ? '' : ` == "${word}"`}`, min: 1 });
+};
+
+/** argo-rollouts 9f8d111, metricproviders/webmetric/webmetric.go */
+const webMetric = (
+  measuring: Measuring,
+  condition: Result<Condition, string>,
+  pace: Keys,
+  analysisInput: AnalysisInput,
+): Translated => {
+  const { metric } = measuring;
+  const web = at(metric, 'provider', 'web');
+  if (!['', 'GET'].includes(textAt(web, 'method'))) return problem('a metric with `url` sends only GET');
+  if (['headers', 'authentication'].some((key) => holdsSomething(at(web, key))))
+    return problem(
+      'its login is not printed; write it as a metric with `url`, beside the inputs `web` and `web-headers`',
+    );
+  const written = settingOf(measuring, 'provider', 'web', 'url');
+  const [, service = '', , path = '/'] = OF_A_SERVICE.exec(written) ?? [];
+  const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'the limit']]);
+  if (conditions.length === 0 && !measuring.isDry && analysisInput.names.services.includes(service)) {
+    const text =
+      "One of `checks`: the canary's pods are asked at the start and at each weight, on the port of their users.";
+    return ok([changed(metric, text, { checks: [{ path }] })]);
+  }
+  if (conditions.length === 0)
+    return problem("it only asks whether an address answers; if that is the app's, add its path to `checks`");
+  const [url, judged] = [urlOf(written, analysisInput.names), thresholdsOf(measuring, condition)];
+  if (url === null)
+    return problem('its address may hold a key, or is none that a runner reaches; write it as a metric with `url`');
+  if (!judged.ok) return judged;
+  const metrics = [{ name: textAt(metric, 'name'), url, ...judged.value, ...pace, ...dryKeys(measuring) }];
+  const text = '`url`, asked from the runner or through the API server. Only JSON is an answer.';
+  return accepted([changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, OF_WEB)], analysisInput);
+};
 
 // The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
 const OF_METRIC: Fates = [

@@ -1,16 +1,29 @@
 import { formatDuration } from '../../config/text/durations.ts';
 import { texts } from '../../workloads/deployment/read/shape.ts';
 import { alertRow } from '../alerts.ts';
-import { APPROVAL, courseRows, MINUTE, timeoutRows } from '../course.ts';
+import {
+  APPROVAL,
+  BEFORE_USERS,
+  byPodsRow,
+  cohortIn,
+  courseRows,
+  type Held,
+  MINUTE,
+  ONE_COHORT,
+  timeoutRows,
+  unfit,
+} from '../course.ts';
 import type { Names } from '../metrics/arms.ts';
 import {
   at,
   durationAt,
+  entryIn,
   type Field,
   isGiven,
   isOn,
   itemsOf,
   keyOf,
+  numberAt,
   partsOf,
   type Source,
   specOf,
@@ -39,10 +52,234 @@ import {
   type Row,
   remark,
 } from '../row.ts';
-import { metricRows } from './metrics.ts';
-import { routingRows } from './routing.ts';
-import { stepRows } from './steps.ts';
-import { lengthOf } from './templates.ts';
+import { lengthOf, metricRows } from './metrics.ts';
+
+type Kinds = Readonly<Record<string, string>>;
+
+/**
+ * By router, the fields that name routes, with our word for their kind: argo-rollouts 9f8d111,
+ * pkg/apis/rollouts/v1alpha1/types.go. Plugins are called as whoever installs them likes: their fields tell what they are.
+ */
+const ROUTES: Readonly<Record<string, Kinds>> = {
+  istio: { virtualService: 'virtualservice', virtualServices: 'virtualservice' },
+  nginx: { stableIngress: 'nginx', stableIngresses: 'nginx' },
+  alb: { ingress: 'alb', ingresses: 'alb' },
+  traefik: { weightedTraefikServiceName: 'traefikservice' },
+  ambassador: { mappings: 'mapping' },
+  apisix: { route: 'apisixroute' },
+  smi: { trafficSplitName: 'trafficsplit' },
+};
+
+const OF_PLUGINS: Kinds = {
+  httpRoute: 'httproute',
+  httpRoutes: 'httproute',
+  grpcRoute: 'grpcroute',
+  grpcRoutes: 'grpcroute',
+  tcpRoute: 'tcproute',
+  tcpRoutes: 'tcproute',
+  tlsRoute: 'tlsroute',
+  tlsRoutes: 'tlsroute',
+  httpProxies: 'httpproxy',
+  routes: 'openshiftroute',
+  routeTable: 'routetable',
+  virtualService: 'gloovirtualservice',
+};
+
+const FOUND = 'Without `route` the one that leads to the Service is looked for; name it if there are several.';
+const ELSEWHERE = "The route has to be in the Deployment's namespace.";
+
+const OF_ROUTE: Fates = [
+  ['routes rules', changed, 'Every rule that leads to the Service is split, not only these.'],
+  ['tlsRoutes tcpRoutes', lost, 'Only the `http` rules of a VirtualService are split.'],
+  ['useHeaderRoutes', carried, 'a preview is made for each route'],
+];
+
+const OF_ROUTER: Fates = [
+  [
+    'destinationRule',
+    changed,
+    'The canary has a Service of its own, and a copy of the DestinationRule: its subset is not needed.',
+  ],
+  ['servicePort rootService', carried, 'read from the route'],
+  ['annotationPrefix', lost, 'Annotations have their usual prefix.'],
+  ['stickinessConfig', lost, 'Nothing is added to keep a user on one version.'],
+  [
+    'additionalIngressAnnotations canaryIngressAnnotations',
+    byHand,
+    "The canary's Ingress gets no annotations of your choice. For testers with a header or cookie write `preview`.",
+  ],
+  ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', byHand, FOUND],
+];
+
+const namespaceRows = (holder: Field): readonly Row[] => {
+  const isSame = textAt(holder, 'namespace') === holder.source.namespace;
+  return fatesIn(holder, [isSame ? ['namespace', carried, '`namespace`'] : ['namespace', byHand, ELSEWHERE]]);
+};
+
+/**
+ * `NAME.NAMESPACE`, where the name may have dots: argo-rollouts 9f8d111, utils/istio/istio.go. `NAME.NAMESPACE.svc` is a
+ * host, and means the same.
+ */
+const virtualServiceIn = (text: string): readonly string[] => {
+  const parts = text.replace(/\.cluster\.local$/, '').split('.');
+  const short = parts.length > 2 && parts.at(-1) === 'svc' ? parts.slice(0, -1) : parts;
+  return short.length === 1 ? short : [short.slice(0, -1).join('.'), ...short.slice(-1)];
+};
+
+/** A name, or something with one. */
+const routeRows = (route: Field, kind: string): readonly Row[] => {
+  const field = isGiven(at(route, 'name')) ? at(route, 'name') : route;
+  const [name = '', namespace = null] = kind === 'virtualservice' ? virtualServiceIn(textAt(field)) : [textAt(field)];
+  if (name === '') return [];
+  const config = { route: [`${kind}/${name}`] };
+  const isHere = namespace === null || namespace === route.source.namespace;
+  return [
+    isHere ? becomes(field, config) : byHand(field, ELSEWHERE, config),
+    ...fatesIn(route, OF_ROUTE),
+    ...namespaceRows(route),
+  ];
+};
+
+const routerRows = (router: Field, kinds: Kinds): readonly Row[] => {
+  const routes = Object.entries(kinds).flatMap(([key, kind]) => {
+    const field = at(router, key);
+    return (Array.isArray(field.value) ? itemsOf(field) : [field]).flatMap((route) => routeRows(route, kind));
+  });
+  const others = [...fatesIn(router, OF_ROUTER), ...namespaceRows(router)];
+  if (routes.length > 0) return [...routes, ...others];
+  if (keyOf(router) === 'smi')
+    return [remark(becomes(router, { route: [`trafficsplit/${router.source.name}`] })), ...others];
+  return [byHand(router, FOUND)];
+};
+
+const routingRows = (routing: Field): readonly Row[] => {
+  if (!isGiven(routing)) return [byPodsRow(routing)];
+  return [
+    ...partsOf(routing).flatMap((router) => {
+      const kinds = entryIn(ROUTES, keyOf(router));
+      return kinds === undefined ? [] : routerRows(router, kinds);
+    }),
+    ...partsOf(at(routing, 'plugins')).flatMap((plugin) => routerRows(plugin, OF_PLUGINS)),
+    ...fatesIn(routing, [
+      ['appMesh', byHand, 'Name the VirtualRouter of this VirtualService: `route: virtualrouter/NAME`.'],
+      ['managedRoutes', carried, 'rules for a preview are made and removed'],
+      ['maxTrafficWeight', carried, 'the weights, in percent'],
+    ]),
+  ];
+};
+
+/** A weight, and all that holds it until the next one. */
+interface Stage extends Held {
+  /** null: before the first weight. */
+  readonly field: Field | null;
+  readonly holds: readonly Field[];
+}
+
+const HOLDS = ['pause', 'analysis', 'experiment'];
+
+const isApproval = (hold: Field): boolean => keyOf(hold) === 'pause' && !isGiven(at(hold, 'duration'));
+
+const stagesOf = (parts: readonly Field[], total: number, world: World): readonly Stage[] => {
+  const done: Stage[] = [];
+  let stage: Stage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
+  for (const part of parts) {
+    const set = keyOf(part) === 'setWeight' ? numberAt(part) : null;
+    const weight = set === null ? stage.weight : Math.ceil((1000 * set) / total) / 10;
+    if (weight !== stage.weight) {
+      done.push(stage);
+      stage = { field: part, weight, intervalMs: 0, approval: false, holds: [] };
+    } else if (HOLDS.includes(keyOf(part)) && isGiven(part)) {
+      const length = keyOf(part) === 'analysis' ? lengthOf(part, world) : (durationAt(part, 'duration') ?? 0);
+      const approval = stage.approval || isApproval(part);
+      stage = { ...stage, intervalMs: stage.intervalMs + length, approval, holds: [...stage.holds, part] };
+    }
+  }
+  return [...done, stage];
+};
+
+const pauseRows = (pause: Field, isFirst: boolean, isKept: boolean): readonly Row[] => {
+  if (isApproval(pause)) {
+    const instead = isFirst ? BEFORE_USERS : `Its weight is left out, so the step before it waits: ${APPROVAL}`;
+    return [remark(isKept ? changed(pause, APPROVAL) : byHand(pause, instead))];
+  }
+  const duration = at(pause, 'duration');
+  if (durationAt(duration) === null) return [];
+  return [isKept ? carried(duration, '`interval`') : lost(duration, 'There is no step at the weight that it held.')];
+};
+
+const headerRow = (part: Field): Row => {
+  const [match, ...more] = itemsOf(at(part, 'match'));
+  if (match === undefined) return changed(part, 'A preview stays until the release ends.');
+  const preview = more.length > 0 ? null : cohortIn(textAt(match, 'headerName'), at(match, 'headerValue'));
+  return preview === null
+    ? byHand(part, `Left out. ${ONE_COHORT}`)
+    : changed(part, '`preview`, from before the first weight to the end. What its users meet is not judged.', {
+        preview,
+      });
+};
+
+const otherRows = (part: Field): readonly Row[] => {
+  if (!isGiven(part))
+    return [
+      byHand(
+        part,
+        'This step is empty, and did nothing. If the lines below it are its content, they are indented too little.',
+      ),
+    ];
+  switch (keyOf(part)) {
+    case 'analysis':
+      return [remark(changed(part, 'Its metrics are judged in every step, not only here.'))];
+    case 'experiment':
+      return [
+        lost(
+          part,
+          'No experiment is run, and its analyses are left out. In every step the canary is compared with stable instead.',
+        ),
+      ];
+    case 'setCanaryScale':
+      return [lost(part, 'The canary has the pods that its weight needs.')];
+    case 'setHeaderRoute':
+      return [headerRow(part)];
+    case 'setMirrorRoute':
+      return [
+        byHand(part, 'Left out: `mirror` copies requests of every method and path. Add it if each may happen twice.'),
+      ];
+    case 'plugin':
+      return [byHand(part, 'Plugins are not run. Make a workflow of it, and name it in `checks`.')];
+    default:
+      return [];
+  }
+};
+
+const stepRows = (canary: Field, world: World): readonly Row[] => {
+  const parts = itemsOf(at(canary, 'steps')).flatMap(partsOf);
+  const rows = parts.flatMap(otherRows);
+  const stages = stagesOf(parts, numberAt(canary, 'trafficRouting', 'maxTrafficWeight') || 100, world);
+  const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
+  const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
+  const steps: Held[] = [];
+  for (const stage of stages) {
+    const { field, weight, holds } = stage;
+    const wrong =
+      weight === steps.at(-1)?.weight
+        ? 'It was held before: weights only rise here.'
+        : unfit(weight, steps, !isGiven(at(canary, 'trafficRouting')));
+    const isPassed = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
+    const isKept = !isPassed && wrong === null && (weight > 0 || hasPreview);
+    // Whoever had to approve still has to.
+    const before = isKept || !stage.approval ? undefined : steps.pop();
+    steps.push(...(isKept ? [stage] : []), ...(before === undefined ? [] : [{ ...before, approval: true }]));
+    if (field !== null && isPassed && weight < 100) rows.push(changed(field, 'Left out: nothing held this weight.'));
+    if (field !== null && !isPassed && wrong !== null) rows.push(lost(field, wrong));
+    rows.push(
+      ...holds
+        .filter((hold) => keyOf(hold) === 'pause')
+        .flatMap((pause) => pauseRows(pause, steps.length === 0, isKept)),
+    );
+  }
+  const weights = parts.filter((part) => keyOf(part) === 'setWeight' && numberAt(part) !== null);
+  return [...rows, ...weights.map((part) => carried(part, 'the weights')), ...courseRows(at(canary, 'steps'), steps)];
+};
 
 const IN_DEPLOYMENT = 'It belongs into a Deployment, which takes the place of the Rollout in your manifests.';
 

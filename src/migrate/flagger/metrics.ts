@@ -7,14 +7,15 @@ import {
   addressRow,
   headersRow,
   type Limited,
+  type Limits,
   leftOut,
   ON_EVIDENCE,
+  percentText,
   prometheusMetric,
   type Translated,
   UNVERIFIED,
   withFallbackPreset,
 } from '../metrics/prometheus.ts';
-import { type Limits, percentText } from '../metrics/share.ts';
 import { filled } from '../metrics/variables.ts';
 import { vendorMetric } from '../metrics/vendors.ts';
 import {
@@ -29,8 +30,7 @@ import {
   specOf,
   textAt,
 } from '../read/field.ts';
-import { METRIC_TEMPLATE } from '../read/kinds.ts';
-import { named } from '../read/sources.ts';
+import { METRIC_TEMPLATE, named } from '../read/sources.ts';
 import { notRead } from '../release.ts';
 import { byHand, carried, changed, fatesIn, type Keys, lost, type Row } from '../row.ts';
 import { apexOf, metricsServerOf } from './provider.ts';

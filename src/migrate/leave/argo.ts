@@ -18,8 +18,7 @@ import {
   titleOf,
   wholeOf,
 } from '../read/field.ts';
-import { DESTINATION_RULE, typeOf } from '../read/kinds.ts';
-import { isA, isOwnedBy, named } from '../read/sources.ts';
+import { DESTINATION_RULE, isA, isOwnedBy, named, typeOf } from '../read/sources.ts';
 import type { World } from '../release.ts';
 import {
   current,

@@ -3,8 +3,7 @@ import { canonical } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { apexOf, stableServiceOf } from '../flagger/provider.ts';
 import { at, itemsOf, keyOf, numberAt, partsOf, type Source, specOf, textAt, titleOf, wholeOf } from '../read/field.ts';
-import { CANARY, DESTINATION_RULE } from '../read/kinds.ts';
-import { isA, isOwnedBy, named } from '../read/sources.ts';
+import { CANARY, DESTINATION_RULE, isA, isOwnedBy, named } from '../read/sources.ts';
 import type { World } from '../release.ts';
 import {
   current,

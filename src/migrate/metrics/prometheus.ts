@@ -1,13 +1,174 @@
+// Translates Prometheus metrics, by what the syntax tree of a query says about its result.
+import { expressionOf } from '../../config/metrics/syntax.ts';
 import { listed } from '../../config/text/words.ts';
+import { nodesOf, readable } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { check } from '../print/check.ts';
 import { keysOf } from '../print/settle.ts';
-import { type Field, textAt } from '../read/field.ts';
+import { type Field, numberIn, textAt } from '../read/field.ts';
 import type { World } from '../release.ts';
 import { becomes, byHand, carried, changed, expression, type Keys, type Row, remark } from '../row.ts';
-import { forArms, type Names } from './arms.ts';
-import { dependsOnRange, givesOneSeries, isTotal } from './shape.ts';
-import { asCounted, type Limits } from './share.ts';
+import { forArms, type Matcher, matcherNodes, matcherOf, matcherText, type Names, type Node, sliceOf } from './arms.ts';
+
+export type Limits = { readonly min?: number; readonly max?: number };
+
+interface Counter {
+  readonly metric: string;
+  readonly matchers: readonly Matcher[];
+  /** Function and range: two counters make a share only where these are the same. */
+  readonly around: string;
+}
+
+/** `offset + scale × part / all`; a number has neither counter. */
+interface Term {
+  readonly offset: number;
+  readonly scale: number;
+  readonly part?: Counter;
+  readonly all?: Counter;
+}
+
+const counterOf = (node: Node, query: string): Term | null => {
+  const call = node.getChild('FunctionCallBody')?.getChild('FunctionCall');
+  const selector = call?.getChild('FunctionCallBody')?.getChild('MatrixSelector')?.getChild('VectorSelector');
+  if (selector === null || selector === undefined) return null;
+  const around = `${query.slice(node.from, selector.from)}${query.slice(selector.to, node.to)}`.replaceAll(' ', '');
+  const metric = sliceOf(selector.getChild('Identifier'), query);
+  const isPlain = metric !== '' && !selector.getChild('LabelMatchers')?.getChild('QuotedLabelMatcher');
+  if (!isPlain || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(around)) return null;
+  const matchers = matcherNodes(selector).map((one) => matcherOf(one, query));
+  return { offset: 0, scale: 1, part: { metric, matchers, around } };
+};
+
+const times = (term: Term, factor: number): Term => ({
+  ...term,
+  offset: term.offset * factor,
+  scale: term.scale * factor,
+});
+
+const combined = (left: Term, operator: string, right: Term): Term | null => {
+  if (left.part !== undefined && right.part !== undefined) {
+    const isShare = operator === '/' && [left, right].every(({ offset, all }) => offset === 0 && all === undefined);
+    return isShare ? { offset: 0, scale: left.scale / right.scale, part: left.part, all: right.part } : null;
+  }
+  if (operator === '*') return left.part === undefined ? times(right, left.offset) : times(left, right.offset);
+  if (operator === '-' && left.part === undefined) return { ...times(right, -1), offset: left.offset - right.offset };
+  return null;
+};
+
+/** What stands in where there is no data or no traffic. */
+const GUARD = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
+
+const termOf = (node: Node | null, query: string): Term | null => {
+  if (node === null) return null;
+  if (node.name === 'ParenExpr') return termOf(node.firstChild, query);
+  if (node.name === 'AggregateExpr') return counterOf(node, query);
+  if (node.name === 'FunctionCall' && sliceOf(node.firstChild, query) === 'scalar')
+    return termOf(node.lastChild?.firstChild ?? null, query);
+  const number = numberIn(sliceOf(node, query));
+  if (number !== null) return { offset: number, scale: 0 };
+  const { firstChild: first, lastChild: last } = node;
+  if (node.name !== 'BinaryExpr' || first === null || last === null) return null;
+  const left = termOf(first, query);
+  if (GUARD.test(query.slice(first.to, node.to).replaceAll(' ', ''))) return left;
+  const right = termOf(last, query);
+  return left === null || right === null ? null : combined(left, query.slice(first.to, last.from).trim(), right);
+};
+
+const OPPOSITE: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
+
+const selectorText = (metric: string, matchers: readonly Matcher[]): string =>
+  `${metric}{${[...new Set(matchers.map(matcherText))].join(', ')}}`;
+
+export const percentText = (percent: number): string => `${Number(percent.toFixed(6))}%`;
+
+/** A request is in every bucket above its duration, and seconds or bytes are not requests: neither is evidence to count. */
+const countsEvents = ({ metric, matchers }: Counter): boolean =>
+  metric.endsWith('_bucket')
+    ? matchers.some(({ label, operator }) => label === 'le' && operator === '=')
+    : !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
+
+/** A limit on a share of one counter as `requests`, `failures` and `ceiling`; null: it is something else. */
+export const asCounted = (query: string, { min, max }: Limits): Keys | null => {
+  const term = termOf(expressionOf(readable(query).top), query);
+  if (term?.part === undefined || term.all === undefined || !countsEvents(term.all)) return null;
+  const { part, all, offset, scale } = term;
+  const has = ({ matchers }: Counter, one: Matcher): boolean => matchers.map(matcherText).includes(matcherText(one));
+  const [telling, ...more] = part.matchers.filter((one) => !has(all, one));
+  const isPart =
+    part.metric === all.metric && part.around === all.around && all.matchers.every((one) => has(part, one));
+  if (!isPart || telling === undefined || telling.label === 'le' || telling.value.includes('{{')) return null;
+  const ends = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - offset) / scale);
+  const [least, most] = [Math.min(...ends), Math.max(...ends)];
+  const counted = (failures: readonly Matcher[], ceiling: number): Keys => ({
+    requests: selectorText(all.metric, all.matchers),
+    failures: selectorText(all.metric, failures),
+    ceiling: percentText(100 * ceiling),
+  });
+  // Which end is limited tells whether the part is the failures or the successes.
+  if (least <= 0 && most > 0 && most < 1) return counted(part.matchers, most);
+  if (!(most >= 1 && least > 0 && least < 1) || more.length > 0) return null;
+  return counted([...all.matchers, { ...telling, operator: OPPOSITE[telling.operator] ?? '' }], 1 - least);
+};
+
+const rootOf = (query: string): Node | null => expressionOf(readable(query).top);
+const nameOf = (node: Node | null | undefined, query: string): string => sliceOf(node?.firstChild, query).toLowerCase();
+
+const operandsOf = (node: Node): readonly Node[] => {
+  if (node.name === 'BinaryExpr') return [node.firstChild, node.lastChild].filter((one) => one !== null);
+  if (node.name === 'ParenExpr' || node.name === 'UnaryExpr') return node.lastChild === null ? [] : [node.lastChild];
+  return node.getChild('FunctionCallBody')?.getChildren('Expr') ?? [];
+};
+
+const isRange = ({ name }: Node): boolean => name === 'MatrixSelector' || name === 'SubqueryExpr';
+const isNumber = ({ name }: Node): boolean => name === 'NumberDurationLiteral';
+
+/** `gone`: labels that an enclosing function removes. */
+const isSingle = (node: Node, query: string, gone: readonly string[] = []): boolean => {
+  const name = nameOf(node, query);
+  if (isNumber(node) || node.name === 'StringLiteral') return true;
+  if (node.name === 'FunctionCall' && name === 'scalar') return true;
+  if (node.name === 'AggregateExpr') {
+    const modifier = node.getChild('AggregateModifier');
+    if (modifier === null) return !['topk', 'bottomk', 'count_values'].includes(name);
+    const fixed = matcherNodes(node)
+      .map((one) => matcherOf(one, query))
+      .flatMap(({ label, operator }) => (operator === '=' ? [label] : []));
+    const labels = modifier.getChild('GroupingLabels')?.getChildren('LabelName') ?? [];
+    return nameOf(modifier, query) === 'by' && labels.every((one) => [...gone, ...fixed].includes(sliceOf(one, query)));
+  }
+  if (!['FunctionCall', 'BinaryExpr', 'ParenExpr', 'UnaryExpr'].includes(node.name)) return false;
+  return operandsOf(node).every((one) => isSingle(one, query, name === 'histogram_quantile' ? ['le'] : gone));
+};
+
+/** Whether the query gives at most one series, however many pods there are. */
+export const givesOneSeries = (query: string): boolean => {
+  const root = rootOf(query);
+  // A range is no number at all, which the check of the metric reports.
+  return root === null || isRange(root) || isSingle(root, query);
+};
+
+/** The power to which the value grows with traffic or pods: 1 for a sum, 0 for a ratio of sums or an average. */
+const degreeOf = (node: Node, query: string): number => {
+  const name = nameOf(node, query);
+  if (node.name === 'AggregateExpr' && (name === 'sum' || name === 'count')) return 1;
+  if (node.name === 'FunctionCall' && name.startsWith('histogram_')) return name === 'histogram_count' ? 1 : 0;
+  if (node.name === 'FunctionCall' && ['rate', 'irate', 'increase'].includes(name)) return 1;
+  const degrees = operandsOf(node).map((one) => degreeOf(one, query));
+  const isRatio = node.name === 'BinaryExpr' && node.getChild('Div') !== null;
+  return isRatio ? (degrees[0] ?? 0) - (degrees[1] ?? 0) : Math.max(0, ...degrees);
+};
+
+/** Whether the value is a total, which is lower for a version that has less of the traffic. */
+export const isTotal = (query: string): boolean => {
+  const root = rootOf(query);
+  return root !== null && degreeOf(root, query) > 0;
+};
+
+/** Whether a longer range changes the value's scale, as with `increase` or `max_over_time`; a rate is per second. */
+const dependsOnRange = (query: string): boolean =>
+  nodesOf(readable(query).top)
+    .filter(isRange)
+    .some((range) => !['rate', 'irate'].includes(nameOf(range.parent?.parent, query)));
 
 /** The rows of a metric, or why it is left out. */
 export type Translated = Result<readonly Row[], string>;

@@ -18,12 +18,14 @@ import {
   CANARY,
   CLUSTER_TEMPLATE,
   DESTINATION_RULE,
+  isA,
   METRIC_TEMPLATE,
   RELEASE_KINDS,
   ROLLOUT,
+  type Skipped,
+  sourceOf,
   typeOf,
-} from './kinds.ts';
-import { isA, type Skipped, sourceOf } from './sources.ts';
+} from './sources.ts';
 
 /** All that a migration can do to a cluster. */
 export type Lister = Pick<Cluster, 'list' | 'discover'>;

@@ -1,14 +1,259 @@
+// Checks an F5 route, including what NGINX does differently, for stable too, once an `action` is rewritten as `splits`.
 import type { Finding } from '../../findings/finding.ts';
 import { refText } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
 import { someOf } from '../../util/nearest.ts';
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
 import { complaint } from '../base/status.ts';
 import type { Dialect, Route, Rule } from '../base/weighted/dialect.ts';
 import { hasStable, ofRole } from '../base/weighted/rules.ts';
-import { openedFindings, quoting } from './as-splits.ts';
 import { canaryCookie, canaryUpstream, upstreamsOf, usedUpstreams } from './upstreams.ts';
+
+/**
+ * A route whose one action the rollout writes as splits. The controller gives NGINX two locations for it then: that of the
+ * path has nothing but a jump to that of the split, with all settings. With `matches` or splits a route is written so already.
+ * Tried with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5): internal/configs/virtualserver.go
+ * (generateDefaultSplitsConfig), version2/nginx.virtualserver.tmpl (InternalRedirectLocations)
+ */
+interface Opened {
+  readonly rule: Rule;
+  readonly path: string;
+  readonly fields: Fields;
+  /** Stable's. */
+  readonly upstream: Fields;
+}
+
+const openedRules = (route: Route, ours: readonly Rule[]): readonly Opened[] =>
+  ours.flatMap((rule) =>
+    ofRole(rule, 'stable').flatMap(({ fields, pair }) => {
+      const path = textOf(fields['path']);
+      if (path === null || fields['splits'] !== undefined || listOf(fields['matches']).length > 0) return [];
+      const upstream = upstreamsOf(route.object).find(({ name }) => name === pair) ?? {};
+      return [{ rule, path, fields, upstream }];
+    }),
+  );
+
+const rewritePathOf = (action: unknown): string | null => textOf(fieldsOf(fieldsOf(action)['proxy'])['rewritePath']);
+
+/** Characters that a path may have, and that mean something else in a regular expression. */
+const NOT_LITERAL = /[$()*+?[\]^|]/;
+
+type Outcome = 'followed' | 'fails' | 'partly' | 'encoded' | 'alike';
+
+/**
+ * What becomes of a path whose action rewrites it, when the action is written as splits. The action itself is left to
+ * `proxy_pass`, which takes the place of the path and keeps the rest. In splits the path as it was sent is rewritten by a
+ * regular expression, and encoded once more; where that does not match, NGINX goes round until it answers 500. It is made of
+ * the route's path: with the modifier of an exact or `^~` one, and with `^` before a regular expression. `grpc_pass` rewrites
+ * nothing. Tried with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
+ * internal/configs/virtualserver.go (generateRewrites, generateProxyPassRewrite)
+ */
+const outcomeOf = (path: string, to: string, { type }: Fields): Outcome => {
+  const isRegular = path.startsWith('~');
+  if (!isRegular && type === 'grpc') return 'followed';
+  if (!isRegular) return /^(=|\^~)/.test(path) || NOT_LITERAL.test(path) ? 'fails' : 'encoded';
+  if (!/^~\*?\s*(\(\?\w+\))?(\^|\.\*)/.test(path)) return 'partly';
+  return to.includes('$') ? 'encoded' : 'alike';
+};
+
+const INSTEAD = 'Let the application take the path as it is, without rewritePath, or use `route: replicas`';
+
+const TEXTS: Readonly<Record<Exclude<Outcome, 'alike'>, readonly [text: string, advice: string]>> = {
+  followed: [
+    'has a rewritePath, which the controller leaves out for gRPC: written as splits, it would follow it, for stable too',
+    'Remove the rewritePath: it has no effect now.',
+  ],
+  fails: [
+    'has a rewritePath, and a path that begins with = or ^~ or has a character of regular expressions: written as splits, the controller answers each of its requests with 500, those of stable too',
+    `Write \`~ ^/pay$\` for \`= /pay\`, and \`/pay\` for \`^~ /pay\`, where no other regular expression takes their requests. ${INSTEAD}.`,
+  ],
+  partly: [
+    'has a rewritePath, and a regular expression without ^ at its beginning: written as splits, the controller answers requests that it matches further on in the path with 500, those of stable too',
+    `Begin the expression with ^ or with .*, as it is meant. ${INSTEAD}.`,
+  ],
+  encoded: [
+    'has a rewritePath: written as splits, the controller encodes what is encoded in a path once more (`/a%20b` arrives as `/a%2520b`), for stable too; other paths stay as they are',
+    INSTEAD,
+  ],
+};
+
+/** Those that only some requests notice. */
+const CAN_BE_ALLOWED: readonly Outcome[] = ['partly', 'encoded'];
+
+/** As an action, a path is checked by other rules than in a split: https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#actionproxy */
+const quoting = (route: Route, rule: Rule): readonly Finding[] =>
+  ofRole(rule, 'stable').some(({ fields: { action } }) => /["\\]/.test(rewritePathOf(action) ?? ''))
+    ? [
+        routeFinding(
+          'f5-rewrite-path',
+          route,
+          `: ${rule.text} has a rewritePath with a quote or a backslash, which the controller may refuse in splits`,
+          'Write the path without them.',
+        ),
+      ]
+    : [];
+
+const rewriting = (route: Route, { rule, path, fields, upstream }: Opened): readonly Finding[] => {
+  const to = rewritePathOf(fields['action']);
+  const outcome = to ? outcomeOf(path, to, upstream) : 'alike';
+  if (outcome !== 'alike') {
+    const [text, advice] = TEXTS[outcome];
+    const more = CAN_BE_ALLOWED.includes(outcome) ? { allow: 'rewritePath' } : {};
+    return [routeFinding('f5-rewrite-path', route, `: ${rule.text} ${text}`, advice, more)];
+  }
+  if (!to || !path.startsWith('~*')) return [];
+  const text = `: ${rule.text} has a rewritePath, and a path in letters of any case: written as splits, the controller answers those in another case than it is written with 500, where the application got them without rewriting`;
+  return [routeFinding('f5-rewrite-path', route, text, null, { severity: 'warning' })];
+};
+
+interface Expression {
+  /** What each path begins with that it matches. */
+  readonly start: string;
+  /** Whether all paths match that begin so. */
+  readonly all: boolean;
+}
+
+/** As much of a regular expression as can be told without running it: it was written by others. null: the path is none. */
+const expressionOf = (path: string): Expression | null => {
+  const [, any, text = ''] = /^~(\*?)\s*(.*)$/.exec(path) ?? [];
+  if (any === undefined) return null;
+  const [, literal, rest = ''] = /^\^((?:[\w/%~@:,=&!'-]|\\[./-])*)(.*)$/.exec(text) ?? [];
+  if (literal === undefined) return { start: '', all: false };
+  const start = (/^[*?{]/.test(rest) ? literal.replace(/\\?.$/, '') : literal).replaceAll('\\', '').toLowerCase();
+  return { start, all: /^(\(?\.\*\)?\$?)?$/.test(rest) };
+};
+
+/** Whether the controller writes the route where it stands: one with `matches` or splits comes before all others. */
+const isPlain = ({ action, matches, splits }: Fields): boolean =>
+  action !== undefined && splits === undefined && listOf(matches).length === 0;
+
+const placeOf = ({ rule }: Opened): number => Number(/\[(\d+)\]/.exec(rule.text)?.[1] ?? 0);
+
+/**
+ * Of regular expressions, NGINX takes the first that matches. Routes with splits are written before all that have one action,
+ * so that ours would overtake others. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
+ * internal/configs/version2/nginx.virtualserver.tmpl (InternalRedirectLocations, Locations)
+ */
+const taken = (route: Route, one: Opened, opened: readonly Opened[]): readonly Finding[] => {
+  const own = expressionOf(one.path);
+  if (own === null) return [];
+  const { routes, subroutes } = fieldsOf(route.object['spec']);
+  const moved = new Set(opened.map(placeOf));
+  const earlier = listOf(routes ?? subroutes)
+    .slice(0, placeOf(one))
+    .map(fieldsOf);
+  return earlier.flatMap((other, index): readonly Finding[] => {
+    const path = textOf(other['path']) ?? '';
+    const theirs = moved.has(index) || !isPlain(other) ? null : expressionOf(path);
+    if (theirs === null || !(theirs.start.startsWith(own.start) || own.start.startsWith(theirs.start))) return [];
+    const isSure = own.all && theirs.start.startsWith(own.start);
+    const where = one.rule.text.replace(/\d+/, `${index}`);
+    const text = `: ${where} is a regular expression before ${one.rule.text}: written as splits, that comes first, and ${isSure ? 'takes its requests' : 'takes what both match'}`;
+    const advice =
+      'Write the earlier path without a regular expression: `^~ /pay/cards` comes first wherever it stands.';
+    return [routeFinding('f5-regex-order', route, text, advice, { severity: isSure ? 'error' : 'warning' })];
+  });
+};
+
+const UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
+const DEFAULT_BODY = 2 ** 20;
+
+/** `64m`, in bytes; `0` is no limit. null: it is no size. */
+const bytesOf = (size: string): number | null => {
+  const [, count, unit = ''] = /^(\d{1,9})([kmg]?)$/i.exec(size) ?? [];
+  return count === undefined ? null : (Number(count) || Number.POSITIVE_INFINITY) * (UNITS[unit.toLowerCase()] ?? 1);
+};
+
+/** NGINX compares the length with the limit of the first location. https://github.com/nginx/kubernetes-ingress/issues/7937 */
+const bodyLimit = (route: Route, { rule, upstream }: Opened): readonly Finding[] => {
+  const size = textOf(upstream['client-max-body-size']) ?? '';
+  const ofServer = textOf(fieldsOf(route.object['spec'])['server-snippets']) ?? '';
+  if ((bytesOf(size) ?? 0) <= DEFAULT_BODY || ofServer.includes('client_max_body_size')) return [];
+  const text = `: ${rule.text} takes requests of ${size === '0' ? 'any size' : `up to ${size}`} by the client-max-body-size of its upstream: written as splits, the limit of the server holds before it, which is 1m by default, and the controller answers larger requests with 413, those of stable too`;
+  const advice = `Write the limit for the server too, in the spec of the VirtualServer: \`server-snippets: client_max_body_size ${size};\` (the controller needs \`-enable-snippets\`). Or use \`route: replicas\`.`;
+  return [routeFinding('f5-body-size', route, text, advice, { allow: 'client-max-body-size' })];
+};
+
+/** `$uri` is the path of the split's location then. */
+const hashing = (route: Route, { rule, upstream }: Opened): readonly Finding[] =>
+  /^\s*hash\s.*\$\{?(document_)?uri\b/.test(textOf(upstream['lb-method']) ?? '')
+    ? [
+        routeFinding(
+          'f5-uri-hash',
+          route,
+          `: ${rule.text} leads to an upstream whose lb-method chooses a pod by $uri: written as splits, that is the same for all requests, and one pod of stable would get them all`,
+          'Write `hash $request_uri` in place of it.',
+          { allow: 'lb-method' },
+        ),
+      ]
+    : [];
+
+/** What is about the path, or cannot stand in the split's location. */
+const ABOUT_PATHS = /\$\{?(document_)?uri\b|(^|[\s;{}])(rewrite|location|try_files|alias|root)\s/;
+
+const snippets = (route: Route, { rule, fields }: Opened): readonly Finding[] =>
+  ABOUT_PATHS.test((textOf(fields['location-snippets']) ?? '').replace(/#.*/g, ''))
+    ? [
+        routeFinding(
+          'f5-location-snippets',
+          route,
+          `: ${rule.text} has location-snippets about the path: written as splits, the controller puts them where the path is another one, so that they do something else, for stable too, or NGINX refuses all of its configuration`,
+          'Write them without `$uri`, `rewrite` and `location`: `$request_uri` stays what it is. Or use `route: replicas`.',
+          { allow: 'location-snippets' },
+        ),
+      ]
+    : [];
+
+/** NGINX redirects `/pay` to a location `/pay/` only where that leads to an upstream itself (ngx_http_proxy_module, proxy_pass: auto_redirect). */
+const slash = (route: Route, { rule, path }: Opened): readonly Finding[] => {
+  const [, bare] = /^(?:\^~\s*)?(\/.*[^/])\/$/.exec(path) ?? [];
+  const { routes, subroutes } = fieldsOf(route.object['spec']);
+  const paths = [...listOf(routes), ...listOf(subroutes)].map((one) => textOf(fieldsOf(one)['path']) ?? '');
+  if (bare === undefined || paths.some((other) => other.replace(/^(=|\^~)\s*/, '') === bare)) return [];
+  return [
+    routeFinding(
+      'f5-trailing-slash',
+      route,
+      `: ${rule.text} has the path ${bare}/, to which NGINX redirects ${bare}: while it is written as splits, it does not`,
+      [
+        'If users call it so, give it a route of the VirtualServer, which changes nothing for them:',
+        `- path: = ${bare}`,
+        `  action: { redirect: { url: "\${scheme}://\${host}${bare}/", code: 301 } }`,
+      ].join('\n'),
+    ),
+  ];
+};
+
+/**
+ * An expression is written in quotes for an action, and as it stands for splits (generateDefaultSplitsConfig takes the path
+ * without generatePath): NGINX ends a word at a brace, a semicolon or a space.
+ */
+const unquoted = (route: Route, { rule, path }: Opened): readonly Finding[] =>
+  /[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')
+    ? [
+        routeFinding(
+          'f5-unquoted-regex',
+          route,
+          `: ${rule.text} has a path with braces, spaces, quotes or a semicolon: written as splits, the controller leaves the quotes around it out, and NGINX refuses all of its configuration, for other hosts too`,
+          'Write the expression without them: `[0-9][0-9]` in place of `[0-9]{2}`. Or use `route: replicas`.',
+        ),
+      ]
+    : [];
+
+/** What splits would change for users on stable. */
+const openedFindings = (route: Route, ours: readonly Rule[]): readonly Finding[] => {
+  const opened = openedRules(route, ours);
+  return opened.flatMap((one) => [
+    ...unquoted(route, one),
+    ...rewriting(route, one),
+    ...bodyLimit(route, one),
+    ...hashing(route, one),
+    ...snippets(route, one),
+    ...slash(route, one),
+    ...taken(route, one, opened),
+  ]);
+};
 
 /** `Valid`, `Warning` or `Invalid`, with what the controller says of it, cut: it quotes what others wrote. */
 const stateOf = ({ object }: Pick<Route, 'object'>) => {

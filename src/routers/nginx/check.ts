@@ -3,8 +3,8 @@ import { annotationsOf, classOf, isCanary, isOn, nginxValue, PREFIX } from '../.
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { canonical } from '../../util/shape.ts';
 import { routeFinding } from '../base/findings.ts';
-import { cameLater } from '../base/sibling/check.ts';
 import type { Main, Named, SiblingDialect } from '../base/sibling/dialect.ts';
+import { cameLater } from '../base/sibling/router.ts';
 import { defaultService, locationOf, type Path, pathsTo, pathText, quoted, rulesOf } from './ingress.ts';
 import { isOfIngressNginx, isOfTraefik } from './version.ts';
 

@@ -1,17 +1,51 @@
-import { pointerPart } from '../../kube/objects/json-patch.ts';
+import { annotationPath } from '../../kube/objects/json-patch.ts';
 import { annotationsOf, classOf, isCanary, isOn, nginxValue, PREFIX } from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { copiedLabels } from '../../kube/objects/tracking.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import { canonical } from '../../util/shape.ts';
 import { ingressKind } from '../base/ingress.ts';
-import { withPreviewFields } from '../base/preview/fields.ts';
+import { type PreviewFields, withPreviewFields } from '../base/preview/fields.ts';
 import type { Held, SiblingDialect } from '../base/sibling/dialect.ts';
 import { siblingRouter } from '../base/sibling/router.ts';
 import { checkIngress, hintedBy, isOfF5, isOfNginx, othersOf } from './check.ts';
 import { classFields, classTies, defaultService, pathsTo, placesOf, quoted, rulesFor, servicesOf } from './ingress.ts';
-import { previewFields } from './preview.ts';
 import { ingressClasses, wholePercents } from './version.ts';
+
+const at = (key: string): string => annotationPath(`${PREFIX}${key}`);
+
+/** The only value of a cookie that sends to the canary; there is no field for another. */
+const ALWAYS = 'always';
+const NOBODY = 'canary-rollout-closed';
+
+/**
+ * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary: the header comes before the
+ * cookie, and both before the weight. Traefik's provider reads the same (pkg/provider/kubernetes/ingress-nginx/build.go).
+ */
+const previewFields: PreviewFields = {
+  open: ({ kind, name, value }) =>
+    kind === 'cookie'
+      ? [[at('canary-by-cookie'), name]]
+      : [
+          [at('canary-by-header'), name],
+          [at('canary-by-header-value'), value],
+        ],
+  closed: ({ kind, name }) =>
+    kind === 'cookie'
+      ? [[at('canary-by-cookie'), NOBODY]]
+      : [
+          [at('canary-by-header'), name],
+          [at('canary-by-header-value'), NOBODY],
+        ],
+  address: (object, service) => {
+    const [path] = pathsTo(object, service);
+    return path === undefined || path.host === '' ? null : `${path.host}${path.path}`;
+  },
+  cannot: ({ kind, name, value }) =>
+    kind === 'cookie' && value !== ALWAYS
+      ? `a cookie leads to a canary by the value \`${ALWAYS}\` alone: write \`cookie ${name}=${ALWAYS}\``
+      : null,
+};
 
 const TENTHS = 1000;
 
@@ -37,8 +71,6 @@ const annotationsFor = (object: KubeObject): Readonly<Record<string, string>> =>
   ...NO_DNS,
   ...classFields(object).annotations,
 });
-
-const at = (key: string): string => `/metadata/annotations/${pointerPart(`${PREFIX}${key}`)}`;
 
 /**
  * What lets go of users when the canary should get nothing any more. Not in the copy but with each weight, so that one which

@@ -1,13 +1,363 @@
+import type { Finding } from '../../findings/finding.ts';
+import { addAt, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { copiedAnnotations, copiedLabels } from '../../kube/objects/tracking.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { cannotPreview } from '../base/findings.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { canonical, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import { cannotPreview, routeFinding, stickyFinding } from '../base/findings.ts';
+import { pathsOf, specOf } from '../base/ingress.ts';
+import { routeKind } from '../base/kinds.ts';
+import {
+  firstText,
+  type PreviewRoute,
+  type PreviewRule,
+  type PreviewRules,
+  previewSides,
+  publicAddress,
+} from '../base/preview/dialect.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import { withPreview } from '../base/preview/sibling.ts';
+import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import { copyOf, type Described, type Listing, readEntries, readRules, removeEntry } from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
-import { skipperIngress } from './ingress.ts';
-import { previewGroup } from './preview-group.ts';
-import { previewIngress } from './preview-ingress.ts';
-import { routeGroup } from './route-group.ts';
+import { hasStable, ofRole } from '../base/weighted/rules.ts';
+import {
+  backendsOf,
+  canaryOf,
+  type Definition,
+  definitionsOf,
+  isPreviewRoute,
+  previewNames,
+  previewOf,
+} from './definitions.ts';
+import { groupsOf, skipperIngress, WEIGHTS } from './ingress.ts';
+import { addFirst, alreadyMatches, CONSISTENT_HASH, hasTraffic, predicatesFor } from './predicates.ts';
+import { EXTRA, isExtraOutranked, isOutranked, OWN, outrankedInGroup, rivalIn } from './route-priority.ts';
+
+const KIND = routeKind('zalando.org/v1', 'RouteGroup', 'routegroups');
+
+/**
+ * An absent weight is 0, and where all are 0 each gets the same.
+ * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/traffic.go
+ */
+const EVEN_IF_ALL_ABSENT: Listing = {
+  weight: 'weight',
+  absent: (written) => (written.every((weight) => (weight ?? 0) === 0) ? 1 : 0),
+};
+
+const describe = (definitions: readonly Definition[]) => {
+  const stables = definitions.filter(({ role }) => role === 'stable').map(({ name }) => name);
+  return (entry: Fields): Described | null => {
+    const name = textOf(entry['backendName']);
+    if (name === null) return null;
+    const defined = definitions.find((one) => one.name === name);
+    const original = stables.find((stable) => canaryOf(stable) === name) ?? null;
+    // Where somebody took the definition away, the entry is still ours, and gets it back.
+    const role = defined?.role ?? (original === null ? 'foreign' : 'canary');
+    const pair = role === 'canary' ? (original ?? name) : name;
+    return { role, name, pair, key: name, identity: ['/backendName'] };
+  };
+};
+
+/** Every list of backends with what it matches, and its text and pointer. */
+const listsOf = (
+  object: KubeObject,
+  previews: ReadonlySet<string>,
+): readonly (readonly [text: string, list: unknown, matches: unknown])[] => {
+  const { defaultBackends, routes } = fieldsOf(object['spec']);
+  const ofRoutes = listOf(routes).flatMap((route, index) => {
+    const { backends, path, pathSubtree, pathRegexp, methods, predicates } = fieldsOf(route);
+    if (backends === undefined || (Array.isArray(backends) && backends.length === 0)) return [];
+    if (isPreviewRoute(route, previews)) return [];
+    return [
+      [`spec.routes[${index}].backends`, backends, [path, pathSubtree, pathRegexp, methods, predicates]] as const,
+    ];
+  });
+  return [
+    ...(defaultBackends === undefined ? [] : [['spec.defaultBackends', defaultBackends, null] as const]),
+    ...ofRoutes,
+  ];
+};
+
+const pointerOf = (text: string): string => `/${text.replaceAll('[', '/').replaceAll(']', '').replaceAll('.', '/')}`;
+
+const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string> => {
+  const { backends: defined, routes } = fieldsOf(object['spec']);
+  if (!Array.isArray(defined) || !defined.every(isFields)) return problem('spec.backends is not a list of backends');
+  if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
+  const describeEntry = describe(definitionsOf(object, sides));
+  return readRules(listsOf(object, previewNames(object, sides)), ([text, list, matches], index) => {
+    const backends = readEntries(list, pointerOf(text), describeEntry, EVEN_IF_ALL_ABSENT);
+    if (backends === null) return `${text} is not a list of backends with whole weights`;
+    return { index, text, signature: canonical(matches), backends, form: null };
+  });
+};
+
+const define = ({ object, rules: all }: Route, sides: Sides): readonly Operation[] => {
+  const definitions = definitionsOf(object, sides);
+  const used = new Set(all.flatMap((rule) => ofRole(rule, 'stable').map(({ name }) => name)));
+  return definitions
+    .filter(({ name, role }) => role === 'stable' && used.has(name))
+    .filter(({ name }) => !definitions.some((one) => one.name === canaryOf(name)))
+    .map(({ name, fields }) =>
+      addAt('/spec/backends/-', copyOf(fields, { name: canaryOf(name), serviceName: sides.canaryService })),
+    );
+};
+
+const undefine = ({ object }: Route, sides: Sides): readonly Operation[] => {
+  const definitions = definitionsOf(object, sides).filter(({ role }) => role === 'canary');
+  return [
+    ...definitions.flatMap(({ at, name }) => [
+      testOf(`${at}/name`, name),
+      testOf(`${at}/serviceName`, sides.canaryService),
+    ]),
+    ...[...definitions].reverse().map(({ at }) => removeAt(at)),
+  ];
+};
+
+const nameFindings = (route: Route, sides: Sides): readonly Finding[] => {
+  const definitions = definitionsOf(route.object, sides);
+  const taken = definitions.find(
+    ({ name, role }) =>
+      role === 'canary' || definitions.some((one) => one.role === 'stable' && canaryOf(one.name) === name),
+  );
+  if (taken === undefined) return [];
+  return [
+    routeFinding(
+      'route-name-conflict',
+      route,
+      `: spec.backends defines ${taken.name} already, which the rollout would add for Service ${sides.canaryService}`,
+      'Remove or rename it.',
+    ),
+  ];
+};
+
+const trafficFindings = (route: Route): readonly Finding[] =>
+  listOf(fieldsOf(route.object['spec'])['routes']).flatMap((value, index) => {
+    const predicates = listOf(fieldsOf(value)['predicates']).map(textOf);
+    const isOurs = route.rules.some((rule) => hasStable(rule) && rule.text === `spec.routes[${index}].backends`);
+    const isDefault =
+      listOf(fieldsOf(value)['backends']).length === 0 &&
+      route.rules.some((rule) => hasStable(rule) && rule.text === 'spec.defaultBackends');
+    if (!(isOurs || isDefault) || !predicates.some((text) => hasTraffic(text ?? ''))) return [];
+    return [
+      routeFinding(
+        'skipper-traffic-predicate',
+        route,
+        `: spec.routes[${index}] splits its requests by a Traffic() predicate, which does not go together with weights`,
+        'Write the split as weights of its backends.',
+      ),
+    ];
+  });
+
+const stickyFindings = (route: Route, sides: Sides): readonly Finding[] =>
+  definitionsOf(route.object, sides)
+    .filter(({ role, fields }) => role === 'stable' && fields['algorithm'] === CONSISTENT_HASH)
+    .map(({ name }) => stickyFinding(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`));
+
+/** https://opensource.zalando.com/skipper/kubernetes/routegroups/ */
+const routeGroup: Dialect = {
+  kind: KIND,
+  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
+  zeroWeightEntry: true,
+  noneIfAbsent: true,
+  rules,
+  insert: (_rule, stable, { canary }) => [
+    addFirst(stable, copyOf(stable.fields, { backendName: canaryOf(stable.name), weight: canary })),
+  ],
+  remove: removeEntry,
+  rename: ({ at, pair }) => [addAt(`${at}/backendName`, pair)],
+  define,
+  undefine,
+  check: (route, sides, claimed) =>
+    claimed
+      ? []
+      : [
+          ...nameFindings(route, sides),
+          ...trafficFindings(route),
+          ...outrankedInGroup(route),
+          ...stickyFindings(route, sides),
+        ],
+  fields: (rule, _sides, multiplied) => [
+    ...ofRole(rule, 'stable').map(({ name }) => `spec.backends[${canaryOf(name)}]`),
+    ...ofRole(rule, 'stable').map(({ name }) => `${rule.text}[${canaryOf(name)}]`),
+    multiplied ? `${rule.text}[].weight` : `${rule.text}[${ofRole(rule, 'stable')[0]?.name ?? ''}].weight`,
+  ],
+};
+
+const groupSpecOf = (object: KubeObject): Fields => fieldsOf(object['spec']);
+const routesOf = (object: KubeObject): readonly Fields[] => listOf(groupSpecOf(object)['routes']).map(fieldsOf);
+
+/** What a group without routes means, which has to be written once ours are there. Nobody else writes it so. */
+const EVERYTHING = { filters: [], methods: [], predicates: [] } as const;
+const isEverything = (route: Fields): boolean => canonical(route) === canonical(EVERYTHING);
+
+interface Led {
+  readonly route: Fields;
+  readonly index: number;
+  /** The definition of stable that it leads to, and among how many; null: to none. */
+  readonly backend: string | null;
+  readonly backends: number;
+}
+
+/** Entries without any weight share alike. */
+const ledIn = (object: KubeObject, stable: ReadonlySet<string>): readonly Led[] => {
+  const routes = routesOf(object);
+  return (routes.length === 0 ? [fieldsOf(EVERYTHING)] : routes).map((route, index) => {
+    const own = listOf(route['backends']);
+    const entries = (own.length === 0 ? listOf(groupSpecOf(object)['defaultBackends']) : own).map(fieldsOf);
+    const isEven = entries.every(({ weight }) => Number(weight ?? 0) === 0);
+    const found = entries.find(
+      ({ backendName, weight }) => stable.has(textOf(backendName) ?? '') && (isEven || Number(weight ?? 0) > 0),
+    );
+    return { route, index, backend: textOf(found?.['backendName']), backends: entries.length };
+  });
+};
+
+const predicatesIn = (route: Fields): readonly string[] =>
+  listOf(route['predicates']).flatMap((one) => textOf(one) ?? []);
+
+const routeFor = ({ route, backend, backends }: Led, cohort: Cohort): Fields => ({
+  ...route,
+  predicates: [...predicatesIn(route), ...predicatesFor(cohort, backends)],
+  backends: [{ backendName: previewOf(backend ?? '') }],
+});
+
+/** A route for another Service that comes before this one, and would not before ours. */
+const passedBy = (all: readonly Led[], { route, index, backends }: Led): Led | undefined => {
+  const own = rivalIn(route, index);
+  return all.find((other) => {
+    const rival = rivalIn(other.route, other.index);
+    return other.backend === null && rival.path === own.path && isOutranked(own, rival, backends + 1);
+  });
+};
+
+/** All routes of ours in one piece: what had none has none again. */
+const routesRule = (object: KubeObject, previews: ReadonlySet<string>): readonly PreviewRule[] => {
+  const routes = routesOf(object);
+  const ours = routes.flatMap((route, index) =>
+    isPreviewRoute(route, previews) || isEverything(route) ? [{ route, at: `/spec/routes/${index}` }] : [],
+  );
+  if (ours.length === 0) return [];
+  const identity = ours.flatMap(({ route, at }) =>
+    isEverything(route)
+      ? [testOf(at, EVERYTHING)]
+      : listOf(route['backends']).map((entry, index) =>
+          testOf(`${at}/backends/${index}/backendName`, textOf(fieldsOf(entry)['backendName'])),
+        ),
+  );
+  const remove =
+    ours.length === routes.length ? [removeAt('/spec/routes')] : [...ours].reverse().map(({ at }) => removeAt(at));
+  return [{ service: null, identity, point: () => [], remove }];
+};
+
+/**
+ * The route with most predicates is taken, wherever it stands. A second RouteGroup for the host would get a route of its own
+ * that answers 404, and could come before a user's that has no more than the host: https://github.com/zalando/skipper at
+ * v0.27.65 (dataclients/kubernetes/hosts.go, hostCatchAllRoutes).
+ */
+const previewGroup: PreviewRules = {
+  open: (object, service, to, cohort) => {
+    const sides = previewSides(object, service, to);
+    const [taken] = previewNames(object, sides);
+    const stable = definitionsOf(object, sides).filter(({ role }) => role === 'stable');
+    const all = ledIn(object, new Set(stable.map(({ name }) => name)));
+    const led = all.filter(({ backend }) => backend !== null);
+    if (taken !== undefined) return problem(`spec.backends defines ${taken} already`);
+    if (led.length === 0) return problem(`no route leads to Service ${service}`);
+    if (led.some(({ route }) => predicatesIn(route).some((text) => alreadyMatches(text, cohort))))
+      return problem(`its routes ask for the header ${cohort.name} already`);
+    const passed = led.flatMap((one) => passedBy(all, one) ?? []).at(0);
+    if (passed !== undefined)
+      return problem(
+        `spec.routes[${passed.index}] has a path of the Service too and hardly more predicates, and would lose the requests that meet both: add \`Weight(${passed.backends + 1})\` to it`,
+      );
+    const used = new Set(led.map(({ backend }) => backend));
+    const definitions = stable
+      .filter(({ name }) => used.has(name))
+      .map(({ name, fields }) => addAt('/spec/backends/-', copyOf(fields, { name: previewOf(name), serviceName: to })));
+    const routes = led.map((one) => copyOf(routeFor(one, cohort)));
+    const added: readonly Operation[] =
+      routesOf(object).length === 0
+        ? [addAt('/spec/routes', [copyOf(EVERYTHING), ...routes])]
+        : routes.map((route) => addAt('/spec/routes/-', route));
+    return ok([...definitions, ...added]);
+  },
+  address: (object, service) => {
+    const stable = definitionsOf(object, previewSides(object, service, '')).filter(({ role }) => role === 'stable');
+    const led = ledIn(object, new Set(stable.map(({ name }) => name))).find(({ backend }) => backend !== null);
+    return publicAddress(listOf(groupSpecOf(object)['hosts'])[0], firstText(led?.route ?? {}, 'path', 'pathSubtree'));
+  },
+  rules: (object, service, preview) => {
+    const previews = previewNames(object, previewSides(object, service, preview));
+    const definitions = backendsOf(object).flatMap((fields, index): readonly PreviewRule[] => {
+      const name = textOf(fields['name']) ?? '';
+      const at = `/spec/backends/${index}`;
+      if (!previews.has(name)) return [];
+      return [
+        {
+          service: textOf(fields['serviceName']) ?? '',
+          identity: [testOf(`${at}/name`, name)],
+          point: (to) => [addAt(`${at}/serviceName`, to)],
+          remove: [removeAt(at)],
+        },
+      ];
+    });
+    return [...routesRule(object, previews), ...definitions];
+  },
+  fields: (object, service) => [
+    'spec.routes[]',
+    ...definitionsOf(object, previewSides(object, service, ''))
+      .filter(({ role }) => role === 'stable')
+      .map(({ name }) => `spec.backends[${previewOf(name)}]`),
+  ],
+};
+
+/** Routes of the Ingress itself, its weights, and what makes certificates of its own for each Ingress. */
+const NOT_COPIED = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/tls-acme$/;
+
+/**
+ * Predicates in the annotation are for all paths of an Ingress, and Skipper takes the route with most of them, whichever
+ * object it is from: https://github.com/zalando/skipper at v0.27.65 (dataclients/kubernetes/ingress.go,
+ * applyAnnotationPredicates; routing/matcher.go, leafWeight).
+ */
+const previewIngress: PreviewRoute = {
+  isOf: ({ kind }) => kind === 'Ingress',
+  boundBy: OWN,
+  copy: (object, service, cohort) => {
+    const { tls: _tls, defaultBackend: _default, ...spec } = specOf(object);
+    const groups = groupsOf(object).filter(({ entries }) => entries.some((entry) => entry.service === service));
+    const own = object.metadata.annotations?.[OWN] ?? '';
+    const most = Math.max(0, ...groups.map(({ entries }) => entries.length));
+    if (groups.length === 0) return problem(`no path leads to Service ${service}`);
+    if (alreadyMatches(own, cohort)) return problem(`annotation ${OWN} asks for the header ${cohort.name} already`);
+    if (isExtraOutranked(object, most + 1))
+      return problem(
+        `a route in annotation ${EXTRA} has hardly more predicates, and would lose the requests that meet both: add \`Weight(${most + 1})\` to it`,
+      );
+    const annotations = Object.entries(copiedAnnotations(object)).filter(
+      ([key]) => ![WEIGHTS, EXTRA].includes(key) && !NOT_COPIED.test(key),
+    );
+    const rules = (spec.rules ?? []).flatMap((rule) => {
+      const paths = (rule.http?.paths ?? []).filter(({ backend }) => backend.service?.name === service);
+      return paths.length === 0 ? [] : [{ ...rule, http: { ...rule.http, paths } }];
+    });
+    const predicates = [...(own === '' ? [] : [own]), ...predicatesFor(cohort, most)].join(' && ');
+    return ok({
+      labels: copiedLabels(object),
+      annotations: { ...Object.fromEntries(annotations), [OWN]: predicates },
+      fields: { spec: copyOf({ ...spec, rules }) },
+    });
+  },
+  address: (object, service) => {
+    const path = pathsOf(object).find((one) => one.service === service);
+    return publicAddress(path?.host, path?.fields.path);
+  },
+  names: (copy) => pathsOf(copy).map(({ at, service = '' }) => [`${at}/backend/service/name`, service] as const),
+};
 
 const router = weightedRouter({
   name: 'skipper',

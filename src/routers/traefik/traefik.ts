@@ -1,16 +1,266 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { addAt, removeAt } from '../../kube/objects/json-patch.ts';
+import { copiedLabels } from '../../kube/objects/tracking.ts';
+import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
 import type { TrafficRouter, UnsplitKind } from '../../ports/traffic-router.ts';
-import { canonical, fieldsOf, isFields, listOf } from '../../util/shape.ts';
+import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
+import { routeFinding, splitsConnections } from '../base/findings.ts';
 import type { Unsplit } from '../base/kinds.ts';
+import type { PreviewRoute } from '../base/preview/dialect.ts';
 import { withPreview } from '../base/preview/sibling.ts';
-import type { Backend, Dialect, Rule } from '../base/weighted/dialect.ts';
-import { readEntries, readRules } from '../base/weighted/entries.ts';
+import type { Backend, Dialect, Route, Rule } from '../base/weighted/dialect.ts';
+import { copyOf, readEntries, readRules } from '../base/weighted/entries.ts';
 import { sidesOf, weightedRouter } from '../base/weighted/router.ts';
 import { ofRole } from '../base/weighted/rules.ts';
-import { checkIngressRoute, checkIngressRouteTcp, checkTraefikService } from './check.ts';
-import { previewRoute } from './preview.ts';
-import { describe, kindOf, leadsIn, NO_LIST, shared } from './services.ts';
+import { describe, isService, kindOf, leadsIn, NO_LIST, shared } from './services.ts';
+
+// Facts without a link are from github.com/traefik/traefik at v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go.
+
+const PAGE = 'docs/routers/traefik.md';
+
+type Report = (rule: RuleId, text: string, advice: string) => Finding;
+
+const warner =
+  (route: Route): Report =>
+  (rule, text, advice) =>
+    routeFinding(rule, route, `: ${text}`, advice, { severity: 'warning' });
+
+/** What users on stable would notice, and a user may judge otherwise. */
+const refuser =
+  (route: Route): Report =>
+  (rule, text, advice) =>
+    routeFinding(rule, route, `: ${text}`, advice, { allow: `${route.ref.kind}/${route.ref.name}` });
+
+/**
+ * Measured on 3.7.10, at every weight. With `nativeLB` the only server is the address of the Service itself. The option
+ * stands in Traefik's own start, in a namespace that nobody here knows.
+ */
+const emptiness = (stables: readonly Backend[], warn: Report): readonly Finding[] =>
+  stables.every(({ fields }) => fields['nativeLB'] === true)
+    ? []
+    : [
+        warn(
+          'traefik-empty-services',
+          'while no pod of the canary is ready, Traefik answers 404 to everybody, unless it runs with `providers.kubernetesCRD.allowEmptyServices`, which cannot be seen from here',
+          `The Helm chart sets that option, the program's own default is off: ${PAGE}.`,
+        ),
+      ];
+
+/** What sends a client to the same pod each time, within one service. */
+const holdOf = ({ sticky, strategy }: Fields): string | null => {
+  if (fieldsOf(sticky)['cookie'] !== undefined) return 'sticky.cookie';
+  return strategy === 'hrw' ? 'strategy hrw' : null;
+};
+
+/**
+ * Of the balancer over both versions only `weighted.sticky` is a memory; below it, a cookie without a name is called after
+ * the service, and one with a name is overwritten by whichever version answers (pkg/server/cookie,
+ * pkg/server/service/loadbalancer/sticky.go).
+ */
+const scattered = ({ text }: Rule, stables: readonly Backend[], report: Report): readonly Finding[] => {
+  const hold = stables.map(({ fields }) => holdOf(fields)).find((one) => one !== null) ?? null;
+  return hold === null
+    ? []
+    : [
+        report(
+          'traefik-pod-affinity',
+          `${text} holds each user on one pod by ${hold}, and nothing holds them on one version: beside the canary, requests of one user go to both, and may come back to another pod`,
+          `Let a TraefikService with \`weighted.sticky.cookie\` hold them: ${PAGE} has one to paste.`,
+        ),
+      ];
+};
+
+/** The canary's Service has no node ports: Traefik calls its pods by their own addresses then. */
+const outside = ({ text }: Rule, stables: readonly Backend[], report: Report): readonly Finding[] =>
+  stables.some(({ fields }) => fields['nodePortLB'] === true)
+    ? [
+        report(
+          'traefik-node-port',
+          `${text} has nodePortLB, and the Service of the canary has no node ports: a Traefik outside the cluster could not reach it`,
+          'Let Traefik run where it reaches the addresses of pods, or split by another route.',
+        ),
+      ]
+    : [];
+
+/** https://doc.traefik.io/traefik/reference/routing-configuration/http/load-balancing/service/#sticky-sessions */
+const held = (canaryService: string, warn: Report): Finding =>
+  warn(
+    'route-version-affinity',
+    'spec.weighted.sticky.cookie holds users on the version that they met first: a higher weight counts for new users only',
+    `Whoever is on ${canaryService} leaves it when its entry goes, which a roll back does at once.`,
+  );
+
+/** Releases have lived with all of it: it is told. */
+const checkTraefikService: NonNullable<Dialect['check']> = (route, { canaryService }, claimed) => {
+  const warn = warner(route);
+  const { sticky } = fieldsOf(fieldsOf(route.object['spec'])['weighted']);
+  const isHeld = fieldsOf(sticky)['cookie'] !== undefined;
+  if (claimed || canaryService === null) return [];
+  return route.rules.flatMap((rule) => {
+    const stables = ofRole(rule, 'stable');
+    if (stables.length === 0) return [];
+    return [
+      ...emptiness(stables, warn),
+      ...(isHeld ? [held(canaryService, warn)] : scattered(rule, stables, warn)),
+      ...outside(rule, stables, warn),
+    ];
+  });
+};
+
+// --- an IngressRoute's one service that becomes several --------------------------------
+
+interface Reached {
+  readonly rule: Rule;
+  readonly backend: Backend;
+}
+
+/**
+ * A service that is alone in its route is called after the route; one beside others after Service and port, however many
+ * routes have it, and the last one's settings are those of all (fullServiceName).
+ */
+const merged = (route: Route, report: Report): readonly Finding[] => {
+  const reached: readonly Reached[] = route.rules.flatMap((rule) =>
+    ofRole(rule, 'stable').map((backend) => ({ rule, backend })),
+  );
+  return reached.flatMap((one, index) => {
+    const before = reached.slice(0, index).find(({ backend }) => isSamePort(backend.fields, one.backend.fields));
+    const isNew = [one, before].some((each) => each?.rule.backends.length === 1);
+    const fields = before === undefined ? [] : differingSettings(before.backend.fields, one.backend.fields);
+    if (before === undefined || !isNew || fields.length === 0) return [];
+    return [
+      report(
+        'traefik-conflicting-settings',
+        `${before.rule.text} and ${one.rule.text} reach Service ${one.backend.name} with another ${fields.join(', ')}: beside the canary, Traefik takes the settings of one of them for both`,
+        APART,
+      ),
+    ];
+  });
+};
+
+/** New to releases: what users on stable would notice is refused. */
+const checkIngressRoute: NonNullable<Dialect['check']> = (route, { canaryService }, claimed) => {
+  const refuse = refuser(route);
+  const all = route.rules.flatMap((rule) => ofRole(rule, 'stable'));
+  if (claimed || canaryService === null || all.length === 0) return [];
+  return [
+    ...emptiness(all, warner(route)),
+    ...route.rules.flatMap((rule) => {
+      const stables = ofRole(rule, 'stable');
+      return [...scattered(rule, stables, refuse), ...outside(rule, stables, refuse)];
+    }),
+    ...merged(route, refuse),
+  ];
+};
+
+const checkIngressRouteTcp: NonNullable<Dialect['check']> = (route, _sides, claimed) =>
+  claimed
+    ? []
+    : [
+        ...route.rules.flatMap((rule) => outside(rule, ofRole(rule, 'stable'), refuser(route))),
+        splitsConnections(route),
+      ];
+
+/** Rules of version 2 have other names for the same: https://doc.traefik.io/traefik/v3.6/migrate/v2-to-v3-details/ */
+const conditionOf = ({ kind, name, value }: Cohort, syntax: unknown): string => {
+  const [whole, pattern] = syntax === 'v2' ? ['Headers', 'HeadersRegexp'] : ['Header', 'HeaderRegexp'];
+  return kind === 'header'
+    ? `${whole}(\`${name}\`, \`${value}\`)`
+    : `${pattern}(\`Cookie\`, \`${cookiePattern({ kind, name, value })}\`)`;
+};
+
+const routesOf = (object: unknown): readonly Fields[] =>
+  listOf(fieldsOf(fieldsOf(object)['spec'])['routes']).map(fieldsOf);
+
+const leadsTo =
+  (service: string, isAlone: boolean) =>
+  (entry: Fields): boolean =>
+    isService(entry) && entry['name'] === service && (isAlone || entry['weight'] !== 0);
+
+const servicesTo = (route: Fields, service: string): readonly Fields[] => {
+  const services = listOf(route['services']).map(fieldsOf);
+  return services.filter(leadsTo(service, services.length === 1));
+};
+
+/** A rule without a priority has the length of its text (pkg/muxer/http, GetRulePriority). */
+const priorityOf = ({ match, priority }: Fields): number => countOf(priority) || Buffer.byteLength(textOf(match) ?? '');
+
+/** Rules come from the cluster, and looking for their end may need the square of their length. */
+const LONGEST = 10_000;
+
+const textsIn = (match: string, matcher: RegExp): readonly string[] =>
+  [...match.slice(0, LONGEST).matchAll(matcher)].flatMap(([, texts = '']) =>
+    [...texts.matchAll(/[`"]([^`"]*)[`"]/g)].map(([, text = '']) => text),
+  );
+
+/** Whether one request may be for both, as far as hosts and paths tell. */
+const mayMeet = (one: string, other: string): boolean => {
+  const isApart = (matcher: RegExp, meet: (a: string, b: string) => boolean): boolean => {
+    const [all, others] = [textsIn(one, matcher), textsIn(other, matcher)];
+    return all.length > 0 && others.length > 0 && !all.some((a) => others.some((b) => meet(a, b)));
+  };
+  if (/!/.test(one + other)) return true;
+  return !(
+    isApart(/\bHost\(([^)]*)\)/g, (a, b) => a === b) ||
+    isApart(/\bPath(?:Prefix)?\(([^)]*)\)/g, (a, b) => a.startsWith(b) || b.startsWith(a))
+  );
+};
+
+/** A route for another Service that would have the priority of one of ours: of the two Traefik takes any (pkg/muxer/http, Less). */
+const equalTo = (all: readonly Fields[], own: readonly Fields[]): number =>
+  all.findIndex(
+    (other) =>
+      !own.includes(other) &&
+      own.some(
+        (route) =>
+          priorityOf(other) === priorityOf(route) + 1 &&
+          mayMeet(textOf(other['match']) ?? '', textOf(route['match']) ?? ''),
+      ),
+  );
+
+const routeFor = (route: Fields, service: string, cohort: Cohort): Fields => ({
+  ...route,
+  match: `(${textOf(route['match']) ?? ''}) && ${conditionOf(cohort, route['syntax'])}`,
+  // With the length of its text it would outrank longer paths that lead elsewhere.
+  priority: priorityOf(route) + 1,
+  services: servicesTo(route, service).map(({ weight: _weight, sticky: _sticky, ...entry }) => entry),
+});
+
+/** https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/ingressroute/ */
+const previewRoute: PreviewRoute = {
+  isOf: ({ kind }) => kind === 'IngressRoute',
+  copy: (object, service, cohort) => {
+    const all = routesOf(object);
+    const routes = all.filter((route) => servicesTo(route, service).length > 0);
+    if (routes.length === 0) return problem(`no route leads to Service ${service}`);
+    const equal = equalTo(all, routes);
+    if (equal >= 0)
+      return problem(
+        `spec.routes[${equal}] would have the same priority, and could lose the requests that meet both: write a higher \`priority\` into it`,
+      );
+    const spec = copyOf({
+      ...fieldsOf(object['spec']),
+      routes: routes.map((route) => routeFor(route, service, cohort)),
+    });
+    return ok({ labels: copiedLabels(object), fields: { spec } });
+  },
+  address: (object, service) => {
+    const [route] = routesOf(object).filter((one) => servicesTo(one, service).length > 0);
+    const match = textOf(route?.['match']) ?? '';
+    const [, host] = /\bHost\(`([^`]+)`/.exec(match) ?? [];
+    const [, path = '/'] = /\bPath(?:Prefix)?\(`([^`]+)`/.exec(match) ?? [];
+    return host === undefined ? null : `${host}${path}`;
+  },
+  names: (copy) =>
+    routesOf(copy).flatMap((route, at) =>
+      listOf(route['services']).map(
+        (entry, index) => [`/spec/routes/${at}/services/${index}/name`, textOf(fieldsOf(entry)['name']) ?? ''] as const,
+      ),
+    ),
+};
 
 /** The form of a rule whose only service has the weight 0, to put that back. */
 const ALONE_WITH_ZERO = 'alone with a weight of 0';

@@ -1,19 +1,24 @@
 import type { Finding } from '../../findings/finding.ts';
 import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
+import {
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  type ObjectCache,
+  type ResourceKind,
+} from '../../kube/objects/objects.ts';
 import type { ClusterRule } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf, isFields } from '../../util/shape.ts';
-import { selectedLabels } from '../../workloads/deployment/canary/attached-policies.ts';
+import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { selectedLabels } from '../../workloads/deployment/canary/copied-policies.ts';
 import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
 import { matches } from '../../workloads/deployment/read/selectors.ts';
-import { type LabelSelector, selectorOf } from '../../workloads/deployment/read/shape.ts';
-import { CONSUL_PERMISSIONS, consulReads, findConsul } from './consul.ts';
-import { findDestinationRules } from './destination-rules.ts';
-import { findKuma, KUMA_PERMISSIONS, kumaReads } from './kuma.ts';
-import { alone, coveredIn, listing, type Policy, resource } from './mismatch.ts';
+import { type LabelSelector, selectorOf, texts } from '../../workloads/deployment/read/shape.ts';
+import { alone, coveredIn, listing, mismatch, type Policy, resource } from './mismatch.ts';
 import { onStableAlone } from './services.ts';
 import {
+  findDestinationRules,
   findMiddlewares,
   findServiceProfiles,
   findUnappliedRoutes,
@@ -22,6 +27,217 @@ import {
   SERVICE_PROFILE,
   serviceProfileReads,
 } from './unapplied-routes.ts';
+
+// To Consul the canary is a service of its own, and what it knows of services goes by their names. Where a file is cited alone,
+// it is of github.com/hashicorp/consul 1.22.0.
+
+const consul = (kind: string, plural: string): ResourceKind => resource('consul.hashicorp.com/v1alpha1', kind, plural);
+const DEFAULTS = consul('ServiceDefaults', 'servicedefaults');
+const INTENTIONS = consul('ServiceIntentions', 'serviceintentions');
+const RESOLVER = consul('ServiceResolver', 'serviceresolvers');
+const CONSUL_KINDS = [DEFAULTS, INTENTIONS, RESOLVER];
+
+/** Only where Consul splits: nobody else has to have the right. */
+const consulReads = ({ router, namespace }: Target): readonly ListRef[] =>
+  router === 'consul' ? CONSUL_KINDS.map((type) => listRef(type, namespace)) : [];
+
+const CONSUL_PERMISSIONS = CONSUL_KINDS.map((type) => listing(type, 'tell settings of Consul that miss the canary'));
+
+interface Services {
+  readonly stable: string;
+  readonly canary: string;
+}
+
+/** The service that an object is for: intentions name it, the others are named after it. */
+const isEntryFor =
+  (service: string) =>
+  ({ kind, metadata, spec }: KubeObject): boolean =>
+    (kind === INTENTIONS.kind ? fieldsOf(fieldsOf(spec)['destination'])['name'] : metadata.name) === service;
+
+const CONSEQUENCES: Readonly<Record<string, string>> = {
+  // agent/consul/discoverychain/compile.go (recordServiceProtocol)
+  [DEFAULTS.kind]:
+    'the canary would have the protocol of ProxyDefaults, or tcp, and Consul takes no splitter between two protocols',
+  [INTENTIONS.kind]: 'callers of the canary would be let in or refused by other rules than those of stable',
+  [RESOLVER.kind]: 'requests to the canary would have other timeouts, another failover and another choice of pods',
+};
+
+const ofStableAlone = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
+  CONSUL_KINDS.flatMap((type) => {
+    const objects = listIn(cache, listRef(type, target.namespace));
+    if (objects.some(isEntryFor(canary))) return [];
+    return objects.filter(isEntryFor(stable)).map(({ metadata: { name } }) =>
+      mismatch('consul-config-mismatch', target, {
+        kind: type.kind,
+        name,
+        fact: `is for service ${stable} of Consul, and none is for the canary's`,
+        consequence: CONSEQUENCES[type.kind] ?? '',
+        advice: `write the same ${type.kind} for service ${canary}; it can stay, and may be there before the service`,
+      }),
+    );
+  });
+
+/** One that names no protocol is for tcp, whatever ProxyDefaults say: agent/consul/discoverychain/compile.go (recordServiceProtocol). */
+const protocolOf = ({ spec }: KubeObject): string => (textOf(fieldsOf(spec)['protocol']) || 'tcp').toLowerCase();
+
+const otherProtocol = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] => {
+  const defaults = listIn(cache, listRef(DEFAULTS, target.namespace));
+  const [own, copy] = [defaults.find(isEntryFor(stable)), defaults.find(isEntryFor(canary))];
+  if (own === undefined || copy === undefined || protocolOf(own) === protocolOf(copy)) return [];
+  return [
+    mismatch('consul-protocol-mismatch', target, {
+      kind: DEFAULTS.kind,
+      name: copy.metadata.name,
+      fact: `gives service ${canary} the protocol ${protocolOf(copy)}, and service ${stable} has ${protocolOf(own)}`,
+      consequence: 'Consul takes no splitter between two protocols',
+      advice: `write \`protocol: ${protocolOf(own)}\` for both`,
+    }),
+  ];
+};
+
+const sourcesOf = ({ spec }: KubeObject): readonly Fields[] => listOf(fieldsOf(spec)['sources']).map(fieldsOf);
+
+/** What the canary calls knows it by its own name: agent/structs/config_entry_intentions.go (SourceIntention). */
+const asCaller = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
+  listIn(cache, listRef(INTENTIONS, target.namespace)).flatMap((intentions) => {
+    const names = sourcesOf(intentions).map(({ name }) => name);
+    if (!names.includes(stable) || names.includes(canary)) return [];
+    return [
+      mismatch('consul-config-mismatch', target, {
+        kind: INTENTIONS.kind,
+        name: intentions.metadata.name,
+        fact: `has a rule for calls by service ${stable}, and none for those by the canary's`,
+        consequence: 'the canary could be refused what stable may call, or the other way round',
+        advice: `add the same source with \`name: ${canary}\`; it can stay`,
+      }),
+    ];
+  });
+
+/**
+ * The hash chooses among the pods of one service, after the weights have chosen the service: agent/xds/routes.go
+ * (makeRouteActionForSplitter) does not tell Envoy to use it for both.
+ */
+const hashed = (cache: ObjectCache, target: Target, { stable }: Services): readonly Finding[] =>
+  listIn(cache, listRef(RESOLVER, target.namespace))
+    .filter(isEntryFor(stable))
+    .filter(({ spec }) =>
+      ['ring_hash', 'maglev'].includes(textOf(fieldsOf(fieldsOf(spec)['loadBalancer'])['policy']) ?? ''),
+    )
+    .map(({ metadata: { name } }) =>
+      mismatch('mesh-consistent-hash', target, {
+        kind: RESOLVER.kind,
+        name,
+        fact: 'holds each caller on one pod by a hash, and nothing holds them on one version',
+        consequence: 'beside the canary, requests of one caller go to both',
+        advice: 'see that no pod alone remembers what a user did before',
+      }),
+    );
+
+/** Settings of Consul that name stable's service. */
+const findConsul = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const { router, service, canaryService } = target;
+  if (router !== 'consul' || service === null || canaryService === null) return [];
+  const services = { stable: service, canary: canaryService };
+  return [ofStableAlone, otherProtocol, asCaller, hashed].flatMap((find) => find(cache, target, services));
+};
+
+const kuma = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'kuma.io/v1alpha1', kind, plural });
+
+/**
+ * What holds for the connections to one destination, and not for a route: each backend gets that of its own MeshService.
+ * https://github.com/kumahq/kuma at 348b652 (pkg/plugins/policies/NAME/plugin/v1alpha1/plugin.go, applyToRealResources)
+ */
+const OF_DESTINATIONS: readonly Policy[] = [
+  {
+    type: kuma('MeshCircuitBreaker', 'meshcircuitbreakers'),
+    consequence: 'callers would go on asking pods of the canary that fail, and stop asking such pods of stable',
+  },
+  {
+    type: kuma('MeshHealthCheck', 'meshhealthchecks'),
+    consequence: 'callers would look for the health of stable alone',
+  },
+  {
+    type: kuma('MeshLoadBalancingStrategy', 'meshloadbalancingstrategies'),
+    consequence: 'callers would choose among the pods of the canary in another way',
+  },
+  { type: kuma('MeshTimeout', 'meshtimeouts'), consequence: 'connections to the canary would have other timeouts' },
+];
+
+/** What holds for the proxies of the pods that it selects. */
+const OF_PODS: readonly Policy[] = [
+  {
+    type: kuma('MeshTrafficPermission', 'meshtrafficpermissions'),
+    consequence: 'callers of the canary would be let in or refused by other rules than those of stable',
+  },
+  {
+    type: kuma('MeshRateLimit', 'meshratelimits'),
+    consequence: 'requests to the canary would have another limit than those to stable',
+  },
+];
+
+const ALL = [...OF_DESTINATIONS, ...OF_PODS];
+
+/** Only where Kuma splits: nobody else has to have the right. */
+const kumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
+  router === 'kuma' ? ALL.map(({ type }) => listRef(type, namespace)) : [];
+
+const KUMA_PERMISSIONS = ALL.map(({ type }) => listing(type, 'tell policies of Kuma that miss the canary'));
+
+/** By name, by the tag `checkout_shop_svc_80`, or by the label that Kuma gives its MeshService. */
+const names = (ref: Fields, service: string, namespace: string): boolean => {
+  const name = textOf(ref['name']) ?? textOf(fieldsOf(ref['labels'])['kuma.io/display-name']) ?? '';
+  const isHere = ref['namespace'] === undefined || ref['namespace'] === namespace;
+  return (
+    ref['kind'] === 'MeshService' && isHere && (name === service || name.startsWith(`${service}_${namespace}_svc_`))
+  );
+};
+
+const isFor =
+  (service: string, namespace: string) =>
+  ({ spec }: KubeObject): boolean =>
+    listOf(fieldsOf(spec)['to']).some((to) => names(fieldsOf(fieldsOf(to)['targetRef']), service, namespace));
+
+const warning = (target: Target, { type, consequence }: Policy, name: string, fact: string, advice: string): Finding =>
+  mismatch('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
+
+const ofDestinations = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
+  const { service, canaryService, namespace } = target;
+  const objects = listIn(cache, listRef(policy.type, namespace));
+  if (service === null || canaryService === null || objects.some(isFor(canaryService, namespace))) return [];
+  const fact = `is for MeshService ${service} and not the canary's`;
+  const advice = `add an entry to \`to\` for MeshService ${canaryService}; it can stay`;
+  return objects
+    .filter(isFor(service, namespace))
+    .map(({ metadata }) => warning(target, policy, metadata.name, fact, advice));
+};
+
+/** Kuma's own, which the pods of both versions have. */
+const isDerived = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
+
+/** Proxies have the labels of their pods. */
+const ofPods = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
+  const covered = coveredIn(cache, target);
+  const { service, namespace } = target;
+  if (covered === null || service === null) return [];
+  return listIn(cache, listRef(policy.type, namespace)).flatMap(({ metadata, spec }) => {
+    const ref = fieldsOf(fieldsOf(spec)['targetRef']);
+    const wanted = Object.entries(texts(ref['labels'] ?? ref['tags'])).filter(([key]) => !isDerived(key));
+    const coverage = coverageOf((labels) => wanted.every(([key, value]) => labels[key] === value), covered.pods);
+    const isStables = wanted.length > 0 && coverage === 'stable';
+    if (!(isStables || names(ref, service, namespace))) return [];
+    const fact = `selects the pods of Deployment ${target.deployment} and not the canary's`;
+    return [warning(target, policy, metadata.name, fact, 'let it select by labels that both versions have')];
+  });
+};
+
+/** Settings of Kuma that name stable. */
+const findKuma = (cache: ObjectCache, target: Target): readonly Finding[] =>
+  target.router === 'kuma'
+    ? [
+        ...OF_DESTINATIONS.flatMap((policy) => ofDestinations(cache, target, policy)),
+        ...OF_PODS.flatMap((policy) => ofPods(cache, target, policy)),
+      ]
+    : [];
 
 interface MeshPolicy extends Policy {
   /** null: it selects no pods of its own: the whole namespace, or a Service. */

@@ -3,7 +3,7 @@ import { refText } from '../../kube/objects/objects.ts';
 import type { ClusterRule, Situation } from '../../ports/rule.ts';
 import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
-import { MAX_REPLICAS } from '../../workloads/deployment/scaling/autoscaler.ts';
+import { MAX_REPLICAS } from '../../workloads/deployment/scaling.ts';
 
 /** Whoever holds more than the minimum takes from stable what it would get under load. */
 const frozenFindings = ({ target }: Situation): readonly Finding[] => {

@@ -2,7 +2,7 @@ import { DEPLOYMENT, objectRef, type Permission } from '../../kube/objects/objec
 import type { Workload } from '../../ports/workload.ts';
 import { deploymentIn, deploymentRef, podsIn, reads, replicaSetsIn } from './canary/arms.ts';
 import { createSamplePod } from './canary/copy.ts';
-import { scrapedCopies } from './canary/scraped-copies.ts';
+import { scrapedCopies } from './canary/scraped.ts';
 import { peakOf } from './capacity.ts';
 import { services } from './find-service.ts';
 import { observe } from './observe.ts';
@@ -13,7 +13,7 @@ import { discoveryReads } from './read/discovery.ts';
 import { deploymentOf } from './read/shape.ts';
 import { isNewVersion, templateOf, withTemplate } from './read/template.ts';
 import { isUnchanged, resolve } from './resolve.ts';
-import { releaseNotes } from './scaling/autoscaler.ts';
+import { releaseNotes } from './scaling.ts';
 import { sameNameWorkloads } from './validate-stable.ts';
 import { offer } from './version/manifest.ts';
 

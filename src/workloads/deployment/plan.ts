@@ -18,7 +18,7 @@ import { planPreview, removePreview } from './preview/pod.ts';
 import { serviceSelector } from './read/selectors.ts';
 import { type Deployment, toJson } from './read/shape.ts';
 import { isNewVersion, restartlessHash, templateHash, templateOf } from './read/template.ts';
-import { holdAutoscaler, raiseAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling/autoscaler.ts';
+import { holdAutoscaler, raiseAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling.ts';
 
 const missing = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not exist.`);
 

@@ -11,7 +11,7 @@ import { giveBackProgress } from './pair/pair-plan.ts';
 import { previewProgress } from './preview/pod.ts';
 import { conditionMessage, type Deployment, plain } from './read/shape.ts';
 import { isNewVersion } from './read/template.ts';
-import { autoscalerProgress } from './scaling/autoscaler.ts';
+import { autoscalerProgress } from './scaling.ts';
 
 /** Whether an object exists; null when nobody looked. */
 const exists = (cache: ObjectCache, ref: ObjectRef): boolean | null => {

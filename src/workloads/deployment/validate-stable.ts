@@ -11,7 +11,7 @@ import { type Discovery, podsOf } from './read/discovery.ts';
 import { areStarting, worstPod } from './read/pod-problem.ts';
 import { matches, selects } from './read/selectors.ts';
 import { type Deployment, isRolledOut, plain } from './read/shape.ts';
-import { scalersOf } from './scaling/scaling.ts';
+import { scalersOf } from './scaling.ts';
 import { chooseImages } from './version/images.ts';
 
 type Problem = readonly [rule: RuleId, message: string, advice: string];

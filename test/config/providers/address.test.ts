@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { addressWarnings } from '../../../src/config/providers/normalise-address.ts';
-import { readAddress } from '../../../src/config/providers/prometheus-address.ts';
+import { addressWarnings, readAddress } from '../../../src/config/providers/prometheus-address.ts';
 import { inputTree } from '../../../src/config/text/tree.ts';
 
 const read = (text: string) => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED } from '../../../src/kube/objects/copied-kinds.ts';
 import { listRef, refKey } from '../../../src/kube/objects/objects.ts';
-import { findDestinationRules } from '../../../src/rules/policies/destination-rules.ts';
+import { findDestinationRules } from '../../../src/rules/policies/unapplied-routes.ts';
 import type { Json } from '../../../src/util/units.ts';
 import { lineOf } from '../../conformance/router-fixture.ts';
 import { policy } from '../../workloads/deployment/policies.ts';

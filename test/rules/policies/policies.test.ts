@@ -10,10 +10,9 @@ import {
 } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../src/rollout/model/spec.ts';
-import { calicoSelector } from '../../../src/rules/policies/calico-selector.ts';
 import { disruptionBudgets, monitors, networkPolicies } from '../../../src/rules/policies/copied.ts';
 import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
-import { networkPlugins } from '../../../src/rules/policies/network-plugins.ts';
+import { calicoSelector, networkPlugins } from '../../../src/rules/policies/network-plugins.ts';
 import { gatewayPolicies } from '../../../src/rules/policies/services.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { lineOf } from '../../conformance/router-fixture.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, listRef, type ObjectRef, objectRef, refKey } from '../../../src/kube/objects/objects.ts';
-import { findSharedBalancers } from '../../../src/rules/policies/traefik-balancers.ts';
+import { findSharedBalancers } from '../../../src/rules/policies/services.ts';
 import { objectFor } from '../../routers/lists.ts';
 import { targetOf } from '../../routers/routes.ts';
 

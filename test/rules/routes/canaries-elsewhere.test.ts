@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, listRef, objectRef, refKey } from '../../../src/kube/objects/objects.ts';
-import { canariesElsewhere } from '../../../src/rules/routes/canaries-elsewhere.ts';
+import { canariesElsewhere } from '../../../src/rules/routes/bypass-paths.ts';
 import { aPlan } from '../../rollout/plan.ts';
 import { marksOf } from '../around.ts';
 

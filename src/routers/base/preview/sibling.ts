@@ -20,6 +20,7 @@ import type { Target } from '../../../rollout/model/plan.ts';
 import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import { cannotPreview, isClaimed } from '../findings.ts';
+import type { Pair as SiblingPair } from '../sibling/copies.ts';
 import { mainOf } from '../sibling/copies.ts';
 import { leastSure } from '../status.ts';
 import type { PreviewRoute } from './dialect.ts';
@@ -27,12 +28,8 @@ import type { PreviewRoute } from './dialect.ts';
 const NAME_LIMIT = 253;
 
 /** A route of the target, and the one beside it. */
-interface Pair {
+interface Pair extends SiblingPair {
   readonly dialect: PreviewRoute;
-  readonly ref: ObjectRef;
-  readonly main: KubeObject | null;
-  readonly madeRef: ObjectRef;
-  readonly made: KubeObject | null;
 }
 
 /** `preview-checkout` for the route `checkout`, `preview-shop-checkout` for `shop`: rollouts of several Services may share one. */

@@ -1,5 +1,6 @@
 // The canary's sibling route object: how it is found, compared with the user's route and written.
-import { type FencingToken, fitName, type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
+
+import { fitName, type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import {
   addAt,
   applied,
@@ -26,6 +27,7 @@ import {
 import type { Target } from '../../../rollout/model/plan.ts';
 import { canonical, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
+import { tokenTest } from '../patches.ts';
 import type { Held, Main, Named, Place, SiblingDialect, Tie } from './dialect.ts';
 
 /** A route of the target with its copy for the canary. */
@@ -158,8 +160,6 @@ export const shareOf = ({ made, madeRef }: Pair, dialect: SiblingDialect): Resul
     ? ok(share)
     : problem(`${refText(madeRef)}: ${dialect.field} is no weight of ours any more`);
 };
-
-const tokenTest = (ref: ObjectRef, token: FencingToken): Operation => testOf(markPath(ref.kind, token), token.value);
 
 /** What the object holds now, tested, or that it holds nothing. */
 const oldTest = (made: KubeObject, pointer: string): Operation => {

@@ -1,7 +1,9 @@
+import type { Finding } from '../../../findings/finding.ts';
 import { MANAGED_BY, MANAGER, unmakeRequest } from '../../../kube/objects/managed.ts';
 import {
   groupOf,
   type KubeObject,
+  type ObjectCache,
   type ObjectRef,
   type Permission,
   refKey,
@@ -12,14 +14,16 @@ import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { type Capabilities, type Traffic, weightOnly } from '../../../rollout/model/traffic.ts';
 import { formatWeight } from '../../../util/format.ts';
-import { type BasisPoints, ok, problem, type Result } from '../../../util/units.ts';
+import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
+import { isClaimed, leadsElsewhere, objectFindings, routeFinding } from '../findings.ts';
 import { isOfKind, kindPermissions, refIn, type Unsplit } from '../kinds.ts';
-import { checkPairs } from './check.ts';
 import {
+  addedPlaces,
   backward,
   foreignEdit,
   forward,
   madeRefsOf,
+  mainOf,
   named,
   otherReader,
   ownPairs,
@@ -29,7 +33,59 @@ import {
   shareOf,
   siblingsRef,
 } from './copies.ts';
-import type { SiblingDialect } from './dialect.ts';
+import type { Named, SiblingDialect } from './dialect.ts';
+
+/** What would have refused the start and came since: the rollout lives with it, and whoever caused it is reported. */
+export const cameLater = (findings: readonly Finding[]): readonly Finding[] =>
+  findings.map((one) => ({ ...one, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
+
+const startFindings = (
+  pair: Pair & { readonly main: NonNullable<Pair['main']> },
+  target: Named,
+  dialect: SiblingDialect,
+): readonly Finding[] => {
+  const places = dialect.places(pair.main, target.namespace, target.service);
+  if (!places.ok) return [routeFinding('route-unreadable', pair, `: ${places.problem}`)];
+  return places.value.length > 0 ? [] : [leadsElsewhere(pair, target.service, dialect.backends(pair.main))];
+};
+
+const laterFindings = (
+  pair: Pair,
+  target: Named,
+  dialect: SiblingDialect,
+  original: Json | undefined,
+): readonly Finding[] =>
+  (original === undefined ? [] : addedPlaces(pair, target, dialect, original)).map(({ text }) =>
+    routeFinding(
+      'route-changed',
+      pair,
+      `: ${text} was added during the rollout and is not in ${refText(pair.madeRef)}; its traffic may stay with stable`,
+    ),
+  );
+
+/** Whether every route of the target can be worked with. */
+const checkPairs = (
+  cache: ObjectCache,
+  target: Target,
+  dialect: SiblingDialect,
+  original: Json | undefined,
+): readonly Finding[] => {
+  const known = named(target);
+  if (known === null)
+    return target.routes.map((ref) =>
+      routeFinding('route-needs-service', { ref }, ' needs a Service that selects the stable pods'),
+    );
+  return pairsIn(cache, target, dialect).flatMap((pair) => {
+    const { ref, main } = pair;
+    if (main === null) return [routeFinding('route-missing', pair, ' does not exist')];
+    const claimed = isClaimed({ object: main }, target);
+    return [
+      ...objectFindings({ ref, object: main }),
+      ...dialect.check(mainOf(cache, ref, main), known, claimed),
+      ...(claimed ? laterFindings(pair, known, dialect, original) : startFindings({ ...pair, main }, known, dialect)),
+    ];
+  });
+};
 
 /** What is special about a router whose weight is in a second object of the route's kind. */
 export interface SiblingRouter {

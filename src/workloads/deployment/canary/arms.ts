@@ -24,7 +24,7 @@ import { ownedBy, podsOf } from '../read/discovery.ts';
 import { CANARY_DEPLOYMENT_LIMIT } from '../read/labels.ts';
 import { type Deployment, deploymentOf } from '../read/shape.ts';
 import { isNewVersion, isSameTemplate, templateOf } from '../read/template.ts';
-import { autoscalerReads } from '../scaling/autoscaler.ts';
+import { autoscalerReads } from '../scaling.ts';
 import { copiedResourceReads } from './copied-resources.ts';
 
 const SERVICE_NAME = 'kubernetes.io/service-name';

@@ -20,8 +20,16 @@ import { asCanary } from '../preview/pod.ts';
 import { isOfRollout } from '../read/discovery.ts';
 import { type Deployment, texts, toJson, without } from '../read/shape.ts';
 import { withNewTemplate } from '../read/template.ts';
-import { contentForAttached, isAttached } from './attached-policies.ts';
-import { budgetOf, type Covered, copyRef, lackingCopies, lackingPeers, peersRef } from './copied-policies.ts';
+import {
+  budgetOf,
+  type Covered,
+  contentForAttached,
+  copyRef,
+  isAttached,
+  lackingCopies,
+  lackingPeers,
+  peersRef,
+} from './copied-policies.ts';
 import { MAX_COPIED_BYTES } from './copied-resources.ts';
 import { canaryDeploymentSelector, canaryLabels, selectorJson } from './copy.ts';
 import { specForCanaryHost } from './destination-rules.ts';

@@ -8,7 +8,7 @@ import { controllerOf, type KubeObject } from '../../../kube/objects/objects.ts'
 import { runsImages } from '../../../kube/objects/pair.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { Pair } from '../../../rollout/model/plan.ts';
-import { nearest } from '../../../util/nearest.ts';
+import { nearest, someOf } from '../../../util/nearest.ts';
 import { fieldsOf } from '../../../util/shape.ts';
 import { type Discovery, isLeaving, isOfRollout, podsOf } from '../read/discovery.ts';
 import { canaryServiceName, LABEL_LIMIT } from '../read/labels.ts';
@@ -36,9 +36,6 @@ const pairWhere = ({ request }: Discovery): string =>
   `Deployment ${request.namespace}/${request.canaryDeployment ?? request.deployment}`;
 
 /** Names for a message: the first ten, sorted. */
-const some = (names: readonly string[]): string =>
-  names.length <= 10 ? [...names].sort().join(', ') : `${[...names].sort().slice(0, 10).join(', ')}, …`;
-
 const missingPair = (discovery: Discovery, name: string): Finding => {
   const names = discovery.deployments.map((one) => one.name).filter((one) => one !== discovery.request.deployment);
   const near = nearest(name, names);
@@ -73,7 +70,7 @@ const ownershipFindings = (discovery: Discovery, pair: Deployment): readonly Fin
     findings.push(finding('pair-made-by-rollout', where, message, 'Leave `canary-deployment` out.'));
   }
   if (marks.length === 0) return findings;
-  const message = `${where} carries the marks of a rollout of another Deployment (${some(marks)}).`;
+  const message = `${where} carries the marks of a rollout of another Deployment (${someOf(marks)}).`;
   const advice = 'Wait until that one has ended; if none is open, remove these labels.';
   return [...findings, finding('pair-in-use', where, message, advice)];
 };
@@ -102,7 +99,7 @@ const imageFindings = (discovery: Discovery, pair: Deployment, version: Version)
     .map(({ container }) => {
       const names = pair.containers.map(({ name }) => name);
       const near = nearest(container, names) ?? (names.length === 1 ? names[0] : null);
-      const message = `${pairWhere(discovery)} has no container "${container}", which stable has and which is released. Its containers: ${some(names)}.`;
+      const message = `${pairWhere(discovery)} has no container "${container}", which stable has and which is released. Its containers: ${someOf(names)}.`;
       const advice = `Call ${near == null ? 'the one that runs this image' : `its container "${near}"`} "${container}" too; or remove that Deployment, and leave \`canary-deployment\` out.`;
       return finding('pair-container-missing', pairWhere(discovery), message, advice);
     });
@@ -112,7 +109,7 @@ const versionFindings = (version: Version, stable: Deployment): readonly Finding
   if (version.template === null) return [];
   const paths = changedPaths(stable.template, version.template, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
-  const message = `The version before differs from now in more than images (${some(paths)}), and in your canary Deployment only images are set.`;
+  const message = `The version before differs from now in more than images (${someOf(paths)}), and in your canary Deployment only images are set.`;
   const advice = 'Leave `canary-deployment` out, so that the canary is a copy with the whole template of that version.';
   return [finding('pair-rollback-template', 'canary-deployment', message, advice)];
 };
@@ -136,7 +133,7 @@ const differences = (
   const paths = changedPaths(template(stable), template(pair), 'template').filter((path) => !isReleased(path));
   if (paths.length === 0) return [];
   const where = pairWhere(discovery);
-  const text = `${where} differs from stable in more than images and labels: ${some(paths)}. The canary is judged with its own configuration, and stable keeps its own.`;
+  const text = `${where} differs from stable in more than images and labels: ${someOf(paths)}. The canary is judged with its own configuration, and stable keeps its own.`;
   return [finding('pair-template-differs', where, text)];
 };
 
@@ -195,7 +192,7 @@ const likenessFindings = (discovery: Discovery, stable: Deployment, pair: Deploy
   return [finding('pair-same-labels', pairWhere(discovery), message, advice)];
 };
 
-const namesOf = (services: readonly KubeObject[]): string => some(services.map(({ metadata }) => metadata.name));
+const namesOf = (services: readonly KubeObject[]): string => someOf(services.map(({ metadata }) => metadata.name));
 
 /** Where requests are split, none may reach the pair but by the canary's own Service; where pods are, all come by the shared one. */
 const serviceFindings = (

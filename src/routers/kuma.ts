@@ -1,13 +1,18 @@
-import type { Finding } from '../../findings/finding.ts';
-import { addAt } from '../../kube/objects/json-patch.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import { canonical, countOf, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { problem } from '../../util/units.ts';
-import { routeFinding, splitsConnections } from '../base/findings.ts';
-import { routeKind } from '../base/kinds.ts';
-import { withPreview } from '../base/preview/sibling.ts';
-import type { Dialect, Route, Sides } from '../base/weighted/dialect.ts';
+import type { Finding } from '../findings/finding.ts';
+import { addAt } from '../kube/objects/json-patch.ts';
+import type { KubeObject } from '../kube/objects/objects.ts';
+import type { ServiceHost } from '../kube/objects/service-host.ts';
+import { copiedLabels } from '../kube/objects/tracking.ts';
+import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import { cookiePattern } from '../rollout/model/cohort-text.ts';
+import type { Cohort } from '../rollout/model/traffic.ts';
+import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
+import { type Json, ok, problem } from '../util/units.ts';
+import { routeFinding, splitsConnections } from './base/findings.ts';
+import { routeKind } from './base/kinds.ts';
+import { LOSES, matchesIn, type PreviewRoute, type ServiceName, wouldLose } from './base/preview/dialect.ts';
+import { withPreview } from './base/preview/sibling.ts';
+import type { Dialect, Route, Sides } from './base/weighted/dialect.ts';
 import {
   addAfter,
   copyOf,
@@ -16,10 +21,121 @@ import {
   readRules,
   removeEntry,
   roleOf,
-} from '../base/weighted/entries.ts';
-import { weightedRouter } from '../base/weighted/router.ts';
-import { NAME, namedBy, TAG } from './names.ts';
-import { previewRoute } from './preview.ts';
+} from './base/weighted/entries.ts';
+import { weightedRouter } from './base/weighted/router.ts';
+
+/** Labels of the MeshService that Kuma makes of a Service. https://kuma.io/docs/latest/networking/meshservice/ */
+const NAME = 'kuma.io/display-name';
+const NAMESPACE = 'k8s.kuma.io/namespace';
+
+/** How an entry names a Service. */
+export interface Named extends ServiceHost {
+  /** What the entry has to say to name another Service of the namespace. */
+  readonly renamed: (service: string) => readonly (readonly [member: string, value: Json])[];
+  readonly identity: Described['identity'];
+}
+
+/** `checkout_shop_svc_80`: the tag `kuma.io/service`, for meshes without MeshServices. https://kuma.io/docs/latest/production/dp-config/dpp-on-kubernetes/ */
+const TAG = /^([a-z0-9-]+)_([a-z0-9-]+)_svc_([0-9]+)$/;
+
+/** By name and namespace, by the tag, or by labels (the one way from Kuma 3.0 on). null: something else than one Service. */
+const namedBy = (entry: Fields, ownNamespace: string): Named | null => {
+  const name = textOf(entry['name']);
+  const labels = entry['labels'];
+  if (entry['kind'] !== 'MeshService') return null;
+  if (name !== null) {
+    const [, service, namespace, port] = TAG.exec(name) ?? [];
+    const identity = ['/name'];
+    if (service !== undefined && namespace !== undefined)
+      return {
+        name: service,
+        namespace,
+        identity,
+        renamed: (other) => [['name', `${other}_${namespace}_svc_${port}`]],
+      };
+    const own = textOf(entry['namespace']) ?? ownNamespace;
+    return { name, namespace: own, identity, renamed: (other) => [['name', other]] };
+  }
+  if (!isFields(labels)) return null;
+  const [service, namespace] = [textOf(labels[NAME]), textOf(labels[NAMESPACE])];
+  if (service === null || namespace === null) return null;
+  const renamed = (other: string) => [['labels', copyOf(labels, { [NAME]: other })]] as const;
+  return { name: service, namespace, identity: ['/labels'], renamed };
+};
+
+/** Names are in lower case: api/common/v1alpha1/header.go, HeaderName. */
+const conditionOf = (cohort: Cohort): Fields =>
+  cohort.kind === 'header'
+    ? { type: 'Exact', name: cohort.name.toLowerCase(), value: cohort.value }
+    : { type: 'RegularExpression', name: 'cookie', value: cookiePattern(cohort) };
+
+const toOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['to']).map(fieldsOf);
+const rulesOf = (to: Fields): readonly Fields[] => listOf(to['rules']).map(fieldsOf);
+const refsOf = (rule: Fields): readonly Fields[] => listOf(fieldsOf(rule['default'])['backendRefs']).map(fieldsOf);
+const headersOf = (match: Fields): readonly unknown[] => listOf(match['headers']);
+
+const refsTo = (rule: Fields, service: string, namespace: string): readonly Fields[] =>
+  refsOf(rule).filter((entry) => {
+    const named = namedBy(entry, namespace);
+    return named?.name === service && named.namespace === namespace && entry['weight'] !== 0;
+  });
+
+const ruleFor = (rule: Fields, backendRefs: readonly Fields[], condition: Fields): Fields => ({
+  ...rule,
+  matches: listOf(rule['matches'])
+    .map(fieldsOf)
+    .map((match) => ({ ...match, headers: [...headersOf(match), condition] })),
+  default: { ...fieldsOf(rule['default']), backendRefs: backendRefs.map(({ weight: _weight, ...entry }) => entry) },
+});
+
+/** What Kuma writes about an object; the mesh is the user's choice. */
+const isComputed = (key: string): boolean => /^(k8s\.)?kuma\.io\//.test(key) && key !== 'kuma.io/mesh';
+
+/**
+ * Rules of all policies for one destination are one list, in the order of the Gateway API: path, method, number of headers,
+ * then of query parameters. https://github.com/kumahq/kuma at v2.14.3 (pkg/plugins/policies/meshhttproute:
+ * plugin/v1alpha1/listeners.go, prepareRoutes; api/v1alpha1/compare.go, CompareMatch)
+ */
+const previewRoute: PreviewRoute = {
+  isOf: ({ kind }) => kind === 'MeshHTTPRoute',
+  copy: (object, service, cohort) => {
+    const namespace = object.metadata.namespace ?? '';
+    const condition = conditionOf(cohort);
+    const isOurs = (rule: Fields): boolean => refsTo(rule, service, namespace).length > 0;
+    const destinations = toOf(object).filter((to) => rulesOf(to).some(isOurs));
+    if (destinations.length === 0) return problem(`no rule leads to Service ${service}`);
+    for (const to of destinations) {
+      const own = matchesIn(rulesOf(to).filter(isOurs));
+      const others = matchesIn(rulesOf(to).filter((rule) => !isOurs(rule)));
+      if (own.some((match) => headersOf(match).some((header) => fieldsOf(header)['name'] === condition['name'])))
+        return problem(`its rules ask for the header ${condition['name']} already`);
+      if (others.some((match) => own.some((one) => wouldLose(match, one, false)))) return problem(LOSES);
+    }
+    const spec = copyOf({
+      ...fieldsOf(object['spec']),
+      to: destinations.map((to) => ({
+        ...to,
+        rules: rulesOf(to)
+          .filter(isOurs)
+          .map((rule) => ruleFor(rule, refsTo(rule, service, namespace), condition)),
+      })),
+    });
+    const labels = Object.entries(copiedLabels(object)).filter(([key]) => !isComputed(key));
+    return ok({ labels: Object.fromEntries(labels), fields: { spec } });
+  },
+  names: (copy) =>
+    toOf(copy).flatMap((to, outer) =>
+      rulesOf(to).flatMap((rule, inner) =>
+        refsOf(rule).flatMap((entry, index): readonly ServiceName[] => {
+          const named = namedBy(entry, copy.metadata.namespace ?? '');
+          const [member] = named?.renamed('').map(([name]) => name) ?? [];
+          if (named === null || member === undefined) return [];
+          const at = `/spec/to/${outer}/rules/${inner}/default/backendRefs/${index}/${member}`;
+          return [[at, named.name, (service) => named.renamed(service)[0]?.[1] ?? null]];
+        }),
+      ),
+    ),
+};
 
 const kindOf = (kind: string, plural: string): RouteKind => routeKind('kuma.io/v1alpha1', kind, plural);
 

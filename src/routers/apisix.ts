@@ -1,5 +1,5 @@
-import type { Finding } from '../../findings/finding.ts';
-import { finding } from '../../findings/finding.ts';
+import { type Finding, finding } from '../findings/finding.ts';
+import { conditionOf } from '../kube/objects/conditions.ts';
 import {
   type KubeObject,
   type ObjectRef,
@@ -8,21 +8,138 @@ import {
   type ResourceKind,
   refKey,
   refText,
-} from '../../kube/objects/objects.ts';
-import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { type Json, problem } from '../../util/units.ts';
-import { routeFinding, stickyFinding } from '../base/findings.ts';
-import { routeKind } from '../base/kinds.ts';
-import { withPreview } from '../base/preview/sibling.ts';
-import { complaint } from '../base/status.ts';
-import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { type Described, namedEntries, readEntries, readRules, roleOf } from '../base/weighted/entries.ts';
-import { type WeightedRouter, weightedRouter } from '../base/weighted/router.ts';
-import { hasStable, ofRole } from '../base/weighted/rules.ts';
-import { previewRoute } from './preview.ts';
-import { acceptedOf, status } from './status.ts';
+} from '../kube/objects/objects.ts';
+import { copiedLabels } from '../kube/objects/tracking.ts';
+import type { TrafficRouter } from '../ports/traffic-router.ts';
+import type { Target } from '../rollout/model/plan.ts';
+import type { Cohort, Verification } from '../rollout/model/traffic.ts';
+import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
+import { type Json, ok, problem } from '../util/units.ts';
+import { routeFinding, stickyFinding } from './base/findings.ts';
+import { routeKind } from './base/kinds.ts';
+import { type PreviewRoute, publicAddress } from './base/preview/dialect.ts';
+import { withPreview } from './base/preview/sibling.ts';
+import { complaint } from './base/status.ts';
+import type { Dialect, Route, Rule, Sides } from './base/weighted/dialect.ts';
+import { copyOf, type Described, namedEntries, readEntries, readRules, roleOf } from './base/weighted/entries.ts';
+import { type WeightedRouter, weightedRouter } from './base/weighted/router.ts';
+import { hasStable, ofRole } from './base/weighted/rules.ts';
+
+/** `Accepted` since version 2 of the controller, `ResourcesAvailable` before. */
+const acceptedOf = ({ object }: { readonly object: KubeObject }): Fields | null =>
+  conditionOf(object['status'], 'Accepted') ?? conditionOf(object['status'], 'ResourcesAvailable');
+
+const status = (route: { readonly ref: ObjectRef; readonly object: KubeObject }): Verification | null => {
+  const condition = acceptedOf(route);
+  const name = refText(route.ref);
+  // Written statuses can be switched off: then nothing is known but what was written.
+  if (condition === null) return { kind: 'reached', rung: 'V0' };
+  if ((countOf(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
+    return { kind: 'pending', waitingFor: `the APISIX controller to take ${name}` };
+  if (condition['status'] === 'True') return null;
+  return {
+    kind: 'refused',
+    code: 'route-not-accepted',
+    reason: `the APISIX controller refuses ${name}: ${complaint(condition)}`,
+  };
+};
+
+const httpOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);
+
+const backendsTo = (rule: Fields, service: string): readonly Fields[] =>
+  listOf(rule['backends'])
+    .map(fieldsOf)
+    .filter(({ serviceName, weight }) => serviceName === service && weight !== 0);
+
+const priorityOf = ({ priority }: Fields): number => (typeof priority === 'number' ? priority : 0);
+
+/** APISIX reads the cookie itself, so that no expression has to find it: apisix/core/ctx.lua. */
+const expressionFor = ({ kind, name, value }: Cohort): Fields => ({
+  subject: { scope: kind === 'header' ? 'Header' : 'Cookie', name },
+  op: 'Equal',
+  value,
+});
+
+const ruleFor = (rule: Fields, service: string, cohort: Cohort): Fields => {
+  const { upstreams: _others, ...rest } = rule;
+  const match = fieldsOf(rule['match']);
+  return {
+    ...rest,
+    priority: priorityOf(rule) + 1,
+    match: { ...match, exprs: [...listOf(match['exprs']), expressionFor(cohort)] },
+    backends: backendsTo(rule, service).map(({ weight: _weight, ...entry }) => entry),
+  };
+};
+
+const textsOf = (match: Fields, member: string): readonly string[] =>
+  listOf(match[member]).flatMap((one) => textOf(one) ?? []);
+
+/** By what a path is found: all behind a first `*` is looked at only then. */
+const nodeOf = (path: string): string => path.replace(/\*.*$/s, '*');
+
+const mayMeet = (one: readonly string[], other: readonly string[]): boolean =>
+  one.length === 0 ||
+  other.length === 0 ||
+  one.some((text) => other.includes(text)) ||
+  [...one, ...other].some((text) => text.startsWith('*'));
+
+const mayShareRequests = (one: Fields, other: Fields): boolean => {
+  const [a, b] = [fieldsOf(one['match']), fieldsOf(other['match'])];
+  const nodes = textsOf(b, 'paths').map(nodeOf);
+  return (
+    textsOf(a, 'paths').some((path) => nodes.includes(nodeOf(path))) &&
+    mayMeet(textsOf(a, 'hosts'), textsOf(b, 'hosts')) &&
+    mayMeet(textsOf(a, 'methods'), textsOf(b, 'methods'))
+  );
+};
+
+/** A rule that leads elsewhere, and would come after ours: its requests that meet both would go to the preview. */
+const rivalOf = (rules: readonly Fields[], service: string): number =>
+  rules.findIndex(
+    (other) =>
+      backendsTo(other, service).length === 0 &&
+      rules.some(
+        (rule) =>
+          backendsTo(rule, service).length > 0 &&
+          [0, 1].includes(priorityOf(other) - priorityOf(rule)) &&
+          mayShareRequests(rule, other),
+      ),
+  );
+
+/**
+ * The longest path comes first, and of rules with one path that with the highest priority:
+ * https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroutehttp and lua-resty-radixtree 2.9.2
+ * (lib/resty/radixtree.lua, sort_route), which github.com/apache/apisix at f519a0f takes.
+ */
+const previewRoute: PreviewRoute = {
+  isOf: ({ kind }) => kind === 'ApisixRoute',
+  copy: (object, service, cohort) => {
+    const rules = httpOf(object);
+    const ours = rules.filter((rule) => backendsTo(rule, service).length > 0);
+    if (ours.length === 0) return problem(`no rule of spec.http leads to Service ${service}`);
+    const rival = rivalOf(rules, service);
+    if (rival >= 0)
+      return problem(
+        `spec.http[${rival}] has a path of the Service too, and would lose the requests that meet both; give it a \`priority\` that is higher by 2`,
+      );
+    const { stream: _stream, ...spec } = fieldsOf(object['spec']);
+    const copy = copyOf({ ...spec, http: ours.map((rule) => ruleFor(rule, service, cohort)) });
+    return ok({ labels: copiedLabels(object), fields: { spec: copy } });
+  },
+  address: (object, service) => {
+    const rule = httpOf(object).find((one) => backendsTo(one, service).length > 0);
+    const match = fieldsOf(rule?.['match']);
+    return publicAddress(listOf(match['hosts'])[0], listOf(match['paths'])[0]);
+  },
+  names: (copy) =>
+    httpOf(copy).flatMap((rule, at) =>
+      listOf(rule['backends']).map(
+        (entry, index) =>
+          [`/spec/http/${at}/backends/${index}/serviceName`, textOf(fieldsOf(entry)['serviceName']) ?? ''] as const,
+      ),
+    ),
+  status,
+};
 
 // https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroute
 
