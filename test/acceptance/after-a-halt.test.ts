@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { shopObjects } from '../../sandbox/shop.ts';
 import { halt, LONG, NEXT, onCanary, only, PLAN, pass, runOf, SHOP } from './lifecycle.ts';
+import { HOLDING } from './log-lines.ts';
 import { expectClean, GOOD, inShop, type Release, type Shop, STABLE } from './shop.ts';
-import { annotate, begin, deploy, expectStatus, HOLDING, imageOfStable, lastVersions, weightsOf } from './steering.ts';
+import { annotate, begin, deploy, expectStatus, imageOfStable, lastVersions, weightsOf } from './steering.ts';
 
 const HOTFIX = 'registry.example/checkout:1.4.9';
 

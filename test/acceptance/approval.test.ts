@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { AWAITING_APPROVAL, AWAITING_HUBOT_OR_MONA, REFUSED_ANONYMOUS } from './log-lines.ts';
 import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
 import { annotate, as, begin, expectStatus, give, imageOfStable, spoilCanary, stateOf, weightsOf } from './steering.ts';
 
@@ -9,14 +10,13 @@ const STEPS = {
   interval: '',
   steps: '- { weight: 20, interval: 1s, approval: true }\n- { weight: 60, interval: 1s }\n',
 } as const;
-const WAITING = /waiting for approval by/;
 
 describe.concurrent('a step that must be approved', () => {
   test(
     'waits with its weight, is judged meanwhile, and goes on when somebody approves',
     inShop({ rps: 100 }, async (shop) => {
       const release = begin(shop, { ...STEPS, metrics: ERRORS_METRIC });
-      await release.said(WAITING);
+      await release.said(AWAITING_APPROVAL);
       const asked = shop.prometheus.requests.length;
       await shop.until('more samples', () => shop.prometheus.requests.length > asked);
       const [weights, status] = [weightsOf(shop), await give(shop, 'status')];
@@ -39,7 +39,7 @@ describe.concurrent('a step that must be approved', () => {
     'takes the word of its approvers, and of nobody else',
     inShop({ rps: 20 }, async (shop) => {
       const release = begin(shop, { ...STEPS, approvers: 'hubot, Mona' });
-      await release.said(/waiting for approval by hubot, mona/);
+      await release.said(AWAITING_HUBOT_OR_MONA);
       const [stranger, promotion] = [await give(shop, 'resume', {}, 'tessa'), await give(shop, 'promote', {}, 'tessa')];
       const [phase, weights] = [stateOf(shop)?.phase, weightsOf(shop)];
       const approver = await give(shop, 'resume', {}, 'MONA');
@@ -60,10 +60,10 @@ describe.concurrent('a step that must be approved', () => {
     'is not approved by who started the rollout where that is not allowed, nor by somebody without a name',
     inShop({ rps: 20 }, async (shop) => {
       const release = begin(shop, { ...STEPS, 'self-approval': 'false' }, as('tessa'));
-      await release.said(WAITING);
+      await release.said(AWAITING_APPROVAL);
       const own = await give(shop, 'resume', {}, 'Tessa');
       await annotate(shop, 'resume');
-      await release.said(/refused: a sender without a name/);
+      await release.said(REFUSED_ANONYMOUS);
       const waits = weightsOf(shop);
       await give(shop, 'resume', {}, 'mona');
       const ended = await release.ended;
@@ -93,7 +93,7 @@ describe.concurrent('a step that must be approved', () => {
     'is rolled back when the canary turns bad while it waits',
     inShop({ rps: 200 }, async (shop) => {
       const release = begin(shop, { ...STEPS, metrics: ERRORS_METRIC });
-      await release.said(WAITING);
+      await release.said(AWAITING_APPROVAL);
       spoilCanary(shop);
       const ended = await release.ended;
 

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { Call } from '../../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, expectUntouched, inShop, of, operationsOf, when } from './shop.ts';
-import { begin, expectStatus, give, HOLDING, lastWord } from './steering.ts';
+import { begin, expectStatus, give, lastWord } from './steering.ts';
 
 /** The lease of a dead run is watched for its whole 30 s. */
 const DEAD_MS = 180_000;
@@ -218,7 +220,7 @@ describe.concurrent('beside an autoscaler', () => {
       const release = await shop.release({ kubeconfig });
 
       expectRejected(shop, release, 'autoscaler');
-      expect(release.everything).toContain('may not create, patch, delete horizontalpodautoscalers');
+      expectFinding(release, 'rbac-autoscaler', 'error', 'create, patch, delete horizontalpodautoscalers');
       expect(release.summary).toContain('resources: ["horizontalpodautoscalers"], verbs: [create, patch, delete] }');
 
       shop.cluster.apply([autoscaler({ scaleTargetRef: { ...scaleTargetRef, name: 'cart' } })]);
@@ -251,7 +253,7 @@ describe.concurrent('beside a ScaledObject', () => {
       expect(paused).toMatchObject({ team: 'shop', 'autoscaling.keda.sh/paused': 'true' });
       expectStatus(release, 'promoted', 'completed', 0);
       expect(ownOf(shop, SCALED_OBJECT)).toEqual(before);
-      expect(release.result.warnings.join('\n')).toContain('does not scale until the end');
+      expectFinding(release, 'autoscaler-frozen', 'warning', 'ScaledObject');
       expectNobodyLost(shop);
       await expectClean(shop);
     }),

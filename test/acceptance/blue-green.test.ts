@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { AT_WEIGHT_100 } from './log-lines.ts';
 import { BAD, canaryWeight, expectClean, GOOD, inShop, type Shop, STABLE } from './shop.ts';
 import { annotate, begin, expectStatus, imageOfStable } from './steering.ts';
 
@@ -19,7 +20,7 @@ describe.concurrent('a blue-green release', () => {
     inShop({ rps: 200 }, async (shop) => {
       const before = readyOfStable(shop);
       const run = begin(shop, { ...BLUE_GREEN, metrics: ERRORS_METRIC });
-      await run.said(/weight 100 % is in force/);
+      await run.said(AT_WEIGHT_100);
       expect(readyOfStable(shop)).toEqual(before);
       expect(imageOfStable(shop)).toBe(STABLE);
       const release = await run.ended;
@@ -36,7 +37,7 @@ describe.concurrent('a blue-green release', () => {
     'has everything on the old version again within a second of an abort',
     inShop({ rps: 200 }, async (shop) => {
       const run = begin(shop, { ...BLUE_GREEN, 'keep-stable': '10m' });
-      await run.said(/weight 100 % is in force/);
+      await run.said(AT_WEIGHT_100);
       const asked = Date.now();
       await annotate(shop, 'abort');
       await shop.until('the traffic to return', () => weights(shop).at(-1) === 0);
@@ -54,7 +55,7 @@ describe.concurrent('a blue-green release', () => {
     inShop({ rps: 200 }, async (shop) => {
       for (let turn = 0; turn < 3; turn += 1) {
         const run = begin(shop, { ...BLUE_GREEN, interval: '3s', 'keep-stable': '10m', metrics: ERRORS_METRIC });
-        await run.said(/weight 100 % is in force/);
+        await run.said(AT_WEIGHT_100);
         await annotate(shop, 'abort');
         const release = await run.ended;
 

@@ -1,13 +1,14 @@
 import { describe, expect, test } from 'vitest';
+import { AWAITING_STABLE, HOLDING } from './log-lines.ts';
 import { canaryWeight, expectClean, GOOD, inShop, specOf, when, writesSince } from './shop.ts';
-import { expectStatus, give, HOLDING, imageOfStable } from './steering.ts';
+import { expectStatus, give, imageOfStable } from './steering.ts';
 
 describe.concurrent('a run that is cancelled late', () => {
   test(
     'past the point of no return halts with the canary serving, and is finished by `promote`',
     inShop({ post: true, rps: 100 }, async (shop) => {
       const cancel = new AbortController();
-      const onLine = when(/waiting for the updated stable/, () => cancel.abort());
+      const onLine = when(AWAITING_STABLE, () => cancel.abort());
       shop.cluster.pace.startDelayMs = 1500;
       const release = await shop.release({}, { onLine, cancel: cancel.signal });
 

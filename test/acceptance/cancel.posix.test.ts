@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { HOLDING } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { canaryWeight, expectClean, inShop, STABLE, specOf, when, writesSince } from './shop.ts';
-
-const HOLDING = /holding it for/;
 
 const imageOfStable = (shop: Shop, image: string): void =>
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({

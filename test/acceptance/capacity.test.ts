@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { shopObjects } from '../../sandbox/shop.ts';
-import type { Release, Shop } from './shop.ts';
+import { expectFinding } from './findings.ts';
+import type { Shop } from './shop.ts';
 import { expectClean, expectRejected, GOOD, inShop, specOf } from './shop.ts';
 import { expectStatus, imageOfStable } from './steering.ts';
 
@@ -33,8 +34,6 @@ const node = (name: string): object => ({
   status: { conditions: [{ type: 'Ready', status: 'True' }], allocatable: { cpu: '1', memory: '1Gi', pods: '4' } },
 });
 
-const warnings = ({ result }: Release): string => result.warnings.join('\n');
-
 describe.concurrent("stable's own strategy", () => {
   test(
     'is refused where it stops every pod, and both words and numbers tell why',
@@ -43,8 +42,8 @@ describe.concurrent("stable's own strategy", () => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'unsafe-strategy');
-      expect(release.summary).toContain('has the strategy Recreate');
-      expect(release.summary).toContain('`allow: Recreate` goes on with a warning');
+      expectFinding(release, 'strategy-recreate', 'error');
+      expect(release.summary).toContain('`allow: Recreate`');
     }),
   );
 
@@ -57,8 +56,8 @@ describe.concurrent("stable's own strategy", () => {
       const release = await shop.release({ allow: 'Recreate' });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(warnings(release)).toMatch(/has the strategy Recreate.*\(allowed by `allow: Recreate`\)/);
-      expect(release.stdout).toMatch(/warning: .*has the strategy Recreate/);
+      expectFinding(release, 'strategy-recreate', 'warning', '`allow: Recreate`');
+      expect(release.stdout).toMatch(/warning: .*\[strategy-recreate\]/);
       expect(imageOfStable(shop)).toBe(GOOD);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
@@ -72,7 +71,8 @@ describe.concurrent("stable's own strategy", () => {
       const release = await shop.release({ 'promote-at': 'last-step', allow: 'Recreate' });
 
       expectRejected(shop, release, 'unsafe-strategy');
-      expect(release.summary).not.toContain('goes on with a warning');
+      expectFinding(release, 'strategy-recreate', 'error');
+      expect(release.summary).not.toContain('`allow: Recreate`');
     }),
   );
 });
@@ -85,8 +85,8 @@ describe.concurrent('what the cluster has room for', () => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'policy-mismatch');
-      expect(release.summary).toContain('pods: 4 pods more, 3 pods of 6 pods left');
-      expect(release.summary).toContain('`allow: ResourceQuota/team` goes on with a warning');
+      expectFinding(release, 'quota-exceeded', 'error', /pods: 4\D+3\D+6\b/);
+      expect(release.summary).toContain('`allow: ResourceQuota/team`');
     }),
   );
 
@@ -98,8 +98,8 @@ describe.concurrent('what the cluster has room for', () => {
 
       expectStatus(release, 'planned', 'planned', 0);
       expect(release.summary).toMatch(/up to 7 pods of stable and canary at a time, which request no CPU or memory/);
-      expect(warnings(release)).toContain('(allowed by `allow: ResourceQuota/team`)');
-      expect(warnings(release)).toContain('the plan starts up to 4 more pods');
+      expectFinding(release, 'quota-exceeded', 'warning', '`allow: ResourceQuota/team`');
+      expectFinding(release, 'node-capacity', 'warning', /\b4 (\w+ )?pods/);
     }),
   );
 });
@@ -122,7 +122,8 @@ test(
     const release = await shop.release();
 
     expectRejected(shop, release, 'unsafe-strategy');
-    expect(release.summary).toContain('`allow: PersistentVolumeClaim/data` goes on with a warning');
+    expectFinding(release, 'pvc-read-write-once', 'error', 'data');
+    expect(release.summary).toContain('`allow: PersistentVolumeClaim/data`');
   }),
 );
 
@@ -139,7 +140,7 @@ test(
       const release = await shop.release();
 
       expectRejected(shop, release, 'deployment-not-found');
-      expect(release.outputs['reason']).toContain('checkout is a StatefulSet; only Deployments can be rolled out');
+      expectFinding(release, 'workload-kind-unsupported', 'error', 'checkout', 'StatefulSet');
     },
   ),
 );
@@ -157,7 +158,7 @@ test(
     const release = await shop.release();
 
     expectRejected(shop, release, 'deployment-not-found');
-    expect(release.outputs['reason']).toContain('checkout is a Knative Service, and here a Deployment is needed');
+    expectFinding(release, 'workload-kind-unsupported', 'error', 'checkout', 'Knative Service');
     expect(release.summary).toContain('deployment: ksvc/NAME');
   }),
 );

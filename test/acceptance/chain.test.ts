@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { workflowRunEvent } from '../../sandbox/github/events.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectClean, HEAD, inShop, when } from './shop.ts';
 
@@ -36,7 +37,7 @@ describe.concurrent('a workflow that runs on another one', () => {
     'passes on commands of those who may write, and of nobody else',
     inShop(OPTIONS, async (shop) => {
       const { promise: holds, resolve } = Promise.withResolvers<void>();
-      const ended = shop.release({ interval: '120s' }, { onLine: when(/holding it for/, resolve) });
+      const ended = shop.release({ interval: '120s' }, { onLine: when(HOLDING, resolve) });
       await Promise.race([holds, ended]);
       const by = (actor: string): Promise<Release> =>
         shop.release(

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { commentEvent, pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
 import type { Comment } from '../../sandbox/github/index.ts';
 import type { RunOptions } from '../../sandbox/runner/index.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectClean, GOOD, HEAD, inShop, STABLE, when } from './shop.ts';
 
@@ -24,7 +25,7 @@ const hold = (shop: Shop, event = ON_PULL, run: Partial<RunOptions> = {}): Held 
   const { promise: line, resolve } = Promise.withResolvers<void>();
   const ended = shop.release(
     { interval: '120s', comment: 'auto', 'commit-status': 'auto' },
-    { event, onLine: when(/holding it for/, resolve), ...run },
+    { event, onLine: when(HOLDING, resolve), ...run },
   );
   const second = Math.ceil(Date.now() / 1000) * 1000 + 1000;
   const holds = Promise.race([line, ended]).then(() => shop.until('the next second', () => Date.now() > second));

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import { expectFinding } from './findings.ts';
 import { canaryWeight, expectClean, GOOD, inShop, type Release, type Shop, STABLE, specOf } from './shop.ts';
 
 const CHECKS = `
@@ -105,7 +106,7 @@ describe.concurrent('the checks of the user', () => {
       const release = await shop.release({ checks: '/helthz', command: 'plan' });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
-      expect(release.summary).toContain('stable fails a check as well: /helthz: status 404 instead of 200 to 399');
+      expectFinding(release, 'check-fails-on-stable', 'warning', /\/helthz\D+404\D+200\D+399/);
       expect(release.summary).toContain('pods/proxy');
       expect(shop.cluster.writes()).toEqual([]);
     }),

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { createClouds, jwtOf, oidcVariables, PROVIDER, ROLE } from '../../sandbox/clouds.ts';
+import { expectFinding } from './findings.ts';
 import { serve } from './serve.ts';
 import { BAD, expectRejected, inShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
@@ -64,7 +65,7 @@ test(
 
       const short = await shop.release({ ...inputs, interval: '5m', command: 'plan' }, { env });
       expect(short.outputs['status']).toBe('planned');
-      expect(short.summary).toContain('cannot be renewed');
+      expectFinding(short, 'provider-credentials-expiry', 'warning');
     }
   }),
 );

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { expectRejected, expectUntouched, GOOD, inShop } from './shop.ts';
 
@@ -32,7 +33,7 @@ describe.concurrent('the stable Deployment', () => {
       const release = await shop.release({ deployment: 'chekout' });
 
       expectRejected(shop, release, 'deployment-not-found');
-      expect(release.outputs['reason']).toBe('Deployment shop/chekout does not exist.');
+      expectFinding(release, 'deployment-missing', 'error', 'Deployment shop/chekout');
       expect(release.summary).toContain('Did you mean "checkout"?');
       expect(release.annotations.map(({ level }) => level)).toContain('error');
     }),
@@ -45,7 +46,7 @@ describe.concurrent('the stable Deployment', () => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'stable-not-healthy');
-      expect(release.summary).toContain('is paused');
+      expectFinding(release, 'stable-paused', 'error');
       expect(release.summary).toContain('kubectl rollout resume deployment/checkout');
     }),
   );
@@ -58,7 +59,7 @@ describe.concurrent('the stable Deployment', () => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'stable-not-healthy');
-      expect(release.outputs['reason']).toContain('has 0 replicas');
+      expectFinding(release, 'stable-zero-replicas', 'error');
     }),
   );
 
@@ -82,7 +83,7 @@ describe.concurrent('the stable Deployment', () => {
       const release = await shop.release({}, { timeoutMs: 200_000 });
 
       expectRejected(shop, release, 'stable-not-healthy');
-      expect(release.outputs['reason']).toMatch(/is in the middle of a rollout: \d of 3 pods updated/);
+      expectFinding(release, 'stable-rolling-out', 'error', /\d of 3 pods/);
     }),
   );
 
@@ -166,7 +167,7 @@ describe.concurrent('the route', () => {
       const release = await shop.release();
 
       expect(release.outputs).toMatchObject({ status: 'rejected' });
-      expect(release.everything).toContain('has its weights already split: it names Service checkout-canary');
+      expectFinding(release, 'route-canary-backend-exists', 'error', 'Service checkout-canary');
       expect(shop.cluster.writes()).toEqual([]);
     }),
   );
@@ -188,7 +189,7 @@ describe.concurrent('the route', () => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'route-unsupported');
-      expect(release.outputs['reason']).toContain('Service checkout has weight 0');
+      expectFinding(release, 'route-already-split', 'error', /Service checkout .*weight 0/);
     }),
   );
 
@@ -272,9 +273,7 @@ describe.concurrent('the cluster', () => {
       const release = await shop.release({ kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
-      expect(release.everything).toMatch(
-        /these credentials may not patch, delete configmaps; .* in the namespace shop/,
-      );
+      expectFinding(release, 'rbac-missing', 'error', 'patch, delete configmaps', 'namespace shop');
       expect(release.summary).toContain('kind: Role');
       expect(release.summary).toContain('resources: ["httproutes"], verbs: [patch] }');
     }),

@@ -1,18 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { HOLDING, PAUSE_REQUESTED, REFUSED_OTHER_ROLLOUT, RESUME_REQUESTED } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, expectUntouched, GOOD, inShop, of, STABLE, weightsIn } from './shop.ts';
-import {
-  annotate,
-  begin,
-  entriesOf,
-  expectStatus,
-  give,
-  HOLDING,
-  imageOfStable,
-  LOCK,
-  stateOf,
-  weightsOf,
-} from './steering.ts';
+import { annotate, begin, entriesOf, expectStatus, give, imageOfStable, LOCK, stateOf, weightsOf } from './steering.ts';
 
 const PAUSE_MS = 3_000;
 const COMMAND = 'canary-rollout.github.io/command';
@@ -147,12 +137,12 @@ describe.concurrent('an annotation by kubectl', () => {
       await release.said(HOLDING);
       const before = looksOf(shop);
       expect(await annotate(shop, 'pause')).toBe(200);
-      await release.said(/asked to pause/);
+      await release.said(PAUSE_REQUESTED);
       const looks = looksOf(shop) - before;
       await shop.until('the annotation taken away', () => annotationOf(shop) === undefined);
       const paused = stateOf(shop);
       await annotate(shop, 'resume');
-      await release.said(/asked to resume/);
+      await release.said(RESUME_REQUESTED);
       await annotate(shop, `abort@${paused?.plan.target.rolloutId}`);
       const ended = await release.ended;
 
@@ -170,7 +160,7 @@ describe.concurrent('an annotation by kubectl', () => {
       const release = begin(shop, { interval: '3s' });
       await release.said(HOLDING);
       await annotate(shop, 'abort@0000aaaa');
-      await release.said(/refused: it names the rollout 0000aaaa/);
+      await release.said(REFUSED_OTHER_ROLLOUT);
       await annotate(shop, 'explode now');
       const ended = await release.ended;
 

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { expectFinding } from './findings.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 import { expectRejected, inShop } from './shop.ts';
 
@@ -172,7 +173,7 @@ describe.concurrent('the config file', () => {
       const release = await shop.release({ config: 'release.yml' });
 
       expectInvalid(shop, release);
-      expect(messages(release).join('\n')).toContain('is there a checkout step before this one?');
+      expectFinding(release, 'invalid-config-file', 'error', 'release.yml', 'checkout');
     }),
   );
 });

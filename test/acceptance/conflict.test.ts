@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Json, KubeObject } from '../../sandbox/cluster/objects.ts';
 import { shopObjects } from '../../sandbox/shop.ts';
+import { HOLDING, SETTING_WEIGHT_20, SETTING_WEIGHT_50 } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, STABLE, specOf, weightsIn, when } from './shop.ts';
 
@@ -56,8 +57,6 @@ const ADDED: Rule = {
   backendRefs: [{ name: 'checkout', port: 80, weight: 1 }],
 };
 
-const HOLDING = /holding it for/;
-
 describe.concurrent('somebody else', () => {
   test(
     'who changes the route between our look and our write is not overwritten: it is planned again',
@@ -105,8 +104,8 @@ describe.concurrent('somebody else', () => {
   );
 
   test.each([
-    ['changes our weights', 'after the last look of a step', /setting the canary's weight to 50 %/, setWeights],
-    ['removes our entry', 'before it has a weight', /setting the canary's weight to 20 %/, removeEntry],
+    ['changes our weights', 'after the last look of a step', SETTING_WEIGHT_50, setWeights],
+    ['removes our entry', 'before it has a weight', SETTING_WEIGHT_20, removeEntry],
   ] as const)('who %s %s is named, and not overwritten', (_what, _when, line, change) =>
     inShop({ rps: 50 }, async (shop) => {
       const changed: { writes?: number } = {};

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { everySecond } from '../many.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, STABLE, specOf } from './shop.ts';
 import { atFirstWriteOf, STAGES, TWO_WEIGHTS } from './stages.ts';
-import { annotate, begin, entriesOf, expectStatus, give, HOLDING, imageOfStable } from './steering.ts';
+import { annotate, begin, entriesOf, expectStatus, give, imageOfStable } from './steering.ts';
 
 /** The lease of a dead run is watched for its whole 30 s. */
 const DEAD_MS = 180_000;

@@ -4,9 +4,11 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { change, hashOf, merged, templateIn } from '../../sandbox/engines/player.ts';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
-import { expectOver, pass, under } from './followed.ts';
-import { BAD, GOOD, STABLE } from './shop.ts';
-import { entriesOf, expectStatus } from './steering.ts';
+import { expectFinding, rulesIn } from './findings.ts';
+import { expectOver, type Followed, pass, under } from './followed.ts';
+import { REFUSED_OTHER_RELEASE } from './log-lines.ts';
+import { BAD, canaryWeight, expectClean, expectRejected, GOOD, STABLE } from './shop.ts';
+import { entriesOf, expectStatus, imageOfStable } from './steering.ts';
 
 describe('before anything is written', () => {
   test(
@@ -14,8 +16,15 @@ describe('before anything is written', () => {
     under('Flagger', async (shop) => {
       const given = await shop.start({ weights: '10', route: 'httproute/checkout' }).ended;
       expectStatus(given, 'rejected', 'invalid-config', 1);
-      expect(given.summary.match(/Canary shop\/checkout says: leave `\w+`/g)).toHaveLength(2);
-      expect((await shop.start({ until: '25' }).ended).result.reason).toMatch(/no weight of Canary shop\/checkout/);
+      expect(rulesIn(given)).toEqual(['input-owned-by-controller', 'input-owned-by-controller']);
+      for (const input of ['`weights`', '`route`'])
+        expectFinding(given, 'input-owned-by-controller', 'error', 'Canary shop/checkout', input);
+      expectFinding(
+        await shop.start({ until: '25' }).ended,
+        'controller-until-weight',
+        'error',
+        'Canary shop/checkout',
+      );
       expectStatus(await shop.start({ engine: 'none' }).ended, 'rejected', 'stable-not-healthy', 1);
       expectStatus(await shop.give('abort'), 'rejected', 'no-rollout', 1);
       const plan = await shop.start({ command: 'plan' }).ended;
@@ -33,9 +42,10 @@ describe('before anything is written', () => {
       const blind = await shop.start(
         as(['', 'apps', 'coordination.k8s.io', 'discovery.k8s.io', 'autoscaling', 'keda.sh'], ['*']),
       ).ended;
-      expect(blind.summary).toMatch(/if Argo Rollouts releases it[\s\S]*rollouts\/status/);
+      expectFinding(blind, 'rbac-missing', 'warning', 'Argo Rollouts');
+      expect(blind.summary).toContain('rollouts/status');
       const reader = await shop.start(as(['*'], ['get', 'list'])).ended;
-      expect(reader.result.reason).toContain('may not patch rollouts; patch rollouts/status in');
+      expectFinding(reader, 'rbac-missing', 'error', 'patch rollouts; patch rollouts/status ');
     }),
   );
 
@@ -58,7 +68,7 @@ describe('before anything is written', () => {
     under('Argo', async (shop) => {
       await shop.users();
       const release = await shop.start({ metrics: ERRORS_METRIC.replaceAll('{{pods}}', '{{deployment}}-.*') }).ended;
-      expect(release.summary).toContain('count both versions as one');
+      expectFinding(release, 'controller-query-selector', 'error');
       expect(shop.cluster.writes()).toEqual([]);
     }),
   );
@@ -119,7 +129,7 @@ describe('a followed release', () => {
           metadata: { annotations: { 'canary-rollout.github.io/command': command } },
         });
       annotate('promote@other');
-      await running.said(/refused: it is for another release/);
+      await running.said(REFUSED_OTHER_RELEASE);
       annotate(/command=(abort@\w+)/.exec(shop.comment())?.[1] ?? '');
       expectStatus(await running.ended, 'aborted', 'aborted-by-user', 1);
       expectOver(shop, STABLE);
@@ -166,6 +176,55 @@ describe('a followed release', () => {
       expectStatus(await shop.give('abort'), 'accepted', 'handed-over', 0);
       expect(shop.engine.object().status).toMatchObject({ abort: true });
       expectOver(shop, STABLE);
+    }),
+  );
+});
+
+describe('a Canary and its primary that an uninstalled Flagger has left', () => {
+  /** The user has scaled the Deployment up again, and applied a route and a Service that selects the pods of `app`. */
+  const leaveBehind = async (shop: Followed, app: string): Promise<void> => {
+    shop.engine.isDown = true;
+    shop.cluster.delete('gateway.networking.k8s.io/v1', 'HTTPRoute', 'shop', 'checkout');
+    shop.cluster.delete('v1', 'Service', 'shop', 'checkout-canary');
+    const [, service = {}, route = {}] = shopObjects();
+    change(shop.cluster, shop.engine.holder(), { spec: { replicas: 3 } });
+    shop.cluster.apply([merged(service, { spec: { selector: { app } } }), route]);
+    await shop.ready('shop', 'checkout');
+    await shop.until('the gateway', () => (shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length ?? 0) > 0);
+    await shop.users();
+  };
+  const NATIVE = { weights: '20, 50', interval: '10s', metrics: ERRORS_METRIC };
+
+  test(
+    'are ignored where the Service selects the Deployment again: it is released natively, step by step',
+    under('Flagger', async (shop) => {
+      await leaveBehind(shop, 'checkout');
+      const leftovers = () => [shop.engine.object(), shop.object('Deployment', 'checkout-primary')];
+      const before = structuredClone(leftovers());
+      const release = await shop.release(NATIVE, { timeoutMs: 600_000 });
+
+      expectStatus(release, 'promoted', 'completed', 0);
+      expect(release.result.steps).toMatchObject([
+        { weight: 20, verdict: 'passed', metrics: [{ name: 'errors', verdict: 'pass' }] },
+        { weight: 50, verdict: 'passed', metrics: [{ name: 'errors', verdict: 'pass' }] },
+      ]);
+      const weights = shop.cluster.writes().map(canaryWeight);
+      expect(weights.filter((weight) => weight !== undefined).slice(0, 3)).toEqual([20, 50, 100]);
+      expect(imageOfStable(shop)).toBe(GOOD);
+      expect(leftovers()).toEqual(before);
+      expect(shop.traffic.report().lostBy).toEqual({});
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'still own the Deployment where the Service selects the primary',
+    under('Flagger', async (shop) => {
+      await leaveBehind(shop, 'checkout-primary');
+      const release = await shop.release(NATIVE);
+
+      expectRejected(shop, release, 'invalid-config');
+      expectFinding(release, 'input-owned-by-controller', 'error', 'Canary shop/checkout');
     }),
   );
 });

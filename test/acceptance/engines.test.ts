@@ -3,6 +3,7 @@ import { change } from '../../sandbox/engines/player.ts';
 import { commentEvent, pullRequestEvent } from '../../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectOver, OTHER_HEAD, pass, under } from './followed.ts';
+import { FOLLOWING } from './log-lines.ts';
 import { BAD, GOOD, STABLE } from './shop.ts';
 import { entriesOf, expectStatus, lastWord } from './steering.ts';
 
@@ -68,7 +69,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
     'is aborted by a cancel, also before the engine has noticed it',
     under(name, async (shop) => {
       const running = shop.start({}, { skipPost: false });
-      await running.said(/following/);
+      await running.said(FOLLOWING);
       const ended = lastWord(await running.cancel());
       expectStatus(ended, 'aborted', 'cancelled', 1);
       expect(JSON.parse(ended.outputs['result'] ?? '').harm.canaryRequests).toBeNull();

@@ -2,8 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { pushEvent } from '../../sandbox/github/events.ts';
 import type { GitHubFault } from '../../sandbox/github/index.ts';
+import { HOLDING, RETRYING } from './log-lines.ts';
 import { HEAD, inShop, type Release, type Shop } from './shop.ts';
-import { begin, HOLDING } from './steering.ts';
+import { begin } from './steering.ts';
 
 const MINUTE = 60_000;
 const REPORTS = { comment: 'auto', 'commit-status': 'auto', interval: '10s' };
@@ -55,7 +56,7 @@ describe('the post step writes the final commit status and comment', () => {
       const release = await shop.release(REPORTS, RUN);
 
       expect([release.code, release.post?.code, postWarnings(release)]).toEqual([0, 0, []]);
-      expect([states(shop), comments(shop)]).toEqual([['success'], [expect.stringContaining('serves all traffic')]]);
+      expect([states(shop), comments(shop)]).toEqual([['success'], [expect.stringContaining('🟢 checkout: `1.4.2`')]]);
     })(),
   );
 
@@ -64,7 +65,7 @@ describe('the post step writes the final commit status and comment', () => {
     inShop(WORLD, async (shop) => {
       const release = await (await limited(shop, {}, 8 * MINUTE)).ended;
 
-      expect([states(shop), comments(shop)]).toEqual([['success'], [expect.stringContaining('serves all traffic')]]);
+      expect([states(shop), comments(shop)]).toEqual([['success'], [expect.stringContaining('🟢 checkout: `1.4.2`')]]);
       expect(shop.github.requests.filter(({ code }) => code === 403).length).toBeLessThanOrEqual(2);
       expect(release.durationMs).toBeLessThan(MINUTE);
     }),
@@ -85,7 +86,7 @@ describe('the post step writes the final commit status and comment', () => {
       await (await limited(shop, { 'cluster-name': 'eu', clusters: 'eu, us' }, 2 * MINUTE)).ended;
 
       expect(shop.github.statuses.findLast(({ context }) => context.endsWith('(eu)'))?.state).toBe('success');
-      expect(comments(shop)).toEqual([expect.stringContaining('serves all traffic')]);
+      expect(comments(shop)).toEqual([expect.stringContaining('🟢 checkout: `1.4.2`')]);
     }),
   );
 
@@ -96,13 +97,13 @@ describe('the post step writes the final commit status and comment', () => {
       await running.said(HOLDING);
       await sleep(1_000);
       shop.github.faults.push({ answer: { kind: 'status', code: 429, retryAfterSeconds: 300 } });
-      await running.said(/retrying at/);
+      await running.said(RETRYING);
       shop.github.faults.length = 0;
       await shop.release({ ...REPORTS, command: 'resume', image: '' }, RUN);
       const paused = await running.ended;
 
       expect([paused.outputs['status'], postWarnings(paused)]).toEqual(['paused', []]);
-      expect([states(shop), comments(shop)]).toEqual([['success'], [expect.stringContaining('serves all traffic')]]);
+      expect([states(shop), comments(shop)]).toEqual([['success'], [expect.stringContaining('🟢 checkout: `1.4.2`')]]);
     }),
   );
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { expectFinding } from './findings.ts';
 import { expectRejected, expectUntouched, inShop } from './shop.ts';
 
 const GROUPS = ['', 'apps', 'autoscaling', 'discovery.k8s.io', 'coordination.k8s.io', 'keda.sh'];
@@ -20,12 +21,17 @@ describe.concurrent('a route that is not named', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
       expect(release.report).toContain('HTTPRoute shop/checkout');
-      expect(release.result.warnings.join('\n')).toMatch(
-        /may not list grpcroutes\.gateway\.networking\.k8s\.io, .* in the namespace shop: routes of these kinds could not/,
+      expectFinding(
+        release,
+        'route-kinds-unlisted',
+        'warning',
+        'grpcroutes.gateway.networking.k8s.io',
+        'namespace shop',
       );
       const asked = shop.cluster.calls.slice(before).filter(({ user }) => user === 'deployer');
       const paths = asked.map(({ path }) => path.split('?')[0] ?? '');
-      expect(paths.filter((path) => path === '/apis')).toHaveLength(1);
+      // Once to find the workload's owner, once to find the route.
+      expect(paths.filter((path) => path === '/apis')).toHaveLength(2);
       expect(asked.filter(({ verb, resource }) => verb === 'list' && resource === 'httproutes')).toHaveLength(1);
       expectUntouched(shop);
     }),
@@ -39,8 +45,8 @@ describe.concurrent('a route that is not named', () => {
       const release = await shop.release({ route: '', kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
-      expect(release.everything).toContain('these credentials may not patch httproutes in the namespace shop');
-      expect(release.everything).not.toContain('may not patch grpcroutes');
+      expectFinding(release, 'rbac-missing', 'error', 'patch httproutes', 'namespace shop');
+      expect(release.everything).not.toContain('patch grpcroutes');
       expect(release.everything).not.toContain('traefikservices');
     }),
   );
@@ -52,6 +58,6 @@ test(
     const release = await shop.release({ route: 'osm/checkout' });
 
     expectRejected(shop, release, 'invalid-config');
-    expect(release.everything).toContain('Open Service Mesh is archived');
+    expectFinding(release, 'invalid-route', 'error', 'Open Service Mesh', 'archived');
   }),
 );

@@ -5,6 +5,7 @@ import { playFlagger } from '../../sandbox/engines/flagger.ts';
 import { change, type Player, templateIn } from '../../sandbox/engines/player.ts';
 import { pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
 import type { RunOptions } from '../../sandbox/runner/index.ts';
+import { CONTROLLER_AT_WEIGHT_20 } from './log-lines.ts';
 import { HEAD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 import { begin, type Running } from './steering.ts';
 
@@ -49,7 +50,7 @@ const followedIn = (shop: Shop, engine: Player): Followed => {
     start,
     underWay: async (inputs, run) => {
       const running = start(inputs, run);
-      await running.said(/holds 20/);
+      await running.said(CONTROLLER_AT_WEIGHT_20);
       return running;
     },
     give: (command, inputs, run) =>

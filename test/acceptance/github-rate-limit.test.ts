@@ -2,8 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { commentEvent, pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
 import type { GitHubRequest, PlayedRun } from '../../sandbox/github/index.ts';
+import { FIRST_WORKFLOW_RUNNING, HOLDING, SECOND_WORKFLOW_RUNNING } from './log-lines.ts';
 import { expectClean, HEAD, inShop, type Release, type Shop, type ShopOptions } from './shop.ts';
-import { begin, HOLDING, type Running, spoilCanary, weightsOf } from './steering.ts';
+import { begin, type Running, spoilCanary, weightsOf } from './steering.ts';
 
 const MINUTE = 60_000;
 const REPORTS = { comment: 'auto', 'commit-status': 'auto' };
@@ -67,8 +68,8 @@ describe('a workflow is dispatched', () => {
 describe('an exhausted rate limit', () => {
   test.each([
     ['before the release', null],
-    ['while the first check runs', /t\.yml runs: .*\/9000/],
-    ['while a weight is held', /t\.yml runs: .*\/9001/],
+    ['while the first check runs', FIRST_WORKFLOW_RUNNING],
+    ['while a weight is held', SECOND_WORKFLOW_RUNNING],
   ])('%s delays a check beyond `within`, and the release is promoted', (_, line) =>
     inShop(world(), async (shop) => {
       const running = begin(shop, { ...REPORTS, ...CHECK, weights: '20, 50' }, RUN);
@@ -94,7 +95,7 @@ describe('an exhausted rate limit', () => {
       world(({ inputs }) => (inputs['weight'] === '50' ? { conclusion: 'failure' } : {})),
       async (shop) => {
         const running = begin(shop, CHECK, RUN);
-        await running.said(/t\.yml runs: .*\/9001/);
+        await running.said(SECOND_WORKFLOW_RUNNING);
         shop.github.rateLimit.drain(5 * MINUTE);
 
         expect((await running.ended).outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'check-failed' });
@@ -106,7 +107,7 @@ describe('an exhausted rate limit', () => {
     'does not delay the rollback of a canary with bad metrics',
     inShop({ ...world(), rps: 50 }, async (shop) => {
       const running = begin(shop, { ...CHECK, interval: '60s', metrics: '- preset: http', scrape: 'off' }, RUN);
-      await running.said(/t\.yml runs: .*\/9001/);
+      await running.said(SECOND_WORKFLOW_RUNNING);
       const from = Date.now();
       shop.github.rateLimit.drain(50 * MINUTE);
       spoilCanary(shop);
@@ -120,7 +121,7 @@ describe('an exhausted rate limit', () => {
     'that never ends is retried with backoff until `timeout`, and is neither a pass nor a failed check',
     inShop(world(), async (shop) => {
       const running = begin(shop, { ...CHECK, timeout: '20m' }, RUN);
-      await running.said(/t\.yml runs: .*\/9001/);
+      await running.said(SECOND_WORKFLOW_RUNNING);
       shop.github.faults.push({
         answer: { kind: 'status', code: 403, message: 'You have exceeded a secondary rate limit.' },
       });
@@ -141,7 +142,7 @@ test(
     await shop.release({ ...REPORTS, weights: '10, 20, 50' }, RUN);
 
     expect(shop.github.statuses.map(({ state }) => state)).toEqual(['pending', 'success']);
-    expect(shop.github.comments).toMatchObject([{ edits: 1, body: expect.stringContaining('serves all traffic') }]);
+    expect(shop.github.comments).toMatchObject([{ edits: 1, body: expect.stringContaining('🟢 checkout: `1.4.2`') }]);
   }),
 );
 

@@ -5,9 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { commentEvent, mergeGroupEvent, pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
 import type { GitHubFault, GitHubRequest } from '../../sandbox/github/index.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Release } from './shop.ts';
 import { expectClean, HEAD, inShop } from './shop.ts';
-import { begin, HOLDING } from './steering.ts';
+import { begin } from './steering.ts';
 
 const EVENT = pullRequestEvent({ number: 7, headSha: HEAD });
 const REPORTS = { comment: 'auto', 'commit-status': 'auto' };
@@ -37,7 +38,7 @@ describe.concurrent('a release whose reports GitHub answers with', () => {
         expect(warnings(release, about)).toHaveLength(1);
         expect(warnings(release, about)[0]).toMatch(words);
       }
-      expect(release.summary).toContain('serves all traffic');
+      expect(release.summary).toContain('🟢 checkout: `1.4.2`');
       await expectClean(shop);
     })();
   });
@@ -145,7 +146,7 @@ describe.concurrent('GitHub', () => {
       await slow.stop();
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(shop.github.comments.map(({ body }) => body)).toEqual([expect.stringContaining('serves all traffic')]);
+      expect(shop.github.comments.map(({ body }) => body)).toEqual([expect.stringContaining('🟢 checkout: `1.4.2`')]);
       expect(shop.github.statuses.at(-1)?.state).toBe('success');
       expect(warnings(release, /GitHub|comment|status/)).toEqual([]);
     }),

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, expectRejected, GOOD, inShop, outsideFences, STABLE, specOf } from './shop.ts';
 import { deploy, expectLeft, expectStatus, give, imageOfStable } from './steering.ts';
@@ -29,8 +30,8 @@ describe.concurrent("stable's Deployment owned by a controller", () => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'owned-by-controller');
-      expect(release.summary).toContain('the Argo CD Application shop-prod owns its image');
-      expect(release.summary).toMatch(/`until: promotion`.*or `allow: drift` goes on with a warning/);
+      expectFinding(release, 'gitops-owns-stable', 'error', 'Argo CD Application shop-prod');
+      expect(release.summary).toMatch(/`until: promotion`.*`allow: drift`/);
     }),
   );
 
@@ -40,7 +41,7 @@ describe.concurrent("stable's Deployment owned by a controller", () => {
       const release = await shop.release({ allow: 'drift' });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(warnings(release)).toMatch(/shop-prod owns its image.*\(allowed by `allow: drift`\)/);
+      expectFinding(release, 'gitops-owns-stable', 'warning', 'shop-prod', '`allow: drift`');
       expect(imageOfStable(shop)).toBe(GOOD);
       await expectClean(shop);
     }),
@@ -72,7 +73,7 @@ describe.concurrent("stable's Deployment owned by a controller", () => {
       const release = await shop.release();
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(warnings(release)).toContain('the next `helm upgrade` brings the old version back');
+      expectFinding(release, 'helm-managed', 'warning', '`helm upgrade`');
       expect(warnings(release)).toContain('`image.tag`');
     }),
   );
@@ -105,7 +106,7 @@ describe.concurrent('a route owned by a controller', () => {
       const plan = await shop.release({ command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
-      expect(plan.summary).toContain('Argo CD owns the entries that the rollout writes');
+      expectFinding(plan, 'gitops-owns-route', 'warning', 'Argo CD');
       expect(plan.summary).toContain('kind: Application\nspec:\n');
       expect(plan.everything).not.toContain('<img');
     }),
@@ -123,7 +124,8 @@ describe.concurrent('a first weight that few pods cannot express', () => {
       const planned = await shop.release({ ...worker, command: 'plan', allow: 'rounding' });
 
       expectRejected(shop, refused, 'route-unsupported');
-      expect(refused.summary).toMatch(/needs at least 9 stable pods.*`allow: rounding` goes on with a warning/);
+      expectFinding(refused, 'replicas-rounding', 'error');
+      expect(refused.summary).toMatch(/\b9 stable pods.*`allow: rounding`/);
       expectStatus(planned, 'planned', 'planned', 0);
       expect(planned.summary).toContain('5 % was asked for first');
       const promoted = await shop.release({ ...worker, allow: 'rounding' });

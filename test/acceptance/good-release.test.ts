@@ -73,6 +73,7 @@ describe('a good release', () => {
       steps: [step(20), step(50)],
       harm: { canaryRequests: expect.any(Number), canaryFailures: 0 },
       warnings: [],
+      findings: [{ rule: 'interval-short', severity: 'warning', where: '', message: expect.stringContaining('`1s`') }],
     });
   });
 

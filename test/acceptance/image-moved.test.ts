@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { COMMITTING } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, when } from './shop.ts';
 
@@ -6,7 +7,7 @@ const MIRROR = 'docker.io/acme/checkout';
 
 /** One release, with something that happens to the nodes once the canary was judged. */
 const releaseWhile = (shop: Shop, happens: () => void): Promise<Release> =>
-  shop.release({}, { onLine: when(/giving up the way back/, happens) });
+  shop.release({}, { onLine: when(COMMITTING, happens) });
 
 const idsOfStable = (shop: Shop): string[] =>
   shop.cluster

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { endJob } from '../../sandbox/cluster/jobs.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import { expectFinding } from './findings.ts';
+import { JOB_RUNNING } from './log-lines.ts';
 import { expectClean, expectRejected, expectUntouched, GOOD, inShop, of, type Release, type Shop } from './shop.ts';
 import { begin, expectStatus, give, stateOf, weightsOf } from './steering.ts';
 
@@ -23,7 +25,6 @@ spec:
           args: ["http://{{service}}/orders", {{ weight }}, "{{.status}}"]
 `;
 const checks = '- { job: k8s/smoke.yaml, within: 20s }';
-const RUNS = /the Job k8s\/smoke.yaml runs/;
 
 const withFile = (text = JOB): { readonly workspace: string } => {
   const workspace = mkdtempSync(join(tmpdir(), 'job-checks-'));
@@ -60,7 +61,7 @@ describe('a Job that tests the canary', () => {
     'has to pass before the first user and at each weight, and learns what it tests',
     inShop({}, async (shop) => {
       const { ended, said } = begin(shop, { checks }, withFile());
-      await said(RUNS);
+      await said(JOB_RUNNING);
       expect(weightsOf(shop)[1]).toBe(0);
       expect(JSON.stringify(stateOf(shop))).not.toContain('/orders');
       const jobs = [await end(shop, 0), await end(shop, 0)];
@@ -106,7 +107,7 @@ describe('a Job that tests the canary', () => {
     'never passes when somebody deletes it',
     inShop({}, async (shop) => {
       const { ended, said } = begin(shop, { checks }, withFile());
-      await said(RUNS);
+      await said(JOB_RUNNING);
       shop.cluster.delete('batch/v1', 'Job', 'shop', jobsOf(shop)[0]?.metadata.name ?? '');
 
       await expectBack(shop, await ended, 'somebody removed it');
@@ -117,7 +118,7 @@ describe('a Job that tests the canary', () => {
     'is deleted by a cancel',
     inShop({ post: true }, async (shop) => {
       const { said, cancel } = begin(shop, { checks }, withFile());
-      await said(RUNS);
+      await said(JOB_RUNNING);
       await cancel();
 
       expect(of(shop.cluster.calls, 'delete', 'jobs')).toHaveLength(1);
@@ -129,7 +130,7 @@ describe('a Job that tests the canary', () => {
     'is removed after a kill by a sweep that knows nothing of it',
     inShop({}, async (shop) => {
       const { said, die } = begin(shop, { checks }, withFile());
-      await said(RUNS);
+      await said(JOB_RUNNING);
       await die();
       expect(jobsOf(shop)).toHaveLength(1);
 
@@ -142,7 +143,7 @@ describe('a Job that tests the canary', () => {
     'that failed while the runner was lost gets no second chance from the next run',
     inShop({}, async (shop) => {
       const { said, die } = begin(shop, { checks }, withFile());
-      await said(RUNS);
+      await said(JOB_RUNNING);
       await die();
       await end(shop, 1);
 
@@ -210,7 +211,8 @@ describe('a Job that tests the canary', () => {
       const release = await shop.release({ checks: '- job: ../a.yaml\n- job: b.yaml' }, withFile());
 
       expectRejected(shop, release, 'invalid-config');
-      expect(release.stdout).toMatch(/must be inside the workspace.*`b.yaml` does not exist/s);
+      expectFinding(release, 'invalid-check', 'error', 'inside the workspace');
+      expectFinding(release, 'invalid-check', 'error', '`b.yaml`');
     }),
   );
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { HOLDING } from './log-lines.ts';
 import { expectClean, GOOD, inShop } from './shop.ts';
-import { begin, expectStatus, give, HOLDING, holderOf, imageOfStable, stateOf, weightsOf } from './steering.ts';
+import { begin, expectStatus, give, holderOf, imageOfStable, stateOf, weightsOf } from './steering.ts';
 
 describe.concurrent('a cancelled run that is to keep what it has', () => {
   test(

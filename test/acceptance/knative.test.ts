@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectUnharmed, INPUTS, imageIn, inKsvc, isReady, serviceIn, specIn } from './ksvc.ts';
+import { HOLDING } from './log-lines.ts';
 import { BAD, GOOD, type Shop, STABLE, when } from './shop.ts';
-import { expectStatus, give, HOLDING } from './steering.ts';
+import { expectStatus, give } from './steering.ts';
 import { withWatchdog } from './watchdog-account.ts';
 
 const SLOW_METRIC = `- name: slow

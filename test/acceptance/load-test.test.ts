@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { blocksOn, inputsIn, type Job } from '../../sandbox/runner/workflow.ts';
+import { HOLDING } from './log-lines.ts';
 import { BAD, expectClean, GOOD, type Inputs, inShop, type Shop, STABLE } from './shop.ts';
-import { begin, expectStatus, HOLDING, imageOfStable } from './steering.ts';
+import { begin, expectStatus, imageOfStable } from './steering.ts';
 
 const RECIPES = blocksOn<Partial<Job> & { readonly load?: Job }>('own-checks.md');
 const inBackground = RECIPES.find(({ steps }) => steps?.some((step) => 'background' in step)) as Job;

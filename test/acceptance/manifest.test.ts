@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
+import { POD_PROGRESS } from './log-lines.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { BAD, expectClean, expectRejected, expectUntouched, GOOD, inShop, STABLE, specOf, when } from './shop.ts';
 
@@ -146,10 +148,9 @@ describe.concurrent('a release by a manifest', () => {
       const release = await releaseFile(shop, text, { command: 'plan' });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
-      expect(release.summary).toMatch(/stay as they are there: .*spec\.replicas/);
-      expect(release.summary).toMatch(
-        /ConfigMap checkout-config-7g2k.* is not as in the cluster: the pods read the old content.*not compared: .*Secret.*keys/s,
-      );
+      expectFinding(release, 'manifest-unreleased-fields', 'warning', 'spec.replicas');
+      expectFinding(release, 'manifest-stale-config', 'warning', /ConfigMap .*checkout-config-7g2k/);
+      expectFinding(release, 'manifest-unreleased-objects', 'warning', /Secret.*keys/);
       expect(release.everything).not.toContain('sesame');
       expectUntouched(shop);
     }),
@@ -175,7 +176,8 @@ describe.concurrent('a release by a manifest', () => {
       const release = await releaseFile(shop, yamlOf(deploymentOf({ config: 'checkout-config-7g2l' })));
 
       expectRejected(shop, release, 'invalid-config');
-      expect(release.summary).toContain('did you mean checkout-config-7g2k?');
+      expectFinding(release, 'reference-missing', 'error', 'checkout-config-7g2l');
+      expect(release.summary).toContain('checkout-config-7g2k');
     }),
   );
 
@@ -191,7 +193,7 @@ describe.concurrent('a release by a manifest', () => {
       );
 
       expectRejected(shop, release, 'invalid-config');
-      expect(release.outputs['reason']).toContain('it can never be changed');
+      expectFinding(release, 'manifest-selector-changed', 'error');
     }),
   );
 });
@@ -265,7 +267,7 @@ describe.concurrent('the first release of a Deployment', () => {
         shop,
         yamlOf(deploymentOf({ image: `${STABLE}-crash` })),
         { 'ready-timeout': '3s' },
-        { onLine: when(/pods? (updated|ready)/, change) },
+        { onLine: when(POD_PROGRESS, change) },
       );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'canary-not-ready' });
@@ -281,7 +283,7 @@ describe.concurrent('the first release of a Deployment', () => {
       shop,
       yamlOf(deploymentOf(written)),
       {},
-      { die: die.signal, onLine: when(/pods? (updated|ready)/, () => die.abort()) },
+      { die: die.signal, onLine: when(POD_PROGRESS, () => die.abort()) },
     );
     expect(dead.signal, dead.stdout).toBe('SIGKILL');
   };

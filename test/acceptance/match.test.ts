@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { AT_WEIGHT_0, COHORT_OVER, SETTING_WEIGHT_20 } from './log-lines.ts';
 import { expectClean, expectRejected, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';
 import { withWatchdog } from './watchdog-account.ts';
@@ -11,7 +12,6 @@ const MATCH = {
   interval: '10s',
   metrics: ERRORS_METRIC,
 };
-const OPEN = /weight 0 % is in force/;
 const COHORT = { rps: 50, target: 'httproute/checkout', outrankedBy: 'preview-checkout' };
 
 /** How often the pods whose names begin so fail from now on. */
@@ -44,9 +44,9 @@ describe.concurrent('a cohort', () => {
     'that fails more often than the others is shown, and is no evidence at the weights after it',
     withCohort(async (shop) => {
       const run = begin(shop, MATCH);
-      await run.said(OPEN);
+      await run.said(AT_WEIGHT_0);
       fail(shop, 'checkout-canary', 0.15);
-      await run.said(/setting the canary's weight to 20/);
+      await run.said(SETTING_WEIGHT_20);
       fail(shop, 'checkout-canary', 0);
       const release = await run.ended;
 
@@ -80,9 +80,9 @@ describe.concurrent('a cohort', () => {
     'is not taken off the new version for an outage of both',
     withCohort(async (shop) => {
       const run = begin(shop, MATCH);
-      await run.said(OPEN);
+      await run.said(AT_WEIGHT_0);
       fail(shop, 'checkout', 0.9);
-      await run.said(/the cohort's time is over/);
+      await run.said(COHORT_OVER);
       fail(shop, 'checkout', 0);
 
       expectStatus(await run.ended, 'promoted', 'completed', 0);
@@ -105,7 +105,7 @@ describe.concurrent('a cohort', () => {
     'spares nobody the judgement: `promote` goes on to the first weight',
     withCohort(async (shop) => {
       const run = begin(shop, { ...MATCH, 'match-for': '1h' });
-      await run.said(OPEN);
+      await run.said(AT_WEIGHT_0);
       fail(shop, 'checkout-canary', 0.3);
       await give(shop, 'promote');
       const release = await run.ended;

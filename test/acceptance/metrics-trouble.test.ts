@@ -1,35 +1,36 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import type { Shop, ShopOptions } from './shop.ts';
+import { expectFinding } from './findings.ts';
+import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectRejected, inShop } from './shop.ts';
 
 const measured = (query: string): string => `- name: load\n  query: ${JSON.stringify(query)}\n  max: 1000\n`;
 
 const BUSY: ShopOptions = { rps: 100 };
 
-const rejectsMetric = async (shop: Shop, metrics: string, code: string): Promise<string> => {
+const rejectsMetric = async (shop: Shop, metrics: string, code: string): Promise<Release> => {
   const release = await shop.release({ metrics });
   expectRejected(shop, release, code);
-  return release.everything;
+  return release;
 };
 
 describe.concurrent('a metric', () => {
   test(
     'that gives several series is refused, with the labels that differ',
     inShop(BUSY, async (shop) => {
-      const text = await rejectsMetric(shop, measured('http_requests_total{pod=~"{{pods}}"}'), 'metric-invalid');
+      const release = await rejectsMetric(shop, measured('http_requests_total{pod=~"{{pods}}"}'), 'metric-invalid');
 
-      expect(text).toContain('gives 3 series for stable where one number is needed');
-      expect(text).toMatch(/They differ in: .*pod/);
+      expectFinding(release, 'query-several-series', 'error', '3 series', 'stable');
+      expect(release.everything).toMatch(/They differ in: .*pod/);
     }),
   );
 
   test(
     'that does not exist is refused',
     inShop(BUSY, async (shop) => {
-      const text = await rejectsMetric(shop, measured('sum(no_such_total{pod=~"{{pods}}"})'), 'metric-not-found');
+      const release = await rejectsMetric(shop, measured('sum(no_such_total{pod=~"{{pods}}"})'), 'metric-not-found');
 
-      expect(text).toContain('There is no metric "no_such_total"');
+      expectFinding(release, 'query-no-data', 'error', 'no metric "no_such_total"');
     }),
   );
 
@@ -37,9 +38,9 @@ describe.concurrent('a metric', () => {
     'that exists without the label asked for is refused with what there is',
     inShop(BUSY, async (shop) => {
       const query = 'sum(http_requests_total{podd=~"{{pods}}"})';
-      const text = await rejectsMetric(shop, measured(query), 'metric-not-found');
+      const release = await rejectsMetric(shop, measured(query), 'metric-not-found');
 
-      expect(text).toContain('Labels it does not have: podd');
+      expectFinding(release, 'query-no-data', 'error', ': podd.');
     }),
   );
 
@@ -59,9 +60,9 @@ describe.concurrent('a metric', () => {
     'that the store itself refuses is told in its words',
     inShop(BUSY, async (shop) => {
       const query = 'sum(http_requests_total{pod=~"{{pods}}"} / on(namespace) http_requests_total{pod=~"{{pods}}"})';
-      const text = await rejectsMetric(shop, measured(query), 'metric-invalid');
+      const release = await rejectsMetric(shop, measured(query), 'metric-invalid');
 
-      expect(text).toContain('many-to-many matching not allowed');
+      expectFinding(release, 'query-rejected', 'error', 'many-to-many matching not allowed');
     }),
   );
 
@@ -72,7 +73,7 @@ describe.concurrent('a metric', () => {
       const release = await shop.release({ command: 'plan', metrics: measured(query) });
 
       expect(release.outputs['status']).toBe('planned');
-      expect(release.summary).toContain('gives NaN for stable now, which counts as no data');
+      expectFinding(release, 'query-nan', 'warning', 'stable');
     }),
   );
 

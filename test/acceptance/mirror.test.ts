@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
+import { AT_WEIGHT_0 } from './log-lines.ts';
 import { BAD, expectClean, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';
 
@@ -67,7 +69,7 @@ describe.concurrent('copies of requests', () => {
     'end when the release is aborted',
     inMirrored(async (shop) => {
       const run = begin(shop, { ...MIRROR, interval: '60s' });
-      await run.said(/weight 0 % is in force/);
+      await run.said(AT_WEIGHT_0);
       await give(shop, 'abort');
 
       expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);
@@ -81,7 +83,8 @@ describe.concurrent('copies of requests', () => {
       const release = await shop.release({ ...MIRROR, allow: '' });
 
       expectStatus(release, 'rejected', 'route-unsupported', 1);
-      expect(release.stdout).toMatch(/do what they ask for a second time.*allow: repeated-requests/s);
+      expectFinding(release, 'mirror-repeated-requests', 'error');
+      expect(release.stdout).toContain('allow: repeated-requests');
     }),
   );
 });

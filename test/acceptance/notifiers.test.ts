@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { eventsOf, FAILURES, fail, KEYS, type Receivers, slackOf, startReceivers } from '../../sandbox/receivers.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { HOLDING } from './log-lines.ts';
 import {
   BAD,
   expectClean,
@@ -12,7 +13,7 @@ import {
   type ShopOptions,
   writesSince,
 } from './shop.ts';
-import { annotate, begin, HOLDING, stateOf } from './steering.ts';
+import { annotate, begin, stateOf } from './steering.ts';
 
 interface World {
   readonly shop: Shop;

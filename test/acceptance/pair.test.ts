@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Inputs, Shop, ShopOptions } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of, STABLE, specOf } from './shop.ts';
-import { begin, expectStatus, give, HOLDING, imageOfStable, lastWord } from './steering.ts';
+import { begin, expectStatus, give, imageOfStable, lastWord } from './steering.ts';
 
 interface Shape {
   readonly metadata: { readonly labels: Readonly<Record<string, string>> };
@@ -130,7 +132,7 @@ describe.concurrent('a pair behind one Service', () => {
       const release = await shop.release({ ...BY_PODS, metrics: '', prometheus: '' });
 
       expectRejected(shop, release, 'route-unsupported');
-      expect(release.result.reason).toContain('runs 2 pods of the version before');
+      expectFinding(release, 'pair-capacity', 'error', '2 pods');
     }),
   );
 

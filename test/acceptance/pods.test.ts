@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { pass, under } from './followed.ts';
+import { HOLDING } from './log-lines.ts';
 import { BAD, expectRejected, GOOD, inShop, type Shop, when } from './shop.ts';
-import { expectStatus, give, HOLDING } from './steering.ts';
+import { expectStatus, give } from './steering.ts';
 
 const NO_STORE = { prometheus: '' } as const;
 

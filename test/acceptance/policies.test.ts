@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Call } from '../../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { HOLDING_50_S } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of } from './shop.ts';
 import { begin } from './steering.ts';
@@ -139,7 +140,7 @@ describe.concurrent('policies that cover stable and not the canary', () => {
     'have copies that a dead runner leaves, and the next run removes and makes anew',
     guarded({}, async (shop) => {
       const run = begin(shop, { copy: COPY, interval: '50s' });
-      await run.said(/holding it for 50 s/);
+      await run.said(HOLDING_50_S);
       await run.die();
       expect(changed(shop, 'delete')).toEqual([]);
 

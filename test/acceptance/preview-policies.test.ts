@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { expectFinding } from './findings.ts';
 import { expectRejected, inShop, of, type Shop } from './shop.ts';
 
 const PREVIEW = { preview: 'header x-canary=always' };
@@ -94,7 +95,8 @@ describe("a login of stable's pods or Service", () => {
       const run = await shop.release(PREVIEW);
 
       expectRejected(shop, run, 'policy-mismatch');
-      expect(run.stdout).toContain('the pod with app=preview-checkout');
+      expectFinding(run, 'preview-pod-policy', 'error');
+      expect(run.stdout).toContain('app=preview-checkout');
     }),
   );
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { AT_WEIGHT_50, AWAITING_APPROVAL, STEPS_PASSED } from './log-lines.ts';
 import { expectClean, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable, stateOf, weightsOf } from './steering.ts';
 
@@ -11,7 +12,6 @@ const LOOK_FIRST = {
   interval: '',
   steps: '- { weight: 0, interval: 1s, approval: true }\n- { weight: 50, interval: 10s }\n',
 } as const;
-const WAITING = /waiting for approval by/;
 
 const isOfTester = ({ service }: { readonly service: string }): boolean => service === 'shop/preview-checkout';
 
@@ -42,7 +42,7 @@ const test200 = (name: string, body: (shop: Shop) => Promise<void>): void =>
 describe.concurrent('a preview', () => {
   test200('shows testers the new version, and no user meets it before its first weight', async (shop) => {
     const release = begin(shop, { ...LOOK_FIRST, metrics: ERRORS_METRIC });
-    await release.said(WAITING);
+    await release.said(AWAITING_APPROVAL);
     const stop = shop.traffic.start({ rps: 20, target: 'httproute/preview-checkout' });
     await shop.until('testers', () => shop.traffic.records.filter(isOfTester).length > 40);
     stop();
@@ -65,10 +65,10 @@ describe.concurrent('a preview', () => {
 
   test200('is no evidence: whatever testers break, the users decide', async (shop) => {
     const release = begin(shop, { ...PREVIEW, weights: '50', interval: '20s', metrics: ERRORS_METRIC });
-    await release.said(/weight 50 % is in force/);
+    await release.said(AT_WEIGHT_50);
     spoilPreview(shop);
     const stop = shop.traffic.start({ rps: 200, target: 'httproute/preview-checkout' });
-    await release.said(/all steps passed/);
+    await release.said(STEPS_PASSED);
     stop();
     const ended = await release.ended;
 
@@ -80,7 +80,7 @@ describe.concurrent('a preview', () => {
 
   test200('is closed at once when the release is aborted, before anybody met it', async (shop) => {
     const release = begin(shop, LOOK_FIRST);
-    await release.said(WAITING);
+    await release.said(AWAITING_APPROVAL);
     await give(shop, 'abort');
     const ended = await release.ended;
 
@@ -91,7 +91,7 @@ describe.concurrent('a preview', () => {
 
   test200('does not spare the canary the judgement when it is promoted at weight 0', async (shop) => {
     const release = begin(shop, { ...LOOK_FIRST, metrics: ERRORS_METRIC });
-    await release.said(WAITING);
+    await release.said(AWAITING_APPROVAL);
     await give(shop, 'promote');
     const ended = await release.ended;
 
@@ -113,7 +113,7 @@ describe.concurrent('a preview', () => {
 
   test200('of a runner that died is removed by the sweep', async (shop) => {
     const release = begin(shop, LOOK_FIRST);
-    await release.said(WAITING);
+    await release.said(AWAITING_APPROVAL);
     const dead = await release.die();
     expect(dead.signal).toBe('SIGKILL');
     expect(stateOf(shop)?.phase).toBe('progressing');

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { AWAITING_STABLE } from './log-lines.ts';
 import { expectClean, GOOD, inShop } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';
 
@@ -9,7 +10,7 @@ test(
   'promote-at: last-step leaves the traffic as it is when it is cancelled while stable is updated, and `promote` finishes it',
   inShop({ rps: 50 }, async (shop) => {
     const run = begin(shop, IN_PLACE);
-    await run.said(/waiting for the updated stable/);
+    await run.said(AWAITING_STABLE);
     const cancelled = await run.cancel();
 
     expect(cancelled.outputs, cancelled.stdout).toMatchObject({ status: 'halted', 'reason-code': 'cancelled' });

@@ -1,5 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import {
+  ANALYSING_STABLE,
+  AWAITING_STABLE,
+  COMMITTING,
+  RESTORING_ROUTE,
+  RETURNING_TRAFFIC,
+  UPDATING_IN_PLACE,
+} from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { BAD, expectClean, expectUntouched, GOOD, inShop, of, operationsOf, STABLE, weightsIn } from './shop.ts';
 import { begin, expectStatus, imageOfStable } from './steering.ts';
@@ -82,12 +90,12 @@ describe.concurrent('promote-at: last-step', () => {
 });
 
 const STAGES: readonly (readonly [stage: string, line: RegExp])[] = [
-  ['the point of no return', /giving up the way back/],
-  ["stable's update", /updating the Deployment checkout in place/],
-  ['the wait for stable', /waiting for the updated stable/],
-  ['the judgement of the updated stable', /stable is updated; judging it/],
-  ["the traffic's return", /returning all traffic to stable/],
-  ['the cleaning up', /putting the route back/],
+  ['the point of no return', COMMITTING],
+  ["stable's update", UPDATING_IN_PLACE],
+  ['the wait for stable', AWAITING_STABLE],
+  ['the judgement of the updated stable', ANALYSING_STABLE],
+  ["the traffic's return", RETURNING_TRAFFIC],
+  ['the cleaning up', RESTORING_ROUTE],
 ];
 
 describe.concurrent('promote-at: last-step, after a runner that died at', () => {

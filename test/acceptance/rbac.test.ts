@@ -4,6 +4,7 @@ import { optionalIn, type Right, rightsIn } from '../../e2e/harness/roles.ts';
 import type { Rule } from '../../sandbox/cluster/access.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectRejected, expectUntouched, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
@@ -107,7 +108,7 @@ describe.concurrent('the Role that a plan prints', () => {
       const plan = await shop.release({ command: 'plan', kubeconfig: credentials(shop, 'narrow', needed) });
 
       expectStatus(plan, 'planned', 'planned', 0);
-      expect(plan.everything).toMatch(/not checked, because they cannot be read[^\n]*NetworkPolicy/);
+      expectFinding(plan, 'rbac-unreadable', 'warning', 'NetworkPolicy');
       expectUntouched(shop);
     }),
   );

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { readSnapshot, restoreSnapshot } from '../released/snapshot.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, STABLE, specOf } from './shop.ts';
-import { begin, entriesOf, expectStatus, give, HOLDING, imageOfStable, stateOf, weightsOf } from './steering.ts';
+import { begin, entriesOf, expectStatus, give, imageOfStable, stateOf, weightsOf } from './steering.ts';
 
 /** The lease of a dead run is watched for its whole 30 s. */
 const DEAD_MS = 180_000;

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { AWAITING_LOCK, HOLDING, HOLDING_50_S } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, of, STABLE, weightsIn } from './shop.ts';
-import { begin, expectStatus, give, HOLDING, imageOfStable, stateOf } from './steering.ts';
+import { begin, expectStatus, give, imageOfStable, stateOf } from './steering.ts';
 
 const OTHER = 'registry.example/checkout:1.4.3';
 /** The lease of a dead run is watched for its whole 30 s. */
@@ -17,7 +18,7 @@ const canaryWeights = (shop: Shop, from = 0): unknown[] =>
 /** A run that dies while it holds its last weight; what was written by then. */
 const diesAtLastWeight = async (shop: Shop, inputs: Record<string, string>): Promise<number> => {
   const run = begin(shop, inputs);
-  await run.said(/holding it for 50 s/);
+  await run.said(HOLDING_50_S);
   const dead = await run.die();
   expect(dead.signal).toBe('SIGKILL');
   return shop.cluster.writes().length;
@@ -98,7 +99,7 @@ describe.concurrent('two releases of one Deployment', () => {
       const first = begin(shop, { interval: '3s' });
       await first.said(HOLDING);
       const second = begin(shop, { image: OTHER, 'lock-wait': '60s' });
-      await second.said(/waiting for another rollout/);
+      await second.said(AWAITING_LOCK);
       const [one, two] = [await first.ended, await second.ended];
 
       expectStatus(one, 'promoted', 'completed', 0);

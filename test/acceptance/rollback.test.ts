@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
 
@@ -60,9 +61,7 @@ describe.concurrent('a rollback after a promotion', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(templateOf(shop)).toEqual(before);
-      expect(release.result.warnings.join('\n')).toContain(
-        'differs from now in more than images: template.spec.containers[checkout].env.',
-      );
+      expectFinding(release, 'rollback-changes-config', 'warning', ': template.spec.containers[checkout].env.');
       expect(release.everything).not.toContain('confidential');
       await expectClean(shop);
     }),
@@ -94,7 +93,8 @@ describe.concurrent('a rollback without an earlier version', () => {
       const release = await shop.release(ROLLBACK);
 
       expectRejected(shop, release, 'nothing-to-roll-back');
-      expect(release.outputs['reason']).toContain('has no earlier ReplicaSet with another pod template');
+      expectFinding(release, 'rollback-no-revision', 'error');
+      expect(release.result.reason).not.toContain('revisionHistoryLimit: 0');
     }),
   );
 
@@ -111,7 +111,8 @@ describe.concurrent('a rollback without an earlier version', () => {
 
       expectRejected(shop, release, 'nothing-to-roll-back');
       expect(release.outputs['reason']).toContain('revisionHistoryLimit: 0');
-      expect(release.summary).toContain('set revisionHistoryLimit to 1 or more');
+      expectFinding(release, 'rollback-no-revision', 'error');
+      expect(release.summary).toMatch(/revisionHistoryLimit\D+1\b/);
     }),
   );
 });

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { LONG, NEXT, only, PLAN, pass, runOf, SHOP } from './lifecycle.ts';
+import { HOLDING } from './log-lines.ts';
 import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
-import { begin, deploy, expectLeft, expectStatus, HOLDING, imageOfStable, stateOf, weightsOf } from './steering.ts';
+import { begin, deploy, expectLeft, expectStatus, imageOfStable, stateOf, weightsOf } from './steering.ts';
 
 const FINISH = { job: 'finish' };
 const AGAIN = { attempt: 2 };

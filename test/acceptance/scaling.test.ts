@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { HOLDING } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, inShop, of, operationsOf, when } from './shop.ts';
-
-const HOLDING = /holding it for/;
 
 /** Somebody scales stable while a weight is held. */
 const scale = (shop: Shop, replicas: number): void => {
@@ -44,7 +43,7 @@ describe.concurrent('stable that is scaled while a weight is held', () => {
         'reason-code': 'stable-changed',
         'final-weight': '0',
       });
-      expect(release.outputs['reason']).toContain('somebody scaled the Deployment checkout down from 3 to 2 pods');
+      expect(release.outputs['reason']).toMatch(/Deployment checkout\D+3\D+2 pods/);
       expect(shop.object('Deployment', 'checkout').spec).toMatchObject({ replicas: 2 });
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);

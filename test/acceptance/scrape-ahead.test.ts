@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { HOLDING } from './log-lines.ts';
 import { BAD, type Inputs, inShop, type Release, type Shop, when } from './shop.ts';
-import { expectStatus, give, HOLDING } from './steering.ts';
+import { expectStatus, give } from './steering.ts';
 
 const INPUTS: Inputs = { metrics: ERRORS_METRIC, weights: '20', interval: '10s' };
 const app = { replicas: 2, templateAnnotations: { 'prometheus.io/port': '9102' } };

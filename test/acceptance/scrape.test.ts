@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
 import { BAD, expectClean, expectRejected, expectUntouched, GOOD, type Inputs, inShop, type Shop } from './shop.ts';
 
 const PODS: Inputs = { prometheus: '', scrape: ':9102/metrics', metrics: ERRORS_METRIC };
@@ -60,7 +61,8 @@ describe.concurrent('the pods themselves', () => {
 
       expectRejected(shop, release, 'forbidden');
       expect(release.everything).toMatch(/cannot get resource .?"pods\/proxy/);
-      expect(release.everything).toMatch(/Give the right to `get` `pods\/proxy`/);
+      expectFinding(release, 'scrape-forbidden', 'error');
+      expect(release.everything).toContain('`get` `pods/proxy`');
     }),
   );
 
@@ -70,7 +72,7 @@ describe.concurrent('the pods themselves', () => {
       const release = await shop.release({ ...PODS, command: 'plan' }, FAR);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
-      expect(release.summary).toContain('every GET on every port of every pod in the namespace shop');
+      expectFinding(release, 'scrape-proxy-permission', 'warning', 'namespace shop');
       expectUntouched(shop);
     }),
   );
@@ -90,7 +92,7 @@ describe.concurrent('the pods themselves', () => {
       const release = await shop.release({ ...PODS, scrape: 'auto' }, FAR);
 
       expectRejected(shop, release, 'metrics-unreachable');
-      expect(release.everything).toMatch(/Pod checkout-\S+ does not say where its metrics are.*prometheus\.io\/port/);
+      expectFinding(release, 'scrape-unreachable', 'error', /Pod checkout-\S+ .*prometheus\.io\/port/);
     }),
   );
 
@@ -102,7 +104,7 @@ describe.concurrent('the pods themselves', () => {
         const release = await shop.release({ ...PODS, scrape: 'auto' }, FAR);
 
         expectRejected(shop, release, 'metrics-unreachable');
-        expect(release.everything).toContain('is no path to read metrics from');
+        expectFinding(release, 'scrape-unreachable', 'error', '"/../../../configmaps/secret"');
         expect(readsOf(shop)).toEqual([]);
         expect(shop.cluster.calls.filter(({ path }) => path.includes('configmaps/secret'))).toEqual([]);
       },
@@ -120,7 +122,7 @@ describe.concurrent('the pods themselves', () => {
       const release = await shop.release({ ...PODS, metrics }, FAR);
 
       expectRejected(shop, release, 'metric-not-found');
-      expect(release.everything).toContain('Labels it does not have: job');
+      expectFinding(release, 'query-no-data', 'error', ': job.');
       expect(release.summary).not.toContain('<img');
       expect(release.summary).not.toMatch(/\]\(http:\/\/evil/);
       expect(release.stdout).not.toMatch(/^::set-output/m);

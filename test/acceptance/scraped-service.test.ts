@@ -3,6 +3,7 @@ import type { Cluster } from '../../sandbox/cluster/index.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import type { Call } from '../../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { HOLDING_50_S } from './log-lines.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 import { BAD, expectClean, expectUntouched, inShop } from './shop.ts';
 import { begin, expectStatus, give } from './steering.ts';
@@ -145,7 +146,7 @@ describe.concurrent('the copy of the Service through which alone stable is scrap
   ])('is left by a killed run, and removed by %s', (_who, next, status) =>
     charted(async (shop) => {
       const run = begin(shop, { ...JUDGED, interval: '50s' });
-      await run.said(/holding it for 50 s/);
+      await run.said(HOLDING_50_S);
       await run.die();
       expect(shop.remains()).toContain(`Service ${COPY}`);
 

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, expectUntouched, inShop, of, weightsIn } from './shop.ts';
 import { begin, expectStatus } from './steering.ts';
@@ -43,7 +45,7 @@ describe.concurrent('several routes to one Service', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.outputs['reason']).toBe('the new version serves all traffic of the route');
-      expect(release.result.warnings.join('\n')).toContain("HTTPRoute admin leads to stable's pods too");
+      expectFinding(release, 'bypass-route', 'warning', 'HTTPRoute admin');
       expect(release.report).toContain('serves all traffic of the route');
       expect(release.everything).not.toMatch(/serves all traffic(?! of)/);
       expect(weightsOf(shop, 'admin')).toEqual([]);
@@ -67,7 +69,7 @@ describe.concurrent('several routes to one Service', () => {
     'one of them deleted while a weight is held: the other goes back, and the rest is cleaned up',
     inTwo(async (shop) => {
       const run = begin(shop, { route: 'httproute/checkout\nhttproute/admin', interval: '30s' });
-      await run.said(/holding it for/);
+      await run.said(HOLDING);
       await fetch(new URL('/apis/gateway.networking.k8s.io/v1/namespaces/shop/httproutes/admin', shop.cluster.url), {
         method: 'DELETE',
         headers: { authorization: `Bearer ${shop.cluster.adminToken}` },

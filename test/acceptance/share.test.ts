@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { RelabelRule } from '../../sandbox/prometheus/relabel.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { AT_WEIGHT_25 } from './log-lines.ts';
 import { inShop, type Shop } from './shop.ts';
 import { begin, expectStatus } from './steering.ts';
 
@@ -29,7 +30,7 @@ describe.concurrent('a weight that the router keeps to', () => {
     'is not doubted when one late answer tells of the time before the canary grew, and of its new pods',
     inShop({ rps: 100, pace: { startDelayMs: 7_000 } }, async (shop) => {
       const release = begin(shop, QUARTER);
-      await release.said(/weight 25 % is in force/);
+      await release.said(AT_WEIGHT_25);
       await wait(1_500);
       const until = Date.now() + 7_000;
       shop.prometheus.faults.push({ matches: () => Date.now() < until, answer: { kind: 'status', code: 503 } });
@@ -43,7 +44,7 @@ test(
   'a router that sends far more than the weight is found, though the store does not know all of stable',
   withUnknownPods(async (shop) => {
     const release = begin(shop, QUARTER);
-    await release.said(/weight 25 % is in force/);
+    await release.said(AT_WEIGHT_25);
     const { rules } = shop.cluster.dataPlane;
     const rule = rules.get('httproute/shop/checkout')?.[0] ?? expect.fail('no rule');
     rules.set(rule.route, [{ ...rule, backends: rule.backends.map((one) => ({ ...one, weight: 1 })) }]);

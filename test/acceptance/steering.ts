@@ -3,7 +3,6 @@ import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import type { RunOptions } from '../../sandbox/runner/index.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 
-export const HOLDING = /holding it for/;
 export const LOCK = 'canary-rollout-checkout';
 
 /** One entry of `result.rollouts`, as far as the tests look into it. */

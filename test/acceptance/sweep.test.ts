@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { AWAITING_STABLE, HOLDING } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, expectUntouched, GOOD, inShop, STABLE, specOf } from './shop.ts';
 import {
@@ -10,7 +11,6 @@ import {
   expectLeft,
   expectStatus,
   give,
-  HOLDING,
   holderOf,
   imageOfStable,
   lastVersions,
@@ -189,7 +189,7 @@ describe.concurrent('a sweep of what a dead runner left', () => {
     inShop({ rps: 20 }, async (shop) => {
       shop.cluster.pace.startDelayMs = 1_000;
       const run = begin(shop);
-      await run.said(/waiting for the updated stable/);
+      await run.said(AWAITING_STABLE);
       await run.die();
       const swept = await sweep(shop);
 

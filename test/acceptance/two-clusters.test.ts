@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { HOLDING } from './log-lines.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 import { BAD, expectClean, GOOD, HEAD, inShop, STABLE } from './shop.ts';
-import { begin, expectStatus, HOLDING } from './steering.ts';
+import { begin, expectStatus } from './steering.ts';
 
 const PULLS = { pulls: [{ number: 7, headSha: HEAD }] };
 const REPORTS: Inputs = { comment: 'auto', 'commit-status': 'auto', metrics: ERRORS_METRIC };

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { RETRY_AFTER_MS, type StandIn, startStandIn } from '../../sandbox/stores/index.ts';
 import { AWS_KEYS, STORE_KEY, storeInputs, usageOf } from '../../sandbox/stores/usages.ts';
+import { expectFinding } from './findings.ts';
 import { BAD, expectRejected, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 
 const [BUCKET_MS, DELAY_MS] = [10_000, 20_000];
@@ -190,7 +191,7 @@ describe.concurrent('with a store that is late', () => {
     withStore(async ({ shop, store, release }) => {
       const short = await release({ timeout: '40s' });
       expectRejected(shop, short, 'invalid-config');
-      expect(short.summary).toContain('take up to 45 s');
+      expectFinding(short, 'timeout-too-short-for-provider', 'error', '45 s');
 
       store.control.trouble = 'refused';
       expectRejected(shop, await release(), 'metrics-unreachable');

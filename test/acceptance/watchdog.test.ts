@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, expectUntouched, inShop, of, weightsIn } from './shop.ts';
 import { WATCHDOG, withWatchdog } from './watchdog-account.ts';
@@ -100,7 +101,7 @@ describe.concurrent('a release with a watchdog', () => {
       const release = await shop.release({ ...withWatchdog(shop), kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
-      expect(release.everything).toContain('get, create, delete jobs in the namespace shop');
+      expectFinding(release, 'rbac-missing', 'error', 'get, create, delete jobs', 'namespace shop');
     }),
   );
 });

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
 import type { PlayedRun, PlayedWorkflow } from '../../sandbox/github/index.ts';
+import { HOLDING, SECOND_SMOKE_TEST_RUNNING } from './log-lines.ts';
 import { expectClean, expectRejected, HEAD, inShop, type Release, type Shop, type ShopOptions } from './shop.ts';
-import { begin, give, HOLDING, lastWord, spoilCanary, weightsOf } from './steering.ts';
+import { begin, give, lastWord, spoilCanary, weightsOf } from './steering.ts';
 
 const CHECKS = '- workflow: smoke-test.yml';
 const MAIN = pushEvent(HEAD);
@@ -149,7 +150,7 @@ describe.concurrent('GitHub', () => {
     'that goes down while it tests the canary never holds the release longer than `within`',
     inShop(tested(atWeight('50', { takesMs: 20_000 })), async (shop) => {
       const running = begin(shop, { checks: `${CHECKS}\n  within: 3m` }, { event: MAIN, timeoutMs: 600_000 });
-      await running.said(/smoke-test\.yml runs: .*\/9001/);
+      await running.said(SECOND_SMOKE_TEST_RUNNING);
       const from = Date.now();
       shop.github.faults.push({ answer: { kind: 'stall' } });
       const release = await running.ended;
@@ -203,7 +204,7 @@ describe.concurrent('a run of the release that ends while a workflow tests', () 
     'because its runner dies leaves it to the next run, which starts no second one',
     inShop(tested(atWeight('50', { takesMs: 60_000 })), async (shop) => {
       const running = begin(shop, { checks: CHECKS }, { event: MAIN });
-      await running.said(/smoke-test\.yml runs: .*\/9001/);
+      await running.said(SECOND_SMOKE_TEST_RUNNING);
       await new Promise((resolve) => setTimeout(resolve, 3_000));
       await running.die();
       const release = await shop.release({ checks: CHECKS }, { event: MAIN });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { ARGO_CD_REVERTED, DEPLOYMENT_DELETED, HOLDING, NO_STABLE_PODS, ROUTE_MISSING } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, inShop, STABLE, specOf, when } from './shop.ts';
 
-const HOLDING = /holding it for/;
 const KINDS = { Deployment: 'apps/v1', Service: 'v1', HTTPRoute: 'gateway.networking.k8s.io/v1' } as const;
 
 const remove = (shop: Shop, kind: keyof typeof KINDS, name: string): void =>
@@ -91,7 +91,7 @@ describe.concurrent('a GitOps tool that reverts the route', () => {
   test(
     'while a weight is held is noticed at the next look, named, and left its way',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(shop, () => void revert(shop), /Argo CD changed/);
+      const { release, looks } = await whileHeld(shop, () => void revert(shop), ARGO_CD_REVERTED);
 
       expectRolledBack(release, 'route-changed', 'Argo CD changed our entries of the route');
       expect(looks).toBeLessThanOrEqual(LOOKS);
@@ -109,7 +109,7 @@ describe.concurrent('what is deleted while a weight is held is noticed at the ne
       const { release, looks } = await whileHeld(
         shop,
         () => remove(shop, 'Deployment', 'checkout-canary'),
-        /was deleted/,
+        DEPLOYMENT_DELETED,
       );
 
       expectRolledBack(release, 'canary-not-ready', 'the Deployment checkout-canary was deleted');
@@ -138,7 +138,7 @@ describe.concurrent('what is deleted while a weight is held is noticed at the ne
   test(
     'the route: what else is ours is removed',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(shop, () => remove(shop, 'HTTPRoute', 'checkout'), /does not exist/);
+      const { release, looks } = await whileHeld(shop, () => remove(shop, 'HTTPRoute', 'checkout'), ROUTE_MISSING);
 
       expectRolledBack(release, 'route-changed', 'HTTPRoute shop/checkout does not exist');
       expect(looks).toBeLessThanOrEqual(LOOKS);
@@ -149,7 +149,11 @@ describe.concurrent('what is deleted while a weight is held is noticed at the ne
   test(
     'stable: nobody is sent to what is not there, and a person is called',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(shop, () => remove(shop, 'Deployment', 'checkout'), /was deleted/);
+      const { release, looks } = await whileHeld(
+        shop,
+        () => remove(shop, 'Deployment', 'checkout'),
+        DEPLOYMENT_DELETED,
+      );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
       expect(release.outputs['reason']).toContain('the Deployment checkout was deleted');
@@ -161,7 +165,7 @@ describe.concurrent('what is deleted while a weight is held is noticed at the ne
   test(
     "stable's Service: nobody is sent to what is not there, and a person is called",
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await whileHeld(shop, () => remove(shop, 'Service', 'checkout'), /leads to no pod/);
+      const { release, looks } = await whileHeld(shop, () => remove(shop, 'Service', 'checkout'), NO_STABLE_PODS);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
       expect(release.outputs['reason']).toContain('the Service checkout leads to no pod of stable any more');

@@ -3,8 +3,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { AWAITING_STABLE, HOLDING } from '../acceptance/log-lines.ts';
 import { GOOD, type Inputs, openShop, type Shop, type ShopOptions } from '../acceptance/shop.ts';
-import { begin, HOLDING } from '../acceptance/steering.ts';
+import { begin } from '../acceptance/steering.ts';
 import { takeSnapshot } from './snapshot.ts';
 
 const [release = '', only] = process.argv.slice(2);
@@ -53,7 +54,7 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
     { rps: 20, pace: { startDelayMs: 1_000 } },
     async (shop) => {
       const run = begin(shop);
-      await run.said(/waiting for the updated stable/);
+      await run.said(AWAITING_STABLE);
       shop.cluster.movedImages.set(GOOD, 'pushed again');
       const { outputs } = await run.ended;
       if (outputs['status'] !== 'halted') throw new Error(`it ended as ${JSON.stringify(outputs)}`);
