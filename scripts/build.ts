@@ -82,10 +82,10 @@ export const build = (): string => {
   rmSync(join(root, 'lib'), { recursive: true, force: true });
   run('typescript/bin/tsc', '-p', 'tsconfig.build.json');
   leaveOutGenerated();
-  bundle('lib/program.js', 'lib/bundle');
-  renameSync(join(built, 'index.js'), join(built, 'program.js'));
-  bundle('lib/main.js', 'lib/first');
-  renameSync(join(root, 'lib/first/index.js'), join(built, 'index.js'));
+  bundle('lib/main.js', 'lib/bundle');
+  // Where main.ts imports it.
+  bundle('lib/action/program.js', 'lib/bundle/action');
+  renameSync(join(built, 'action/index.js'), join(built, 'action/program.js'));
   writeFileSync(join(built, 'licenses.txt'), licences());
   writeFileSync(join(built, 'post.js'), "import './index.js';\n");
   writeFileSync(stamp, hash);

@@ -56,7 +56,7 @@ jobs:
         with:
           subject-path: |
             action.yml
-            dist/*
+            dist/**
 
   publish:
     needs: attest

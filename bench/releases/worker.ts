@@ -1,4 +1,5 @@
 // Plays whole releases in virtual time with the action of one source folder. A process of its own: time is one per process.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { play } from '../../sandbox/app/release.ts';
@@ -21,7 +22,10 @@ export interface Outcome extends Task {
   readonly summary: string;
 }
 
-const load = (file: string): Promise<unknown> => import(pathToFileURL(join(process.argv[2] ?? '', file)).href);
+const source = process.argv[2] ?? '';
+// 8f64e29 has the entry points directly in src/.
+const folder = existsSync(join(source, 'action')) ? join(source, 'action') : source;
+const load = (file: string): Promise<unknown> => import(pathToFileURL(join(folder, file)).href);
 const { program } = (await load('program.ts')) as { readonly program: (run: unknown) => Promise<void> };
 const { start } = (await load('start.ts')) as { readonly start: () => unknown };
 const virtual = await startVirtual(() => program(start()));
