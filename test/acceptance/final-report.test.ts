@@ -86,7 +86,7 @@ describe('the post step writes the final commit status and comment', () => {
       await (await limited(shop, { 'cluster-name': 'eu', clusters: 'eu, us' }, 2 * MINUTE)).ended;
 
       expect(shop.github.statuses.findLast(({ context }) => context.endsWith('(eu)'))?.state).toBe('success');
-      expect(comments(shop)).toEqual([expect.stringContaining('🟢 checkout: `1.4.2`')]);
+      expect(comments(shop)).toEqual([expect.stringContaining('serves all traffic')]);
     }),
   );
 
