@@ -11,7 +11,13 @@ export type CallProblem =
   | { readonly kind: 'unauthorised'; readonly message: string }
   | { readonly kind: 'throttled'; readonly message: string; readonly retryAfterMs: number | null }
   /** `isLasting`: asking again cannot help. */
-  | { readonly kind: 'unreachable'; readonly message: string; readonly isLasting?: true; readonly local?: LocalFault }
+  | {
+      readonly kind: 'unreachable';
+      readonly message: string;
+      readonly isLasting?: true;
+      readonly isTooLarge?: true;
+      readonly local?: LocalFault;
+    }
   | {
       readonly kind: 'invalid';
       readonly message: string;

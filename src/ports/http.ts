@@ -19,4 +19,7 @@ export interface HttpOptions {
 
 export type HttpAnswer =
   | { readonly kind: 'answer'; readonly status: number; readonly body: string; readonly retryAfterMs: number | null }
-  | { readonly kind: 'unreachable'; readonly message: string };
+  | { readonly kind: 'unreachable'; readonly message: string; readonly cause?: HttpFailure };
+
+/** The failures that callers treat differently from a failed connection. */
+export type HttpFailure = 'timeout' | 'too-large' | 'certificate';

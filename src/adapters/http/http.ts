@@ -4,7 +4,7 @@ import type { LookupFunction } from 'node:net';
 import { HttpsProxyAgent } from 'hpagent';
 import fetch from 'node-fetch';
 import pRetry from 'p-retry';
-import type { Http, HttpAnswer, HttpOptions } from '../../ports/http.ts';
+import type { Http, HttpAnswer, HttpFailure, HttpOptions } from '../../ports/http.ts';
 import { percentDecoded } from '../../util/percent.ts';
 import { redactor } from '../../util/redact.ts';
 import { retryAfterMs } from '../../util/retry-after.ts';
@@ -96,7 +96,8 @@ const ask = async (
     });
   } catch (error) {
     if (error instanceof ServerError) return error.answer;
-    return { kind: 'unreachable', message: redact(`${url.origin}: ${reasonOf(error, options, deadline)}`) };
+    const [reason, cause] = reasonOf(error, options, deadline);
+    return { kind: 'unreachable', message: redact(`${url.origin}: ${reason}`), ...(cause && { cause }) };
   }
 };
 
@@ -156,14 +157,14 @@ const detailsOf = (error: Error): { code: string; type: string } => ({
 
 const isCertificateProblem = (code: string): boolean => /CERT|SIGNATURE|ERR_TLS/.test(code);
 
-const reasonOf = (error: unknown, options: HttpOptions, deadline: AbortSignal): string => {
-  if (options.signal.aborted) return 'the call was given up';
-  if (deadline.aborted) return `no answer within ${options.timeoutMs / 1000} s`;
-  if (!(error instanceof Error)) return 'the call failed';
+const reasonOf = (error: unknown, options: HttpOptions, deadline: AbortSignal): readonly [string, HttpFailure?] => {
+  if (options.signal.aborted) return ['the call was given up'];
+  if (deadline.aborted) return [`no answer within ${options.timeoutMs / 1000} s`, 'timeout'];
+  if (!(error instanceof Error)) return ['the call failed'];
   const { code, type } = detailsOf(error);
   if (type === 'max-size')
-    return `the answer is larger than ${(options.largestBytes ?? LARGEST_BODY_BYTES) / 1024 / 1024} MiB`;
-  if (isCertificateProblem(code)) return `its certificate is not trusted (${code})`;
+    return [`the answer is larger than ${(options.largestBytes ?? LARGEST_BODY_BYTES) / 1024 / 1024} MiB`, 'too-large'];
+  if (isCertificateProblem(code)) return [`its certificate is not trusted (${code})`, 'certificate'];
   // node-fetch repeats the whole URL, query and all, before the reason.
-  return error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed';
+  return [error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed'];
 };

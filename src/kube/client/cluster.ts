@@ -185,7 +185,8 @@ const getProxied = async (
   signal: AbortSignal,
 ): Promise<CallResult<{ readonly status: number; readonly body: string; readonly retryAfterMs: number | null }>> => {
   const outcome = await sender.send(call, signal);
-  if (outcome.kind === 'unreachable') return { kind: 'unreachable', message: outcome.message };
+  if (outcome.kind === 'unreachable')
+    return { kind: 'unreachable', message: outcome.message, ...(outcome.isTooLarge && { isTooLarge: true }) };
   const { answer } = outcome;
   const isOwn = answer.status === 401 || statusIn(answer.body) !== null;
   return isOwn ? problemOf(call, answer, sender.session().redact) : { kind: 'ok', value: answer };

@@ -8,7 +8,7 @@ import { credentialsIn } from '../kubeconfig/credentials.ts';
 import type { Problem } from '../kubeconfig/document.ts';
 import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../kubeconfig/load.ts';
 import { certificateExpiresAt, credentialReader, useCredential } from './credentials.ts';
-import { type Answer, type Call, exchange, TransportError } from './transport.ts';
+import { type Answer, type Call, exchange, TooLargeError, TransportError } from './transport.ts';
 
 const DEADLINE_MS = 10_000;
 const READ_TRIES = 3;
@@ -33,6 +33,7 @@ export type Outcome =
   | {
       readonly kind: 'unreachable';
       readonly message: string;
+      readonly isTooLarge?: true;
       readonly transient: boolean;
       readonly local?: LocalFault;
     };
@@ -133,7 +134,9 @@ const sendOnce = async (
   } catch (error) {
     const reason = error instanceof TransportError ? error : new TransportError('the connection failed', true);
     const message = session.redact(`${session.loaded.server}: ${reason.message}`);
-    return { kind: 'unreachable', message, transient: reason.transient, ...(reason.local && { local: reason.local }) };
+    const { transient, local } = reason;
+    const isTooLarge = reason instanceof TooLargeError;
+    return { kind: 'unreachable', message, transient, ...(local && { local }), ...(isTooLarge && { isTooLarge }) };
   }
 };
 

@@ -57,6 +57,8 @@ export class TransportError extends Error {
   }
 }
 
+export class TooLargeError extends TransportError {}
+
 /** One request over client-node's TLS, authentication and proxy settings. Throws a TransportError when no answer came. */
 export const exchange = async (
   loaded: LoadedKubeconfig,
@@ -136,7 +138,7 @@ const textOf = async (response: IncomingMessage, largestBytes: number): Promise<
     chunks.push(chunk);
     size += chunk.length;
     if (size > largestBytes)
-      throw new TransportError(`the answer is larger than ${largestBytes / 1024 / 1024} MiB`, false);
+      throw new TooLargeError(`the answer is larger than ${largestBytes / 1024 / 1024} MiB`, false);
   }
   return Buffer.concat(chunks).toString('utf8');
 };

@@ -32,10 +32,9 @@ const LARGEST_BYTES = 1024 * 1024;
 /** A receiver that takes everything and answers too late shows each try. Twice is better than never; ten times is not. */
 const MOST_UNANSWERED = 2;
 
-const unreached = (message: string): DeliveryError => {
-  const late = /no answer within [\d.]+ s$/.exec(message)?.[0];
-  if (late !== undefined) return new DeliveryError(late, 'unanswered');
-  if (message.includes('certificate is not trusted'))
+const unreached = ({ message, cause }: HttpAnswer & { kind: 'unreachable' }, timeoutMs: Ms): DeliveryError => {
+  if (cause === 'timeout') return new DeliveryError(`no answer within ${timeoutMs / 1000} s`, 'unanswered');
+  if (cause === 'certificate')
     return new DeliveryError('its certificate is not trusted; name its authority in NODE_EXTRA_CA_CERTS', 'refused');
   const code = /\bE[A-Z_]{4,20}\b/.exec(message)?.[0] ?? 'the connection failed';
   const isUnsent = /REFUSED|NOTFOUND|EAI_|UNREACH/.test(code);
@@ -45,8 +44,7 @@ const unreached = (message: string): DeliveryError => {
   );
 };
 
-const bodyOf = (answer: HttpAnswer, advice: string, passing: PostOptions['passing']): string => {
-  if (answer.kind === 'unreachable') throw unreached(answer.message);
+const bodyOf = (answer: HttpAnswer & { kind: 'answer' }, advice: string, passing: PostOptions['passing']): string => {
   const { status, retryAfterMs } = answer;
   if (status >= 200 && status < 300) return answer.body;
   const isTheirs = status === 408 || status === 429 || status >= 500;
@@ -76,7 +74,9 @@ export const createOutbox = (
       const typed = isTyped ? headers : [...headers, ['content-type', type] as const];
       const content = body instanceof Uint8Array ? Buffer.from(body) : JSON.stringify(body);
       const options = { headers: typed, ca, timeoutMs, signal, largestBytes: LARGEST_BYTES };
-      return bodyOf(await http.send('POST', url, content, options), advice, passing);
+      const answer = await http.send('POST', url, content, options);
+      if (answer.kind === 'unreachable') throw unreached(answer, timeoutMs);
+      return bodyOf(answer, advice, passing);
     },
     once: async (key, send) => {
       if (memos.has(key) || givenUp.has(key)) return;

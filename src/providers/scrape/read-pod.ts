@@ -99,7 +99,8 @@ const scrapeDirectly = async (
     largestBytes: LARGEST_BODY_BYTES,
     retries: 0,
   });
-  if (answer.kind === 'unreachable') return trouble('unreachable', answer.message);
+  if (answer.kind === 'unreachable')
+    return answer.cause === 'too-large' ? tooLarge(answer.message) : trouble('unreachable', answer.message);
   return read(answer.status, answer.body);
 };
 
@@ -111,6 +112,7 @@ const scrapeByProxy = async (
 ): Promise<PodAnswer> => {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
   const answer = await cluster.podProxy({ namespace, name, port, scheme }, path, deadline);
+  if (answer.kind === 'unreachable' && answer.isTooLarge) return tooLarge(answer.message);
   return answer.kind === 'ok' ? read(answer.value.status, answer.value.body) : refused(answer);
 };
 
@@ -133,7 +135,9 @@ const read = (status: number, body: string): PodAnswer => {
 
 const trouble = (kind: PodProblem['kind'], message: string, retryAfterMs: Ms | null = null): PodAnswer => ({
   kind: 'problem',
-  // What was thrown away was sent all the same.
-  bytes: /is larger than \d+ MiB/.test(message) ? LARGEST_BODY_BYTES : 0,
+  bytes: 0,
   problem: { kind, message: message.replace(/\s+/g, ' ').slice(0, LONGEST_MESSAGE), retryAfterMs },
 });
+
+/** What was thrown away was sent all the same. */
+const tooLarge = (message: string): PodAnswer => ({ ...trouble('unreachable', message), bytes: LARGEST_BODY_BYTES });

@@ -164,13 +164,13 @@ const cameBack = (rollout: Rollout): boolean =>
   ['remove-canary', 'give-back', 'remove-service'].includes(rollout.stage.name) &&
   splitsRequests(rollout) &&
   freshObservation(rollout)?.restored === false &&
-  !rollout.warnings.includes(CAME_BACK);
+  !rollout.restoredAgain;
 
 /** Once: whoever writes it again and again must not keep the rollout from ending. */
 const CAME_BACK = 'our entry came back into the route after it was put back; it was removed again';
 
 const putBackAgain = (rollout: Rollout, now: Ms): Rollout =>
-  enterNamed({ ...rollout, warnings: [...rollout.warnings, CAME_BACK] }, 'restore-route', now);
+  enterNamed({ ...rollout, restoredAgain: true, warnings: [...rollout.warnings, CAME_BACK] }, 'restore-route', now);
 
 /** Whether more of the traffic would move next: a pause holds the rollout there. What it had before it may have again. */
 const raisesNext = (rollout: Rollout): boolean => {

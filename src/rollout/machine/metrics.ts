@@ -86,14 +86,12 @@ const withAssumed = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rol
   return fresh.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...fresh] };
 };
 
-const FELL = 'counters went down although no container began anew';
-
 /** Once: the next pods would say the same. */
 const withWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
-  if (pod === undefined || rollout.warnings.some((text) => text.startsWith(FELL))) return rollout;
+  if (pod === undefined || rollout.countersFell) return rollout;
   const whose = POD_NAME.test(pod) ? `those of ${pod}` : 'those without a known pod';
-  const text = `${FELL}: ${whose}; several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only what rises above the highest count is analysed, so the counts are too low`;
-  return { ...rollout, warnings: [...rollout.warnings, text] };
+  const text = `counters went down although no container began anew: ${whose}; several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only what rises above the highest count is analysed, so the counts are too low`;
+  return { ...rollout, countersFell: true, warnings: [...rollout.warnings, text] };
 };
 
 /** What a look that read pods tells about whose counters begin anew. */

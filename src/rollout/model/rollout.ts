@@ -189,6 +189,10 @@ export const rolloutSchema = z.object({
   startedAt: instant,
   finishedAt: instant.nullable(),
   warnings: z.array(text).max(1000),
+  /** Set with the warning that counters went down, which is given once. */
+  countersFell: z.literal(true).exactOptional(),
+  /** Set when the route was restored a second time, which is done once. */
+  restoredAgain: z.literal(true).exactOptional(),
   /** The pre-flight warnings that it began with; absent: saved by a version that did not record them. */
   findings: z
     .array(z.object({ rule: text, where: text, message: text }))

@@ -99,7 +99,11 @@ describe('a GET', () => {
 
     const answer = await createHttp({ environment: {} }).get(server.origin, options({ timeoutMs: 100 }));
 
-    expect(answer).toEqual({ kind: 'unreachable', message: `${server.origin}: no answer within 0.1 s` });
+    expect(answer).toEqual({
+      kind: 'unreachable',
+      message: `${server.origin}: no answer within 0.1 s`,
+      cause: 'timeout',
+    });
   });
 
   test('ends when it is given up', async () => {
@@ -116,7 +120,11 @@ describe('a GET', () => {
 
     const answer = await createHttp({ environment: {} }).get(server.origin, options());
 
-    expect(answer).toEqual({ kind: 'unreachable', message: `${server.origin}: the answer is larger than 16 MiB` });
+    expect(answer).toEqual({
+      kind: 'unreachable',
+      message: `${server.origin}: the answer is larger than 16 MiB`,
+      cause: 'too-large',
+    });
     expect(server.requests).toHaveLength(1);
   });
 

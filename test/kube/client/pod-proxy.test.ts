@@ -87,6 +87,7 @@ describe('the pod proxy', () => {
     expect(await cluster.podProxy(POD, '/metrics', signal)).toMatchObject({
       kind: 'unreachable',
       message: expect.stringContaining('larger than 2 MiB'),
+      isTooLarge: true,
     });
     expect(requests).toHaveLength(1);
   });

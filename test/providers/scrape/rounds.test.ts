@@ -130,7 +130,11 @@ describe('rounds', () => {
 
   test('pay for answers that are too large, which are not asked for twice', async () => {
     const { world, names } = many(3, requestsTotal(1));
-    const tooLarge: HttpAnswer = { kind: 'unreachable', message: 'the answer is larger than 2 MiB' };
+    const tooLarge: HttpAnswer = {
+      kind: 'unreachable',
+      message: 'the answer is larger than 2 MiB',
+      cause: 'too-large',
+    };
     const source = createScrape({ ...world, spec: SPEC });
     world.near.set('10.1.2.3:9102', { kind: 'answer', status: 200, body: requestsTotal(1), retryAfterMs: null });
     await source.sample([counted()], NOW, NOW, signal);
