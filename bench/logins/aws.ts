@@ -5,7 +5,7 @@ import { MOTO_VERSION, type Moto, startMoto } from '../../e2e/stack/moto.ts';
 import { jwtOf, oidcVariables, ROLE, SUBJECT } from '../../sandbox/clouds.ts';
 import { createHttp } from '../../src/adapters/http/http.ts';
 import type { Http } from '../../src/ports/http.ts';
-import { elementIn, formTo } from '../../src/providers/auth/exchange.ts';
+import { elementIn, formTo } from '../../src/providers/auth/credentials.ts';
 import { createAuthenticators } from '../../src/providers/auth/index.ts';
 import { signed } from '../../src/providers/auth/sigv4.ts';
 import { startServer } from '../../test/adapters/http/server.ts';

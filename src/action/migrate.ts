@@ -6,7 +6,7 @@ import { pathProblem } from '../config/text/path.ts';
 import { inputTree, piecesOf } from '../config/text/tree.ts';
 import { quote } from '../config/text/words.ts';
 import { atInput, type ConfigFinding, findingAt, renderFinding } from '../findings/position.ts';
-import { createSummaryFile } from '../github/summary.ts';
+import { createSummaryFile } from '../github/reporters.ts';
 import { headlineOf, logOf, summaryOf } from '../migrate/print/report.ts';
 import { readCluster } from '../migrate/read/cluster.ts';
 import { type Read, readSources, together } from '../migrate/read/sources.ts';

@@ -1,8 +1,9 @@
 // Tolerance, overdispersion and latency bounds, estimated from stable's history.
+
+import type { Tally } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../rollout/model/spec.ts';
-import type { Tally } from '../rollout/model/tally.ts';
 import type { Ms } from '../util/units.ts';
 import { type PodTick, podTicks } from './history.ts';
 import { TOLERANCE, total, unevenness } from './overdispersion-estimate.ts';

@@ -1,6 +1,5 @@
-// Readings of both arms, paired by time, become evidence.
 import { countsCohort } from '../rollout/model/cohort.ts';
-import type { Compared, OpenReading, Recent } from '../rollout/model/metric.ts';
+import type { Compared, OpenReading, Recent, WarmUp } from '../rollout/model/metric.ts';
 import type { Reading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout, Stream, Tally } from '../rollout/model/rollout.ts';
 import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
@@ -12,7 +11,8 @@ import { inForce, relearnt } from './learning.ts';
 import { NOTHING, other, subjectOf } from './metric-state.ts';
 import { withResponses } from './responses.ts';
 import { calibrationOf, type EvidenceSpec, settingsOf } from './verdict.ts';
-import { warmedUp } from './warm-up.ts';
+
+// Readings of both arms, paired by time, become evidence.
 
 const NOTHING_RECENT: Recent = { readings: { stable: [], canary: [] }, open: [], uncovered: [], settled: null };
 
@@ -176,3 +176,34 @@ export const evidenceStep = (rollout: Rollout, subject: Arm): number =>
   subject === 'canary'
     ? Math.max(0, Math.min(rollout.step, rollout.steps.length - 1))
     : Number(hasNoReference(rollout, subject));
+
+// New pods are slow at first: empty caches, lazy connections, a JIT compiler. Routers do not count by pod, so the warm-up is
+// that of the whole arm, and begins again whenever it gets more ready pods.
+
+/** After the first a gross slowdown counts, after the second any that matters. */
+const WARM_UP_MS = { started: 30_000, warm: 120_000 } as const;
+/** Of each pod, however long they take to come. */
+const FIRST_REQUESTS = 20;
+
+const warmthOf = ({ since, pods, requests }: WarmUp, { from }: Reading): OpenReading['warmth'] => {
+  if (from - since < WARM_UP_MS.started || requests < FIRST_REQUESTS * pods) return 'cold';
+  return from - since < WARM_UP_MS.warm ? 'started' : 'warm';
+};
+
+/** The subject's new readings, each with its step and with how warm the pods were. */
+const warmedUp = (
+  rollout: Rollout,
+  before: WarmUp | undefined,
+  readings: readonly Reading[],
+  step: number,
+  now: Ms,
+): { readonly warmUp: WarmUp; readonly opened: readonly OpenReading[] } => {
+  const pods = Math.max(1, rollout.observation?.[subjectOf(rollout)]?.ready ?? before?.pods ?? 1);
+  let warmUp = before === undefined || pods > before.pods ? { since: now, pods, requests: 0 } : { ...before, pods };
+  const opened = readings.map((reading) => {
+    const warmth = warmthOf(warmUp, reading);
+    warmUp = { ...warmUp, requests: warmUp.requests + (reading.to > warmUp.since ? reading.requests : 0) };
+    return { ...reading, step, warmth };
+  });
+  return { warmUp, opened };
+};

@@ -1,22 +1,19 @@
+import { type Buckets, nextBorder } from '../rollout/model/buckets.ts';
 import { addCounts, type Reading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import { kindOf } from '../rollout/model/workload-kind.ts';
-import type { Arm, Ms } from '../util/units.ts';
+import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
 import { compare, type Scraped, settledOf } from './comparing.ts';
-import { type Counted, type CountingScope, countArm, tallyOf } from './counting.ts';
+import { type Counted, type CountingScope, countArm, tallyOf, updateOf } from './counting.ts';
 import { scrapesIn } from './direct-scrape.ts';
 import { addTallies } from './evidence.ts';
 import type { Gap } from './increments.ts';
-import { lateScope } from './late-counts.ts';
-import { mayHaveNoRequest } from './low-traffic.ts';
-import { type Answers, noData, subjectOf, unusable, withoutEvidence } from './metric-state.ts';
+import { type Answers, NONE_UNSHARED, noData, subjectOf, unusable, withoutEvidence } from './metric-state.ts';
 import { byAppPods, newSeriesScope, withoutEarlierCanary } from './new-series.ts';
 import { notCounted } from './no-counter.ts';
-import { updateOf } from './old-version.ts';
 import { type Counts, noOverdispersion, withReference, withSubject } from './overdispersion.ts';
 import { withDegraded } from './overload.ts';
-import { withShare, withShared } from './step-share.ts';
 import { withTraffic } from './step-traffic.ts';
 import { calibrationOf, type EvidenceSpec } from './verdict.ts';
 
@@ -231,3 +228,113 @@ const standsAsBefore = ({ phase, stage }: Rollout): boolean =>
   phase === 'progressing' || stage.name === 'capacity' || stage.name === 'all-traffic';
 
 const stepStart = (rollout: Rollout): Ms => rollout.steps.at(-1)?.startedAt ?? rollout.stage.since;
+
+// The requests of a step from which its observed share of the traffic is computed.
+
+const NO_TIME: Readonly<Record<Arm, Ms>> = { stable: 0, canary: 0 };
+
+/** For how long the pods of an arm were counted, on average. */
+const coveredMs = (shared: readonly Reading[], pods: number): Ms => {
+  const spans = new Map<string | null, readonly [from: Ms, to: Ms]>();
+  for (const { pod, from, to } of shared) {
+    const [first, last] = spans.get(pod) ?? [from, to];
+    spans.set(pod, [Math.min(first, from), Math.max(last, to)]);
+  }
+  return [...spans.values()].reduce((all, [from, to]) => all + to - from, 0) / Math.max(1, pods);
+};
+
+/** A share is of requests that were counted on both arms over the same time: what one of them lacks is waited for, or left out. */
+const withShare = (metric: MetricState, gaps: readonly Gap[]): MetricState => {
+  const { share, shareScrapes, shareMs, unshared } = metric;
+  const { ms = NO_TIME } = unshared;
+  if (gaps.includes('lost')) return { ...metric, unshared: NONE_UNSHARED };
+  if (gaps.includes('open')) return metric;
+  return {
+    ...metric,
+    share: { stable: share.stable + unshared.stable, canary: share.canary + unshared.canary },
+    shareScrapes: shareScrapes + unshared.scrapes,
+    shareMs: shareMs && { stable: shareMs.stable + ms.stable, canary: shareMs.canary + ms.canary },
+    unshared: NONE_UNSHARED,
+  };
+};
+
+/** Pods are scraped each in its own moment: what counts is how often one of them was, not how many moments there are. */
+const withShared = (
+  { unshared, quietScrapes }: MetricState,
+  arm: Arm,
+  shared: readonly Reading[],
+  pods: number,
+  counts: readonly number[],
+): Pick<MetricState, 'unshared' | 'quietScrapes'> => {
+  const { requests } = tallyOf(shared);
+  const { ms = NO_TIME } = unshared;
+  const counted = {
+    ...unshared,
+    [arm]: unshared[arm] + requests,
+    ms: { ...ms, [arm]: ms[arm] + coveredMs(shared, pods) },
+  };
+  if (arm === 'stable' || shared.length === 0) return { unshared: counted, quietScrapes };
+  return {
+    unshared: { ...counted, scrapes: unshared.scrapes + Math.max(...counts) },
+    quietScrapes: requests > 0 ? 0 : quietScrapes + Math.min(...counts),
+  };
+};
+
+/**
+ * From when on a store's counts are evidence. They come steps after they were counted, so it is not the start of the step. A
+ * bucket that may hold copies, a cohort, or stable's old version is left out whole.
+ */
+export const evidenceSince = (rollout: Rollout, store: Buckets): Ms => {
+  const { steps, stage } = rollout;
+  if (subjectOf(rollout) === 'stable') return nextBorder(store, stage.since);
+  const first = steps.find(({ weight }) => weight > 0) ?? steps.at(-1);
+  const since = first?.startedAt ?? stage.since;
+  return first === steps[0] ? since : nextBorder(store, since);
+};
+
+/** What differs in counting where a store of buckets answers the metric; nothing where none does. */
+const lateScope = (rollout: Rollout, { name, toldUntil }: MetricState, arm: Arm): Partial<CountingScope> => {
+  const store = rollout.plan.metrics.find((spec) => spec.name === name)?.store;
+  if (store === undefined) return {};
+  const since = Math.max(evidenceSince(rollout, store), toldUntil?.[arm] ?? 0);
+  return {
+    since,
+    stepSince: Math.max(since, rollout.steps.at(-1)?.startedAt ?? 0),
+    scrapeMs: store.bucketMs,
+    ignoreFirstMs: nextBorder(store, rollout.plan.judgement.ignoreFirstMs),
+    bornAfter: undefined,
+  };
+};
+
+// Most services have too little traffic for `min-requests` in their first steps.
+
+/** A step that expects only just enough requests misses them half of the time. */
+const MARGIN = 1.25;
+
+/** Requests per ms to both arms, as counted in this step or else before the rollout; null: not known yet. */
+const rateOf = ({ plan, traffic }: Rollout, { name, share, shareMs }: MetricState): number | null => {
+  if (shareMs === undefined || shareMs.stable === 0) {
+    const { history } = calibrationOf(plan.judgement, name);
+    return history === null ? null : history.requestsPerSecond / 1000;
+  }
+  const [stable, canary] = [share.stable / shareMs.stable, share.canary / Math.max(1, shareMs.canary)];
+  const rest = 1 - traffic.wanted.canary / ALL_TRAFFIC;
+  // A canary that hangs counts nothing.
+  return Math.max(stable + canary, rest > 0 ? stable / rest : 0);
+};
+
+/** Whether the requests that the current step can expect are too few to wait for. */
+export const isQuietStep = (rollout: Rollout, metric: MetricState): boolean => {
+  const { judgement, steps } = rollout.plan;
+  const step = steps[Math.min(rollout.step, rollout.steps.length - 1)];
+  const rate = judgement.carriesOver === true && metric.subject === 'canary' ? rateOf(rollout, metric) : null;
+  if (rate === null || step === undefined || step.weight === 0) return false;
+  return (rate * step.weight * step.intervalMs) / ALL_TRAFFIC < MARGIN * judgement.minRequests;
+};
+
+/** A series appears with its first request. Whether the canary may well have had none yet. */
+const mayHaveNoRequest = (rollout: Rollout, metric: MetricState): boolean => {
+  if (metric.total.canary.requests > 0 || !isQuietStep(rollout, metric)) return false;
+  const weighted = rollout.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);
+  return (rateOf(rollout, metric) ?? 0) * weighted < rollout.plan.judgement.minRequests;
+};

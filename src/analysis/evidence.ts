@@ -1,6 +1,5 @@
 // The sequential test.
-import type { Evidence, Start } from '../rollout/model/evidence.ts';
-import type { Tally } from '../rollout/model/tally.ts';
+import type { Evidence, Start, Tally } from '../rollout/model/metric.ts';
 
 /** What one look brought: increments of both arms over the same time. */
 export interface Tick {

@@ -1,5 +1,4 @@
-import type { Evidence } from '../rollout/model/evidence.ts';
-import type { Stream } from '../rollout/model/metric.ts';
+import type { Evidence, Stream } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
 import { LARGEST_GUESS, phiOf } from './overdispersion.ts';
 

@@ -1,5 +1,4 @@
-import type { Split } from '../rollout/model/evidence.ts';
-import type { Tally } from '../rollout/model/tally.ts';
+import type { Split, Tally } from '../rollout/model/metric.ts';
 import type { Ms } from '../util/units.ts';
 import type { PodTick } from './history.ts';
 

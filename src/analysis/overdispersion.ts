@@ -1,7 +1,6 @@
 // Learns during the steps how bursty failures are.
-import type { Overdispersion, Split, View } from '../rollout/model/evidence.ts';
+import type { Overdispersion, Split, Tally, View } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
-import type { Tally } from '../rollout/model/tally.ts';
 import type { Ms } from '../util/units.ts';
 import { addTallies } from './evidence.ts';
 import { estimateOf, NO_SPLIT, withGroup } from './overdispersion-estimate.ts';

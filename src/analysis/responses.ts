@@ -1,7 +1,6 @@
 // Both arms' responses by route and status, step by step, and evidence about any part of them.
 
-import type { Evidence } from '../rollout/model/evidence.ts';
-import type { StepResponses } from '../rollout/model/metric.ts';
+import type { Evidence, StepResponses } from '../rollout/model/metric.ts';
 import { addCounts, type Counts } from '../rollout/model/readings.ts';
 import type { Rollout, Tally } from '../rollout/model/rollout.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';

@@ -1,7 +1,7 @@
 import { type Finding, finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
+import type { Tally } from '../rollout/model/metric.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
-import type { Tally } from '../rollout/model/tally.ts';
 import { formatCount, formatRatio } from '../util/format.ts';
 
 /** With fewer, a short trouble of stable looks like a wrong selector. */
@@ -39,5 +39,5 @@ const totalsOf = ({ requests, failures }: Extract<Sample, { kind: 'counters' }>)
   return { requests: total(requests), failures: total(failures) };
 };
 
-const riseOf = (points: Series['points']): number =>
+export const riseOf = (points: Series['points']): number =>
   points.reduce((sum, [, value], index) => sum + Math.max(0, value - (points[index - 1]?.[1] ?? value)), 0);

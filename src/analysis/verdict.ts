@@ -1,4 +1,4 @@
-import type { Evidence } from '../rollout/model/evidence.ts';
+import type { Evidence } from '../rollout/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { MetricVerdict, Stream } from '../rollout/model/rollout.ts';
 import { ceilingOdds, type EvidenceSettings, loudestStart, NO_EVIDENCE, NONE, oddsOf } from './evidence.ts';

@@ -1,5 +1,6 @@
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
+import type { LastRelease } from '../kube/objects/last-release.ts';
 import { manifestHash, requestedImages } from '../kube/objects/manifest.ts';
 import type { SavedRollout, StateStore } from '../ports/state-store.ts';
 import { canBeUndone, isAtDeploy } from '../rollout/machine/commands.ts';
@@ -10,14 +11,45 @@ import type { Run } from '../rollout/model/plan.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import { refused, rejection } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
-import { isRerun, isSameRun, repeats } from '../rollout/model/run-order.ts';
+import { isRerun, isSameRun, type RunAttempt, repeats } from '../rollout/model/run-order.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Held, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
+import { runOrderFinding } from '../rules/run-order.ts';
 import type { Ms } from '../util/units.ts';
-import { olderRunWarning, overtaken } from './run-order.ts';
+
+// Releases that must not start, by the order of workflow runs: a push that was overtaken, and a rollback that is re-run.
+
+interface Arriving {
+  readonly spec: Pick<Spec, 'command' | 'deployment'>;
+  readonly run: RunAttempt;
+}
+
+const orderFinding = ({ spec, run }: Arriving, newer: RunAttempt): Finding | null =>
+  spec.command === 'run' ? runOrderFinding(run, newer, spec.deployment) : null;
+
+/** It fails the step: the steps after it, such as a `helm upgrade` that records the image, must not run for the older version. */
+export const overtaken = (input: Arriving, newer: RunAttempt, subject: Subject): Outcome | null => {
+  const found = orderFinding(input, newer);
+  return found?.severity === 'error' ? rejection(found.code, `${found.message}. ${found.advice}`, subject) : null;
+};
+
+/** For an older run that is released on purpose. */
+export const olderRunWarning = (input: Arriving, newer: RunAttempt): Finding | null => {
+  const found = orderFinding(input, newer);
+  return found?.severity === 'warning'
+    ? { ...found, message: found.message.replace(/^./, (first) => first.toUpperCase()) }
+    : null;
+};
+
+/** A second rollback would return to the version that the first one left. */
+export const repeatedRollback = ({ spec, run }: Arriving, last: LastRelease, subject: Subject): Outcome | null => {
+  if (spec.command !== 'rollback' || last.isRollback !== true || !repeats(run, last)) return null;
+  const text = 'an earlier attempt of this job has already rolled stable back; to roll back again, start a new run';
+  return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
+};
 
 export interface Recovery extends Dependencies {
   readonly spec: Pick<

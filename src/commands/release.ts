@@ -28,8 +28,7 @@ import { type Released, reconcileToEnd, released } from '../rollout/reconciler/r
 import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
-import { lockHeld, recoverOpenRollout } from './recovery.ts';
-import { olderRunWarning, overtaken, repeatedRollback } from './run-order.ts';
+import { lockHeld, olderRunWarning, overtaken, recoverOpenRollout, repeatedRollback } from './recovery.ts';
 
 /** Everything one release works with. */
 export interface Release extends Dependencies {

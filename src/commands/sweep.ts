@@ -7,9 +7,8 @@ import type { RolloutEntry } from '../rollout/model/outcome.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
 import { workloadFor } from '../rollout/reconciler/context.ts';
-import { peekArms } from '../rollout/reconciler/peek.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
-import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
+import { type Declined, type Opening, peekArms, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import { LOST } from './recovery.ts';
 import { type Control, entryOf, targetsOf } from './steer.ts';
 

@@ -7,12 +7,11 @@ import { DEPLOYMENT, objectIn, objectRef, SERVICE } from '../kube/objects/object
 import { selects } from '../kube/objects/selecting.ts';
 import { checkRbac } from '../preflight/rbac.ts';
 import type { ReasonCode } from '../rollout/model/reason.ts';
-import { readAll } from '../rollout/reconciler/read.ts';
+import { readAll } from '../rollout/reconciler/observe.ts';
 import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
 import { deploymentOf } from '../workloads/deployment/read/shape.ts';
-import { ownerIn } from './arms.ts';
 import { deadline, type PollResult } from './context.ts';
-import { controllerFor, holderIn, type Listed, listControllers, poll } from './observe.ts';
+import { controllerFor, holderIn, type Listed, listControllers, ownerIn, poll } from './observe.ts';
 import type { FollowedRelease } from './prepare.ts';
 
 const NOT_TAKEN_OVER: readonly RuleId[] = ['controller-not-ready', 'argo-workload-ref-pods'];

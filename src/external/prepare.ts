@@ -7,9 +7,9 @@ import { placeholdersIn } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { MetricSpec, Spec } from '../rollout/model/spec.ts';
 import { formatWeight } from '../util/format.ts';
-import { asWorkload, namedByController } from './arms.ts';
 import type { Following, PollResult } from './context.ts';
 import { isCompared } from './machine/analysis.ts';
+import { asWorkload, namedByController } from './observe.ts';
 import { planOf } from './track.ts';
 
 /** Everything that following one release works with. */

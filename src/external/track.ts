@@ -11,11 +11,10 @@ import { isSameRelease, memosOf, type Note, type Revision, withWishes } from '..
 import type { Plan, Run } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { type Ms, problem, type Result } from '../util/units.ts';
-import { observationOf, ownerIn } from './arms.ts';
 import type { Following, PollResult, Track } from './context.ts';
 import { carries, imagesIn, markIn } from './controllers/shared.ts';
 import { foldStatus } from './machine/fold.ts';
-import { holderIn } from './observe.ts';
+import { holderIn, observationOf, ownerIn } from './observe.ts';
 import * as notes from './release-note.ts';
 
 /** Whatever the template has now. */

@@ -3,8 +3,8 @@ import { code, type Inline, joined, link, prose, say, toMarkdown } from '../repo
 import type { Outcome } from '../rollout/model/outcome.ts';
 import type { Phase } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
-import { createTrouble } from './api-errors.ts';
 import type { GitHubClient } from './client.ts';
+import { createTrouble } from './client.ts';
 import type { RunContext } from './context.ts';
 
 /** The conversation with whoever wrote the comment that started this run. Nothing in it can change what happens. */

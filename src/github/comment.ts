@@ -4,15 +4,14 @@ import { markerText } from '../report/escape.ts';
 import type { OtherCluster } from '../report/other-cluster.ts';
 import type { Situation } from '../report/subject.ts';
 import type { Outcome } from '../rollout/model/outcome.ts';
+import { listOf } from '../util/shape.ts';
 import { type Ms, ok, type Result } from '../util/units.ts';
-import { createTrouble } from './api-errors.ts';
-import type { GitHubClient, GitHubProblem } from './client.ts';
+import { createTrouble, type GitHubClient, type GitHubProblem } from './client.ts';
 import type { RunContext } from './context.ts';
-import { commentFinder, type Found, foundOf, type Place } from './find-comments.ts';
+import { numberAt, textAt } from './json.ts';
 import { latestOnly } from './latest-only.ts';
-import { findPullRequest } from './pull-request.ts';
 import { type ClusterSnapshot, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
-import { othersAmong, ownAmong, type Signature, signatureLines, signatureOf } from './signature.ts';
+import { othersAmong, ownAmong, type Signature, signatureIn, signatureLines, signatureOf } from './signature.ts';
 
 export interface CommentOptions extends ClusterSnapshot {
   readonly client: GitHubClient;
@@ -211,4 +210,111 @@ export const put = async (
   const route = 'POST /repos/{owner}/{repo}/issues/{issue_number}/comments';
   const created = await client.call(route, { owner, repo, issue_number, body });
   return created.ok ? ok(foundOf(created.value)) : created;
+};
+
+/** GitHub gives at most 100 in an answer; more pages than this have never been one pull request's. */
+const PAGE = 100;
+const PAGES = 50;
+
+/** The pull request that is commented on. */
+export interface Place {
+  readonly owner: string;
+  readonly repo: string;
+  readonly issue_number: number;
+}
+
+export interface Found {
+  readonly id: number;
+  readonly url: string | null;
+  readonly signature: Signature | null;
+}
+
+type FindComments = (place: Place, marker: string) => Promise<Result<readonly Found[], GitHubProblem>>;
+
+/**
+ * By marker and author: anybody can write the marker, and a token that may write comments may edit everybody's. The
+ * workflow's own token cannot ask who it is, and writes as a bot; any other token can.
+ */
+export const commentFinder = (client: GitHubClient): FindComments => {
+  let login: string | null | 'unknown' = 'unknown';
+  const isOurs = async (comment: unknown): Promise<boolean> => {
+    if (textAt(comment, 'user', 'type') === 'Bot') return true;
+    if (login === 'unknown') login = await ownLogin(client);
+    return login !== null && login === textAt(comment, 'user', 'login');
+  };
+  return async (place, marker) => {
+    const found: Found[] = [];
+    for (let page = 1; page <= PAGES; page += 1) {
+      const answer = await client.call('GET /repos/{owner}/{repo}/issues/{issue_number}/comments', {
+        ...place,
+        per_page: PAGE,
+        page,
+      });
+      if (!answer.ok) return answer;
+      const comments = listOf(answer.value);
+      for (const candidate of comments.filter((each) => textAt(each, 'body')?.startsWith(marker) === true)) {
+        const one = (await isOurs(candidate)) ? foundOf(candidate) : null;
+        if (one !== null) found.push(one);
+      }
+      if (comments.length < PAGE) break;
+    }
+    return ok(found);
+  };
+};
+
+const ownLogin = async (client: GitHubClient): Promise<string | null> => {
+  const answer = await client.call('GET /user', {});
+  return answer.ok ? textAt(answer.value, 'login') : null;
+};
+
+const foundOf = (comment: unknown): Found | null => {
+  const id = numberAt(comment, 'id');
+  const signature = signatureIn(textAt(comment, 'body') ?? '');
+  return id === null ? null : { id, url: textAt(comment, 'html_url'), signature };
+};
+
+/**
+ * The pull request to comment on: the event's, else one that has the commit: open before merged, the newest first. A
+ * closed one is nobody's concern any more. null: there is none.
+ */
+const findPullRequest = async (
+  client: GitHubClient,
+  context: RunContext,
+): Promise<Result<number | null, GitHubProblem>> => {
+  if (context.pullRequest !== null) return ok(context.pullRequest);
+  const { repository, sha } = context;
+  if (repository === null || sha === null) return ok(null);
+  const answer = await client.call('GET /repos/{owner}/{repo}/commits/{commit_sha}/pulls', {
+    owner: repository.owner,
+    repo: repository.name,
+    commit_sha: sha,
+    per_page: 100,
+  });
+  if (!answer.ok) return isUnknownCommit(answer.problem) ? ok(null) : answer;
+  return ok(best(listOf(answer.value)));
+};
+
+/**
+ * With the pull request that a run for a commit belongs to: the rollout keeps it, and comments there may steer it. GitHub
+ * that does not answer leaves it unknown, and the rollout is steered by jobs alone.
+ */
+export const withPullRequest = async (client: GitHubClient | null, context: RunContext): Promise<RunContext> => {
+  if (client === null || context.pullRequest !== null) return context;
+  const found = await findPullRequest(client, context);
+  return found.ok ? { ...context, pullRequest: found.value } : context;
+};
+
+/** GitHub answers 422 (and 409 in an empty repository) for a commit that it does not have. */
+const isUnknownCommit = ({ status }: GitHubProblem): boolean => status === 422 || status === 409;
+
+const best = (pulls: readonly unknown[]): number | null => {
+  const open = pulls.filter((pull) => textAt(pull, 'state') === 'open');
+  const merged = pulls.filter((pull) => textAt(pull, 'merged_at') !== null);
+  return newest(open, 'created_at') ?? newest(merged, 'merged_at');
+};
+
+/** ISO times compare as text. */
+const newest = (pulls: readonly unknown[], time: string): number | null => {
+  const sorted = [...pulls].sort((a, b) => (textAt(b, time) ?? '').localeCompare(textAt(a, time) ?? ''));
+  return numberAt(sorted[0], 'number');
 };

@@ -1,6 +1,6 @@
 import { plain } from '../report/escape.ts';
-import { problemText } from './api-errors.ts';
 import type { GitHubClient } from './client.ts';
+import { problemText } from './client.ts';
 import { numberAt, textAt } from './json.ts';
 
 export type Permission =

@@ -5,9 +5,10 @@
 
 import type { Receiver } from '../ports/receiver.ts';
 import { type Facts, isFinal, type Notification, type ReleaseEvent, startOf } from '../rollout/model/notification.ts';
+import { jsonFields } from '../util/shape.ts';
 import { below } from './shared/address.ts';
 import { htmlText } from './shared/html.ts';
-import { DeliveryError, fieldsIn } from './shared/outbox.ts';
+import { DeliveryError } from './shared/outbox.ts';
 
 /** The dashboards ask for these. */
 export const tagsOf = ({ namespace, deployment }: Pick<Facts, 'namespace' | 'deployment'>): readonly string[] => [
@@ -44,7 +45,7 @@ export const grafana: Receiver = {
     return async (notification, outbox) => {
       for (const event of notification.moments)
         await outbox.once(event.key, async () => {
-          const { id } = fieldsIn(await outbox.post(url, annotationOf(notification, event), { headers }));
+          const { id } = jsonFields(await outbox.post(url, annotationOf(notification, event), { headers }));
           if (id === undefined)
             throw new DeliveryError(
               "the answer is not Grafana's; is there a login page before `grafana-url`?",

@@ -3,11 +3,11 @@
 import type { Outbox, Receiver } from '../ports/receiver.ts';
 import { words } from '../report/notification/blocks.ts';
 import { type Block, plainLine, type Words } from '../rollout/model/notification.ts';
-import { type Fields, textOf } from '../util/shape.ts';
+import { type Fields, jsonFields, textOf } from '../util/shape.ts';
 import { below } from './shared/address.ts';
 import { type Chat, fitted, inOneMessage, type Message, merged } from './shared/chat.ts';
 import { htmlText } from './shared/html.ts';
-import { DeliveryError, fieldsIn } from './shared/outbox.ts';
+import { DeliveryError } from './shared/outbox.ts';
 
 const LARGEST_BYTES = 12_000;
 
@@ -81,7 +81,7 @@ const accepted = (answer: Fields): Fields => {
 const botChat = (api: string, token: string, wanted: string, mention: string | undefined): Chat => {
   const headers = [['authorization', `Bearer ${token}`]] as const;
   const call = async (outbox: Outbox, method: string, message: Message, more: object): Promise<Fields> =>
-    fieldsIn(await outbox.post(below(api, method), { ...payloadOf(message, mention), ...more }, { headers }));
+    jsonFields(await outbox.post(below(api, method), { ...payloadOf(message, mention), ...more }, { headers }));
   return {
     secret: token,
     // A post takes the name of a channel too, an update only its ID.

@@ -3,8 +3,8 @@
 import type { Outbox, Receiver } from '../ports/receiver.ts';
 import { words } from '../report/notification/blocks.ts';
 import { type Block, type Line, plainLine, type Words } from '../rollout/model/notification.ts';
+import { jsonFields } from '../util/shape.ts';
 import { fitted, inOneMessage, type Message, merged } from './shared/chat.ts';
-import { fieldsIn } from './shared/outbox.ts';
 
 const LARGEST_BYTES = 20_000;
 
@@ -52,7 +52,7 @@ export const teams: Receiver = {
       secret: url,
       // The template of Teams answers nothing. A flow that names its message says by that that it can change it.
       post: async (message, outbox) => {
-        const { messageId = '' } = fieldsIn(await send(outbox, message, 'post'));
+        const { messageId = '' } = jsonFields(await send(outbox, message, 'post'));
         return /^\d{1,40}$/.exec(String(messageId))?.[0] ?? null;
       },
       edit: (place, message, outbox) => send(outbox, message, 'update', place).then(() => true),

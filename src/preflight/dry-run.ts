@@ -14,7 +14,7 @@ import type { WorkloadStage } from '../rollout/model/rollout.ts';
 import { weightOnly } from '../rollout/model/traffic.ts';
 import { kindOf } from '../rollout/model/workload-kind.ts';
 import { claimRequest, withoutMarkTests } from '../rollout/reconciler/fencing.ts';
-import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
+import { mergeCaches, readAll } from '../rollout/reconciler/observe.ts';
 import { madeRefs, sendableDry } from '../rollout/reconciler/router-objects.ts';
 import { watchdogCreation } from '../rollout/reconciler/watchdog.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';

@@ -14,7 +14,7 @@ import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
 import { fittingWeights, tooCoarse } from '../rollout/model/pod-share.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { kindOf } from '../rollout/model/workload-kind.ts';
-import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
+import { mergeCaches, readAll } from '../rollout/reconciler/observe.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { withRoutes } from './choose-route.ts';
 import type { Chosen } from './find-route.ts';

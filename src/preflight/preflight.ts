@@ -1,49 +1,57 @@
-import { allowing, unusedAllowances, withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, hasErrors } from '../findings/finding.ts';
+import { allowing, isAllowed, unusedAllowances, withoutAcknowledged } from '../findings/allow.ts';
+import { type Finding, finding, hasErrors } from '../findings/finding.ts';
 import { copyPermissions } from '../kube/objects/copied-kinds.ts';
 import { type Guard, guardOf } from '../kube/objects/fencing-tokens.ts';
-import { type ObjectCache, objectIn, type Permission, refText } from '../kube/objects/objects.ts';
+import {
+  isListRef,
+  type ObjectCache,
+  type ObjectRef,
+  objectIn,
+  type Permission,
+  refKey,
+  refText,
+} from '../kube/objects/objects.ts';
+import { routeOwners, settleTime } from '../kube/objects/owner.ts';
 import { OWN_PERMISSIONS } from '../kube/objects/rbac.ts';
+import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
 import type { ClusterRule, Situation } from '../ports/rule.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
+import type { Coarser, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import { makePlan, writableWeight } from '../rollout/machine/make-plan.ts';
+import type { Entry } from '../rollout/model/journal.ts';
 import type { Plan, Run, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
+import type { Capabilities } from '../rollout/model/traffic.ts';
 import type { Dependencies, Routing } from '../rollout/reconciler/context.ts';
 import type { FirstReady } from '../rollout/reconciler/first-release.ts';
-import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
+import { mergeCaches, readAll, refsOf } from '../rollout/reconciler/observe.ts';
 import { madeRefs, occupiedNames } from '../rollout/reconciler/router-objects.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { credentialsEnd, sourceCredentialsEnd } from '../rules/cluster/credentials-expiry.ts';
 import { unlikelyImages } from '../rules/cluster/manifest-pods.ts';
 import { noMetrics } from '../rules/metrics/no-metrics.ts';
-import { discoverWhenStable } from './await-stable.ts';
-import { missingRoutes, routeOf, routerNamed, withRoutes } from './choose-route.ts';
-import { completeManifest } from './complete-manifest.ts';
-import { withDefaultCopies } from './default-copies.ts';
+import { formatWeight } from '../util/format.ts';
+import type { BasisPoints, Ms } from '../util/units.ts';
+import { missingRoutes, routeOf, routerNamed, withInferredService, withRoutes } from './choose-route.ts';
 import { DRY_TOKEN, dryRun, withSamplePod } from './dry-run.ts';
 import type { Chosen } from './find-route.ts';
-import { finestWeights } from './finest-weight.ts';
 import { checkFirst } from './first-release.ts';
 import { errorsWithoutRoute, noRoute, routeToTakenName } from './follow-up-findings.ts';
-import { withInferredService } from './infer-service.ts';
 import { checkComparable } from './other-resources.ts';
 import { pathKinds, pathPermissions, rememberServed } from './path-kinds.ts';
-import { planOf } from './plan-of.ts';
 import { withAddress, withPreviewAndMirror } from './preview.ts';
 import { checkLateRbac, checkRbac, routePermissions } from './rbac.ts';
 import { rulePermissions, runRules } from './run-rules.ts';
-import { withScrapedCopies } from './scraped-copies.ts';
-import { smokePermissions, tryChecks } from './smoke.ts';
-import { checkMetrics } from './validate-metrics.ts';
+import { withDefaultCopies, withScrapedCopies } from './scraped-copies.ts';
+import { plannedChecks, smokePermissions, tryChecks } from './smoke.ts';
+import { type CheckedMetrics, checkMetrics } from './validate-metrics.ts';
 import { nothingThere } from './validate-namespace.ts';
-import { withPlaceInFile } from './validate-references.ts';
-import { checkTemplate, REFERENCE_PERMISSIONS } from './validate-template.ts';
-import { requestOf } from './workload-request.ts';
+import { checkTemplate, REFERENCE_PERMISSIONS, withPlaceInFile } from './validate-references.ts';
+import { completeManifest, requestOf } from './workload-request.ts';
 
 export interface PreflightInput extends Routing, Pick<Dependencies, 'clock'>, Partial<Pick<Dependencies, 'log'>> {
   readonly spec: Spec;
@@ -298,4 +306,157 @@ const withAdaptersOfWorkload = async (given: PreflightInput): Promise<Input> => 
   const routers = given.routers.filter((router) => router.workload === workload);
   const checks = given.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);
   return { ...given, routers, checks, paths: await pathKinds(given.cluster, routers, given.signal) };
+};
+
+// Reads the namespace, and waits up to two minutes for transient errors to clear.
+
+interface DiscoveryInput {
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly signal: AbortSignal;
+  readonly clock?: Clock;
+  readonly log?: (entry: Entry) => void;
+}
+
+type Discovery = Awaited<ReturnType<typeof readAll>>;
+
+/** Most pods are ready by then; who waits longer has time to see to it. */
+const LONGEST_MS: Ms = 120_000;
+const PACE_MS: Ms = 5_000;
+
+/** What is in the way, and may go by itself; null: nothing, or something else is too. */
+const transientErrorIn = (cache: ObjectCache, workload: Workload, request: WorkloadRequest): Finding | null => {
+  // Which of several Services is meant, a route may tell later.
+  const errors = workload
+    .resolve(cache, request)
+    .findings.filter(({ severity, code }) => severity === 'error' && code !== 'ambiguous-service');
+  return errors.every(({ passes }) => passes !== undefined) ? (errors[0] ?? null) : null;
+};
+
+/**
+ * The namespace, once stable's pods are ready that have just been started, and what is being deleted has gone: a release
+ * that an autoscaler, a new node or another release came before would otherwise have to be run again by hand.
+ */
+export const discoverWhenStable = async (
+  { cluster, workload, signal, clock, log }: DiscoveryInput,
+  request: WorkloadRequest,
+): Promise<Discovery> => {
+  const read = (): Promise<Discovery> => readAll(cluster, workload.discoveryReads(request), signal);
+  let discovered = await read();
+  if (clock === undefined || log === undefined) return discovered;
+  const until = clock.now() + LONGEST_MS;
+  for (let isLogged = false; discovered.kind === 'read' && !signal.aborted; isLogged = true) {
+    const passing = transientErrorIn(discovered.seen, workload, request);
+    const now = clock.now();
+    if (passing === null || now >= until) return discovered;
+    const text = `${passing.message.replace(/\.$/, '')}; waiting for that, at most ${LONGEST_MS / 1000} s`;
+    if (!isLogged) log({ at: now, group: 'prepare', level: 'info', text });
+    await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
+    discovered = await read();
+  }
+  return discovered;
+};
+
+/** The whole rollout as a value, from what was found; the findings say what cannot be planned. */
+const planOf = (
+  { spec, run, workload }: { readonly spec: Spec; readonly run: Run; readonly workload: Workload },
+  target: Target,
+  router: TrafficRouter,
+  cache: ObjectCache,
+  { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, paceMs, ahead }: CheckedMetrics,
+): { readonly plan: Plan | null; readonly findings: readonly Finding[] } => {
+  const { stable } = workload.observe(cache, target);
+  if (stable === null)
+    return {
+      plan: null,
+      findings: [finding('stable-deleted', target.deployment, 'the Deployment went away')],
+    };
+  const lightReads = refsOf(
+    { router, workload, guard: guardOf(target.namespace, target.deployment, DRY_TOKEN, '') },
+    { target },
+    'light',
+  );
+  const planned = makePlan(spec, {
+    target,
+    run,
+    abilities: router.abilities,
+    settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
+    revertMs: settleTime(routeOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner)),
+    // What it grew by since the autoscaler's minimum was read may go again.
+    stableReplicas: Math.min(Math.max(stable.replicas, stable.ready), heldMinimum(target) ?? Number.POSITIVE_INFINITY),
+    stableTemplate: stable.version ?? stable.template,
+    fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
+    uids: uidsOf(cache, [...target.routes, ...workload.marked(target)]),
+    original: router.original(cache, target),
+    scrapeIntervalMs,
+    counterIntervalMs,
+    paceMs,
+    ahead,
+    metrics,
+    calibrations,
+    readsPerLook: lightReads.length,
+    smoke: plannedChecks(spec, target, cache),
+  });
+  return planned.ok ? planned.value : { plan: null, findings: [planned.problem] };
+};
+
+const heldMinimum = ({ autoscaler }: Target): number | null => {
+  const held = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.held;
+  return typeof held === 'number' ? held : null;
+};
+
+const uidsOf = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    refs.flatMap((ref) => {
+      const uid = isListRef(ref) ? undefined : objectIn(cache, ref)?.metadata.uid;
+      return uid === undefined ? [] : [[refKey(ref), uid]];
+    }),
+  );
+
+/** What cannot be read is not in the answer: few may read it. */
+const readHints = async (cluster: Cluster, refs: readonly ObjectRef[], signal: AbortSignal): Promise<ObjectCache> => {
+  const answers = await Promise.all(refs.map(async (ref) => ({ ref, answer: await cluster.read(ref, signal) })));
+  const found = answers.flatMap(({ ref, answer }) =>
+    answer.kind === 'ok' ? [[refKey(ref), answer.value] as const] : [],
+  );
+  return { objects: new Map(found), lists: new Map() };
+};
+
+const findingOf = (
+  fine: readonly BasisPoints[],
+  { granularity, why, advice, allow }: Coarser,
+  allowed: boolean,
+): Finding => {
+  const names = fine.map(formatWeight);
+  if (allowed) {
+    const kept = `${names.join(', ')} ${fine.length === 1 ? 'is' : 'are'} kept`;
+    return finding('weight-granularity', 'weights', `${kept}: ${why}`, null, { allow, severity: 'error' });
+  }
+  const changes = fine.map(
+    (weight, index) => `${names[index]} becomes ${formatWeight(writableWeight(weight, granularity))}`,
+  );
+  return finding('weight-granularity', 'weights', `${changes.join(', ')}: ${why}`, advice, { allow });
+};
+
+/**
+ * What the router can do for these routes: where it is not known that their controller reads the finest weights as they are
+ * meant, the plan is made of coarser ones, and whoever asked for finer ones is told.
+ */
+export const finestWeights = async (
+  { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },
+  router: TrafficRouter,
+  target: Target,
+  cache: ObjectCache,
+): Promise<{ readonly abilities: Capabilities; readonly findings: readonly Finding[] }> => {
+  const fineFor = ({ granularity }: Coarser): readonly BasisPoints[] =>
+    spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
+  const first = router.coarser?.(cache, target) ?? null;
+  if (first === null) return { abilities: router.abilities, findings: [] };
+  const whole = { ...router.abilities, granularity: first.granularity };
+  if (fineFor(first).length === 0) return { abilities: whole, findings: [] };
+  const hints = await readHints(cluster, router.hints?.(cache, target) ?? [], signal);
+  const known = router.coarser?.(mergeCaches(cache, hints), target) ?? null;
+  if (known === null) return { abilities: router.abilities, findings: [] };
+  const allowed = isAllowed(known.allow, spec.surroundings.allow);
+  return { abilities: allowed ? router.abilities : whole, findings: [findingOf(fineFor(known), known, allowed)] };
 };

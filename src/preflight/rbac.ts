@@ -1,8 +1,13 @@
-// Checks RBAC permissions, and prints the Role for missing ones.
-
 import { type Finding, finding } from '../findings/finding.ts';
 import { copiedKindOf, copyPermissions } from '../kube/objects/copied-kinds.ts';
-import { DEPLOYMENT, groupOf, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
+import {
+  DEPLOYMENT,
+  groupOf,
+  type ObjectRef,
+  objectRef,
+  type Permission,
+  type ResourceKind,
+} from '../kube/objects/objects.ts';
 import { grantYaml, mergePermissions } from '../kube/objects/rbac.ts';
 import type { AccessQuestion, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
@@ -10,9 +15,11 @@ import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { nearest } from '../util/nearest.ts';
+import { fieldsOf, textOf } from '../util/shape.ts';
 import type { Chosen } from './find-route.ts';
-import { actorOf, NOBODY } from './self-subject-review.ts';
 import { missingNamespace } from './validate-namespace.ts';
+
+// Checks RBAC permissions, and prints the Role for missing ones.
 
 /** Above a Role and its RoleBinding. */
 const APPLY = 'Apply this, as somebody who may give rights:';
@@ -245,4 +252,35 @@ export const checkLateRbac = async (
     checkAutoscalerRbac(cluster, target, signal),
   ]);
   return { found: found.flat(), needed };
+};
+
+const SELF_SUBJECT_REVIEW: ResourceKind = {
+  apiVersion: 'authentication.k8s.io/v1',
+  kind: 'SelfSubjectReview',
+  plural: 'selfsubjectreviews',
+};
+
+/** RBAC's refusal: k8s.io/apiserver pkg/endpoints/handlers/responsewriters/errors.go, `forbiddenMessage`. */
+const REFUSED = /(?:^|: |is forbidden: )User "([^"\\]+)" cannot /;
+
+/** What the API server calls who asks without credentials that it knows. */
+const NOBODY = 'system:anonymous';
+
+/**
+ * As whom the API server knows these credentials; null: it does not say. Nothing is written by asking (kubernetes
+ * pkg/registry/authentication/selfsubjectreview/rest.go), and who may not ask is named in the refusal.
+ */
+const actorOf = async (cluster: Pick<Cluster, 'send'>, signal: AbortSignal): Promise<string | null> => {
+  const { apiVersion, kind } = SELF_SUBJECT_REVIEW;
+  const answer = await cluster.send(
+    {
+      verb: 'create',
+      ref: objectRef(SELF_SUBJECT_REVIEW, '', ''),
+      contentType: 'application/json',
+      body: { apiVersion, kind },
+    },
+    { dryRun: true, signal },
+  );
+  if (answer.kind !== 'ok') return REFUSED.exec(answer.message)?.[1] ?? null;
+  return textOf(fieldsOf(fieldsOf(answer.value['status'])['userInfo'])['username']);
 };

@@ -2,7 +2,7 @@ import { type Finding, finding } from '../findings/finding.ts';
 import { type KubeObject, type ListRef, type ObjectCache, type Permission, refKey } from '../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { ClusterRule, Situation } from '../ports/rule.ts';
-import { mergeCaches } from '../rollout/reconciler/read.ts';
+import { mergeCaches } from '../rollout/reconciler/observe.ts';
 
 type Listed = CallResult<readonly KubeObject[]>;
 

@@ -1,6 +1,6 @@
 import { type Finding, finding } from '../findings/finding.ts';
 import { asKind } from '../kube/objects/built-in.ts';
-import { COPIED, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
+import { COPIED, copyPermissions, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
 import { guardOf } from '../kube/objects/fencing-tokens.ts';
 import {
   type KubeObject,
@@ -15,10 +15,11 @@ import { quantityOf } from '../kube/objects/quantity.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { CopiedResource, Target } from '../rollout/model/plan.ts';
-import type { Spec } from '../rollout/model/spec.ts';
-import { mergeCaches, readAll } from '../rollout/reconciler/read.ts';
+import { COPIED_KINDS, type CopiedKind, type Spec } from '../rollout/model/spec.ts';
+import { mergeCaches, readAll } from '../rollout/reconciler/observe.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { DRY_TOKEN } from './dry-run.ts';
+import { missingPermissions } from './rbac.ts';
 
 interface CopiesInput {
   readonly spec: Pick<Spec, 'metrics'>;
@@ -95,4 +96,39 @@ export const withScrapedCopies = async (
   const where = copies.map(({ ref }) => refText(ref)).join(', ');
   const message = `${where}, through which the canary would be scraped, cannot be made: ${why}`;
   return { target, findings: [finding('scrape-copy-refused', where, message)] };
+};
+
+// Chooses the policies to copy for the canary when `copy` does not list them.
+
+/** One router alone reads it: whoever has that one asks for the copy, and nobody else needs the right to look. */
+const ON_REQUEST_ONLY: readonly CopiedKind[] = ['ApisixUpstream'];
+
+/** Whether there is something to copy, and every right to make and to remove copies. */
+const mayCopy = async (
+  cluster: Cluster,
+  kind: CopiedKind,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const listed = await cluster.list(listRef(COPIED[kind], namespace), signal);
+  if (listed.kind !== 'ok' || listed.value.length === 0) return false;
+  const missing = await missingPermissions(cluster, copyPermissions([kind]), namespace, signal);
+  return 'denied' in missing && missing.denied.length === 0;
+};
+
+/**
+ * The request with the kinds that are copied although nobody asked: a policy for stable alone would only be refused. What
+ * `allow` accepts stays stable's alone, and kinds without the rights are left to the checks, which say so.
+ */
+export const withDefaultCopies = async (
+  cluster: Cluster,
+  request: WorkloadRequest,
+  allow: readonly string[],
+  signal: AbortSignal,
+): Promise<WorkloadRequest> => {
+  const kinds = COPIED_KINDS.filter((kind) => !request.copy.includes(kind) && !ON_REQUEST_ONLY.includes(kind));
+  const may = await Promise.all(kinds.map((kind) => mayCopy(cluster, kind, request.namespace, signal)));
+  const byDefault = kinds.filter((_, index) => may[index]);
+  const left = allow.filter((entry) => byDefault.some((kind) => entry.startsWith(`${COPIED[kind].kind}/`)));
+  return { ...request, copy: [...request.copy, ...byDefault], left };
 };

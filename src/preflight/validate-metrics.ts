@@ -14,17 +14,14 @@ import type { Workload } from '../ports/workload.ts';
 import type { Facts } from '../rollout/machine/make-plan.ts';
 import type { Entry } from '../rollout/model/journal.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { BoundQuery } from '../rollout/model/sample.ts';
-import type { MetricSpec, Spec } from '../rollout/model/spec.ts';
+import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
+import type { MeasuredSpec, MetricSpec, Spec, StableCheck } from '../rollout/model/spec.ts';
 import { bindQueries } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
-import { browsing } from './app-counters.ts';
-import { stableSince, whenScraped } from './await-scrapes.ts';
+import { calibrateAll, type Past, pastOf, readPast, sampleOf, withoutProbes } from './history.ts';
 import { whereOf } from './preset-findings.ts';
 import { withSeriesRead } from './preset-signals.ts';
-import { resolvePresets } from './presets.ts';
-import { confirmedChecks, withoutChecks } from './stable-checks.ts';
-import { calibrateAll, type Past, pastOf, readPast, sampleOf, withoutProbes } from './stable-history.ts';
+import { browsing, resolvePresets } from './presets.ts';
 
 export interface MetricsInput {
   readonly spec: Spec;
@@ -229,3 +226,98 @@ const noCounter = (metric: EvidenceSpec, key: string): Finding =>
     'Select the counters themselves, or judge the number by `query`. Where many processes of a pod count each for itself, and now one answers and now another, let them answer with their sum',
     { allow: METRIC_ALLOWANCES.gauge },
   );
+
+interface Waiting {
+  readonly clock: Clock;
+  readonly log: (entry: Entry) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Stores scrape every 15 to 60 s, and a rate needs two scrapes. */
+const YOUNG_MS: Ms = 90_000;
+const SECOND_SCRAPE_MS: Ms = 150_000;
+const PACE_MS: Ms = 5_000;
+
+/**
+ * Asks again while the store can only lack stable's data because its pods have just started: whoever releases twice in a row
+ * would otherwise have to run again by hand.
+ */
+export const whenScraped = async <Checked extends { readonly findings: readonly Finding[] }>(
+  check: (now: Ms) => Promise<Checked>,
+  { clock, log, signal }: Waiting,
+  bornAt: Ms | null,
+): Promise<Checked> => {
+  const start = clock.now();
+  let checked = await check(start);
+  for (let isLogged = false; !signal.aborted; isLogged = true) {
+    const now = clock.now();
+    const until = isOnceScraped(checked.findings) ? start + SECOND_SCRAPE_MS : (bornAt ?? 0) + YOUNG_MS;
+    if (now >= until || !isMissing(checked.findings)) return checked;
+    const text = `the store has not scraped stable's new pods often enough; waiting for that, at most ${Math.ceil((until - now) / 1000)} s`;
+    if (!isLogged) log({ at: now, group: 'prepare', level: 'info', text });
+    await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
+    checked = await check(clock.now());
+  }
+  return checked;
+};
+
+const errorsIn = (findings: readonly Finding[]): readonly Finding[] =>
+  findings.filter(({ severity }) => severity === 'error');
+
+/** Nothing else is wrong. */
+const isMissing = (findings: readonly Finding[]): boolean => {
+  const errors = errorsIn(findings);
+  return errors.length > 0 && errors.every(({ passes }) => passes !== undefined);
+};
+
+const isOnceScraped = (findings: readonly Finding[]): boolean =>
+  errorsIn(findings).some(({ passes }) => passes === 'soon');
+
+/** When the oldest of stable's pods was made; null: none was read. */
+const stableSince = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
+  const names = new Set(Object.keys(workload.observe(cache, target).stable?.lives ?? {}));
+  const born = [...cache.lists.values()].flat().flatMap(({ metadata }) => {
+    const at = names.has(metadata.name) ? Date.parse(metadata.creationTimestamp ?? '') : Number.NaN;
+    return Number.isNaN(at) ? [] : [at];
+  });
+  return born.length === 0 ? null : Math.min(...born);
+};
+
+/** Stable's current answer to a metric. */
+type SampleOf = (metric: MeasuredSpec) => Promise<Sample | undefined>;
+
+/** The suspicions about queries and limits that stable's data confirms. Without an answer nothing is confirmed. */
+const confirmedChecks = async (metrics: readonly MetricSpec[], sampleOf: SampleOf): Promise<readonly Finding[]> => {
+  const found = metrics.map((metric) => (metric.kind === 'measured' ? checkMetric(metric, sampleOf) : []));
+  return (await Promise.all(found)).flat();
+};
+
+const checkMetric = async (metric: MeasuredSpec, sampleOf: SampleOf): Promise<readonly Finding[]> => {
+  const { stableChecks = [] } = metric;
+  const sample = stableChecks.some(({ when }) => 'above' in when) ? await sampleOf(metric) : undefined;
+  const findings = stableChecks.map(async (check): Promise<readonly Finding[]> => {
+    const { when } = check;
+    if ('isEmpty' in when) {
+      const probe = await sampleOf({ ...metric, query: when.isEmpty });
+      const isEmpty = probe?.kind === 'no-data' && probe.why === 'empty';
+      return isEmpty ? [findingOf(metric, check, METRIC_ALLOWANCES.unseen, 'No series has this label value.')] : [];
+    }
+    if (sample?.kind !== 'value' || sample.value <= when.above || sample.value > (when.upTo ?? sample.value)) return [];
+    const state = `The query returns ${Number(sample.value.toPrecision(4))} for stable.`;
+    return [findingOf(metric, check, METRIC_ALLOWANCES.gate, state)];
+  });
+  return (await Promise.all(findings)).flat();
+};
+
+const findingOf = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
+  const { severity, message, advice, when } = check;
+  const rule = 'isEmpty' in when ? 'selector-unknown-value' : 'query-unusual-gate';
+  return finding(rule, whereOf(metric), `${state} ${message}`, advice, { severity, code: 'invalid-config', allow });
+};
+
+/** They are no part of the plan. */
+const withoutChecks = (metric: MetricSpec): MetricSpec => {
+  if (metric.kind !== 'measured') return metric;
+  const { stableChecks: _, ...rest } = metric;
+  return rest;
+};

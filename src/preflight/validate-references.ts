@@ -1,12 +1,14 @@
 import { distance } from 'fastest-levenshtein';
 import { type Finding, finding } from '../findings/finding.ts';
 import { asKind } from '../kube/objects/built-in.ts';
-import { CONFIG_MAP, type KubeObject, listRef, objectRef, SECRET } from '../kube/objects/objects.ts';
+import { CONFIG_MAP, type KubeObject, listRef, objectRef, type Permission, SECRET } from '../kube/objects/objects.ts';
 import { type Reference, referencesOf } from '../kube/objects/references.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
+import type { Manifest, ManifestObject, Spec } from '../rollout/model/spec.ts';
+import { podStartWarnings } from '../rules/cluster/manifest-pods.ts';
 import { fieldsOf, listOf } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
+import { checkOthers } from './other-resources.ts';
 
 export interface CheckedTemplate {
   readonly namespace: string;
@@ -165,3 +167,33 @@ const notChecked = (references: readonly Reference[]): readonly Finding[] => {
     ),
   ];
 };
+
+export interface TemplateInput {
+  readonly cluster: Cluster;
+  readonly spec: Pick<Spec, 'manifest'>;
+  readonly namespace: string;
+  readonly signal: AbortSignal;
+}
+
+/** What a whole pod template needs beside it, and, of a manifest, what else is in it. */
+export const checkTemplate = async (
+  { cluster, spec: { manifest }, namespace, signal }: TemplateInput,
+  template: Json,
+): Promise<readonly Finding[]> => {
+  const [references, others] = await Promise.all([
+    checkReferences(cluster, { namespace, template, manifest }, signal),
+    manifest === null ? [] : checkOthers(cluster, namespace, manifest, signal),
+  ]);
+  return [...(manifest === null ? [] : podStartWarnings(manifest)), ...references, ...others];
+};
+
+/** For the Role of whoever releases whole templates: `optional`, because what cannot be read is reported. */
+export const REFERENCE_PERMISSIONS: readonly Permission[] = [
+  {
+    group: '',
+    resource: 'secrets',
+    verbs: [],
+    optional: ['get'],
+    why: 'see that the Secrets of a manifest exist, by name only',
+  },
+];

@@ -1,10 +1,20 @@
 import { type Finding, finding } from '../findings/finding.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import { serviceProxyPermission } from '../kube/objects/rbac.ts';
+import type { Authenticate } from '../ports/auth.ts';
+import type { Clock } from '../ports/clock.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { Http } from '../ports/http.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { PrometheusSpec, SourcesSpec } from '../rollout/model/providers-spec.ts';
+import { sourceOfSeveral } from './combined.ts';
+import { createPrometheus } from './prometheus/index.ts';
+import { checkingLabels } from './prometheus/lost-labels.ts';
+import { BYTES_PER_SECOND } from './scrape/budget.ts';
+import { createRouterScrape, createScrape } from './scrape/index.ts';
+import { VENDORS } from './vendors/index.ts';
+import { createVendorProvider, withVendor } from './vendors/source.ts';
 import { LIST_BINDINGS } from './vendors/target-groups.ts';
-
-export { createSources } from './select.ts';
 
 /** Where metrics may come from, for tables and error texts; by the input that names it. */
 export const METRICS_PROVIDERS = [
@@ -60,3 +70,36 @@ const proxyPermissionWarning = (where: 'scrape' | 'scrape-router', namespace: st
     `Where the runner does not reach the pods' own addresses, their metrics are read with the right to \`get\` \`pods/proxy\`. That right reaches every GET on every port of every pod in the namespace ${namespace}; only the configured port and path are read.`,
     'Give it to an identity that nothing else uses, or run where the addresses of pods can be reached.',
   );
+
+export interface SourcesOptions {
+  readonly http: Http;
+  readonly logIn?: Authenticate;
+  readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy' | 'proxy'>;
+  readonly clock: Pick<Clock, 'now'>;
+}
+
+/** Where the metrics of a rollout come from; null: no source is named. */
+export const createSources = (sources: SourcesSpec, options: SourcesOptions): MetricsProvider | null =>
+  withVendor(ofPromql(sources, options), ofStore(sources, options));
+
+const ofStore = ({ store: spec }: SourcesSpec, options: SourcesOptions): MetricsProvider | null => {
+  const vendor = VENDORS.find(({ name }) => name === spec?.name);
+  if (spec === undefined || vendor === undefined) return null;
+  const http = (spec.login && options.logIn?.(spec.login)) ?? options.http;
+  return createVendorProvider({ ...options, http, vendor, spec });
+};
+
+const ofPromql = (
+  { prometheus, scrape, scrapeRouter }: SourcesSpec,
+  options: SourcesOptions,
+): MetricsProvider | null => {
+  const store = prometheus === null ? null : createPrometheus({ ...options, spec: prometheus });
+  // Together they keep to the limit.
+  const bytesPerSecond = scrape === null || scrapeRouter === null ? BYTES_PER_SECOND : BYTES_PER_SECOND / 2;
+  const pods = [
+    ...(scrape === null ? [] : [createScrape({ ...options, spec: scrape, bytesPerSecond })]),
+    ...(scrapeRouter === null ? [] : [createRouterScrape({ ...options, spec: scrapeRouter, bytesPerSecond })]),
+  ];
+  const source = pods.length === 0 ? store : sourceOfSeveral(pods, store, options.clock);
+  return source === null ? null : checkingLabels(source);
+};

@@ -1,15 +1,11 @@
-import { type Fields, fieldsOf } from './shape.ts';
+import { type Fields, jsonFields } from './shape.ts';
 import type { Ms } from './units.ts';
 
 /** What a JWT says; nothing when the token is none. The signature is the server's concern. */
 export const claimsOf = (token: string): Fields => {
   const claims = token.split('.')[1];
   if (claims === undefined) return {};
-  try {
-    return fieldsOf(JSON.parse(Buffer.from(claims, 'base64url').toString('utf8')));
-  } catch {
-    return {};
-  }
+  return jsonFields(Buffer.from(claims, 'base64url').toString('utf8'));
 };
 
 /** `exp` of a JWT, epoch ms; null when the token is none or names no end. */

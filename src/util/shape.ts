@@ -18,3 +18,15 @@ export const canonical = (value: unknown): string =>
   JSON.stringify(value, (_key, part: unknown) =>
     isFields(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
   ) ?? 'null';
+
+/** undefined: the text is not JSON. */
+export const parseJson = (text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+};
+
+/** The fields of a text that is a JSON object; none for any other text. */
+export const jsonFields = (text: string): Fields => fieldsOf(parseJson(text));

@@ -12,8 +12,7 @@ import { command, neutralised } from '../../src/action/runner/workflow-commands.
 import { atInput, findingAt } from '../../src/findings/position.ts';
 import { readContext } from '../../src/github/context.ts';
 import { latestOnly } from '../../src/github/latest-only.ts';
-import { podLogsIn } from '../../src/github/reporters.ts';
-import { createSummaryReporter } from '../../src/github/summary.ts';
+import { createSummaryReporter, podLogsIn } from '../../src/github/reporters.ts';
 import type { Outcome } from '../../src/rollout/model/outcome.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { promoted, STORIES } from '../fakes/stories.ts';

@@ -9,7 +9,7 @@ import {
   type Tick,
   upperBound,
 } from '../../src/analysis/evidence.ts';
-import type { Evidence } from '../../src/rollout/model/evidence.ts';
+import type { Evidence } from '../../src/rollout/model/metric.ts';
 
 /**
  * What a good release can do, weighed one by one with its chance: nothing is drawn, so the guarantee is checked exactly.

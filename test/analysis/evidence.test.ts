@@ -13,7 +13,7 @@ import {
   type Tick,
   upperBound,
 } from '../../src/analysis/evidence.ts';
-import type { Evidence } from '../../src/rollout/model/evidence.ts';
+import type { Evidence } from '../../src/rollout/model/metric.ts';
 import type { Tally } from '../../src/rollout/model/rollout.ts';
 import { cases } from '../many.ts';
 import { exactOdds, referenceOdds, referenceSafe } from '../rollout/evidence-reference.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { Course, PastMetric } from '../../src/analysis/backtest.ts';
 import { runBacktest } from '../../src/analysis/backtest.ts';
-import type { Course, PastMetric } from '../../src/analysis/backtest-grid.ts';
 import { calibrate } from '../../src/analysis/calibration.ts';
 import type { Backtest } from '../../src/rollout/model/forecast.ts';
 import type { Calibration } from '../../src/rollout/model/plan.ts';

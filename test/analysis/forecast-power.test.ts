@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { addTick, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
-import { costOfTotalFailure, detectionsIn, type Profile, type Schedule } from '../../src/analysis/power.ts';
+import { costOfTotalFailure, detectionsIn, type Profile, type Schedule } from '../../src/analysis/forecast.ts';
 import { settingsOf } from '../../src/analysis/verdict.ts';
 import type { Detection, Worse } from '../../src/rollout/model/forecast.ts';
 import { seeded } from '../rollout/random.ts';

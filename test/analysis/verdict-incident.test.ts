@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { addTick, NO_EVIDENCE } from '../../src/analysis/evidence.ts';
 import { judge, settingsOf } from '../../src/analysis/verdict.ts';
-import type { Evidence } from '../../src/rollout/model/evidence.ts';
+import type { Evidence } from '../../src/rollout/model/metric.ts';
 import type { Tally } from '../../src/rollout/model/rollout.ts';
 import { BENCH } from '../rollout/bench.ts';
 import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';

@@ -7,7 +7,7 @@ import type { Finding } from '../../src/findings/finding.ts';
 import { listRef, POD } from '../../src/kube/objects/objects.ts';
 import type { Http, HttpOptions } from '../../src/ports/http.ts';
 import { createAuthenticators } from '../../src/providers/auth/index.ts';
-import { createSources, type SourcesOptions } from '../../src/providers/select.ts';
+import { createSources, type SourcesOptions } from '../../src/providers/index.ts';
 import { VENDORS } from '../../src/providers/vendors/index.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createRateLimit } from '../../src/github/rate-limit.ts';
+import { createRateLimit } from '../../src/github/client.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createClient } from '../../src/github/client.ts';
+import { withPullRequest } from '../../src/github/comment.ts';
 import { commentEventOf } from '../../src/github/comment-event.ts';
 import type { RunContext } from '../../src/github/context.ts';
-import { withPullRequest } from '../../src/github/pull-request.ts';
 import { buildReporters } from '../../src/github/reporters.ts';
 import type { Outcome } from '../../src/rollout/model/outcome.ts';
 import { rejection } from '../../src/rollout/model/rejection.ts';

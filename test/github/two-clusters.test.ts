@@ -8,7 +8,7 @@ import { markerOf } from '../../src/github/comment.ts';
 import { commentEventOf } from '../../src/github/comment-event.ts';
 import type { RunContext } from '../../src/github/context.ts';
 import { buildReporters } from '../../src/github/reporters.ts';
-import { contextOf } from '../../src/github/status-context.ts';
+import { contextOf } from '../../src/github/status.ts';
 import { rejection } from '../../src/rollout/model/rejection.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { aPlan, aRollout, at } from '../fakes/rollout.ts';

@@ -2,8 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { type GitHub, type GitHubOptions, startGitHub } from '../../sandbox/github/index.ts';
 import { readWorkflowFile } from '../../src/config/release/workflow-file.ts';
 import { createClient } from '../../src/github/client.ts';
-import { ownRef } from '../../src/github/workflow-files.ts';
-import { createWorkflows } from '../../src/github/workflows.ts';
+import { createWorkflows, ownRef } from '../../src/github/workflows.ts';
 import type { WorkflowQuestion, Workflows } from '../../src/ports/workflows.ts';
 
 const held: GitHub[] = [];

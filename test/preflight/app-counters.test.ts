@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ownCounters } from '../../src/preflight/app-counters.ts';
+import { ownCounters } from '../../src/preflight/presets.ts';
 
 const found = (...all: readonly (readonly [name: string, labels: Record<string, string>])[]) =>
   ownCounters(

@@ -3,7 +3,7 @@ import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, refText, SCALED_OBJECT } fr
 import type { AccessQuestion } from '../../src/ports/cluster.ts';
 import { dryRun, plannedWrites } from '../../src/preflight/dry-run.ts';
 import { checkAutoscalerRbac } from '../../src/preflight/rbac.ts';
-import { readAll } from '../../src/rollout/reconciler/read.ts';
+import { readAll } from '../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';

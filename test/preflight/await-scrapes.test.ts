@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Finding, finding } from '../../src/findings/finding.ts';
-import { whenScraped } from '../../src/preflight/await-scrapes.ts';
+import { whenScraped } from '../../src/preflight/validate-metrics.ts';
 
 const missing = (passes?: 'soon' | 'perhaps'): Finding => ({
   ...finding('query-no-data', 'metric "x"', 'no data'),

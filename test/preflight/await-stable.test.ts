@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { discoverWhenStable } from '../../src/preflight/await-stable.ts';
+import { discoverWhenStable } from '../../src/preflight/preflight.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { DEPLOYMENT, type KubeObject, type ObjectCache, objectRef, refKey } from '../../src/kube/objects/objects.ts';
-import { completeManifest } from '../../src/preflight/complete-manifest.ts';
 import { checkFirst } from '../../src/preflight/first-release.ts';
+import { completeManifest } from '../../src/preflight/workload-request.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aManifest, POD_TEMPLATE } from '../fakes/manifest.ts';

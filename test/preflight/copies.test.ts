@@ -10,7 +10,7 @@ import type { Plan } from '../../src/rollout/model/plan.ts';
 import { planSchema } from '../../src/rollout/model/plan.ts';
 import type { Intent } from '../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { EMPTY_CACHE } from '../../src/rollout/reconciler/read.ts';
+import { EMPTY_CACHE } from '../../src/rollout/reconciler/observe.ts';
 import { write } from '../../src/rollout/reconciler/write.ts';
 import { ok } from '../../src/util/units.ts';
 import { fakeCluster } from '../fakes/cluster.ts';

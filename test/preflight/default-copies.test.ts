@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED } from '../../src/kube/objects/copied-kinds.ts';
-import { withDefaultCopies } from '../../src/preflight/default-copies.ts';
+import { withDefaultCopies } from '../../src/preflight/scraped-copies.ts';
 import type { FakeClusterOptions } from '../fakes/cluster.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject, Request } from '../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
 import { dryRun, fieldsOfRequest, plannedWrites } from '../../src/preflight/dry-run.ts';
-import { readAll } from '../../src/rollout/reconciler/read.ts';
+import { readAll } from '../../src/rollout/reconciler/observe.ts';
 import { skipper } from '../../src/routers/skipper/skipper.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';

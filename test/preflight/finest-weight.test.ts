@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { finestWeights } from '../../src/preflight/finest-weight.ts';
+import { finestWeights } from '../../src/preflight/preflight.ts';
 import type { Step } from '../../src/rollout/model/spec.ts';
 import { nginx } from '../../src/routers/nginx/nginx.ts';
 import { openshift } from '../../src/routers/openshift.ts';

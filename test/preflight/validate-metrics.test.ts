@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Finding, finding } from '../../src/findings/finding.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import { HISTORY_MS } from '../../src/preflight/stable-history.ts';
+import { HISTORY_MS } from '../../src/preflight/history.ts';
 import { checkMetrics } from '../../src/preflight/validate-metrics.ts';
 import type { BoundQuery, BucketSeries, Sample } from '../../src/rollout/model/sample.ts';
 import type { MetricSpec, Spec } from '../../src/rollout/model/spec.ts';

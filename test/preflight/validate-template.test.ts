@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { CONFIG_MAP, type KubeObject, SECRET, SERVICE } from '../../src/kube/objects/objects.ts';
-import { checkTemplate } from '../../src/preflight/validate-template.ts';
+import { checkTemplate } from '../../src/preflight/validate-references.ts';
 import type { ManifestObject } from '../../src/rollout/model/spec.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { aManifest } from '../fakes/manifest.ts';

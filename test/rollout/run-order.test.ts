@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { attemptOf } from '../../src/github/run-attempt.ts';
+import { attemptOf } from '../../src/github/context.ts';
 import { arrivalOf, isOfAnotherRun, repeats } from '../../src/rollout/model/run-order.ts';
 
 const WORKFLOW = 'acme/shop/.github/workflows/release.yml';

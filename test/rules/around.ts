@@ -11,7 +11,7 @@ import type { ClusterRule } from '../../src/ports/rule.ts';
 import { pathsIn } from '../../src/preflight/path-kinds.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
-import { mergeCaches } from '../../src/rollout/reconciler/read.ts';
+import { mergeCaches } from '../../src/rollout/reconciler/observe.ts';
 import { routers } from '../../src/routers/index.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { aSpec } from '../fakes/spec.ts';

@@ -1,7 +1,6 @@
 import { systemClock } from '../../adapters/clock.ts';
-import { ownerIn } from '../../external/arms.ts';
 import { CONTROLLERS } from '../../external/controllers/index.ts';
-import { controllerFor, type Listed, listControllers, poll } from '../../external/observe.ts';
+import { controllerFor, type Listed, listControllers, ownerIn, poll } from '../../external/observe.ts';
 import { DEPLOYMENT, type KubeObject, objectRef } from '../../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 

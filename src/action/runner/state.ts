@@ -1,6 +1,7 @@
 import { getState, saveState } from '@actions/core';
 import { field, textAt } from '../../github/json.ts';
 import type { SavedRun } from '../../ports/host.ts';
+import { parseJson } from '../../util/shape.ts';
 
 const KEY = 'rollout';
 
@@ -10,19 +11,11 @@ export const saveRun = (state: SavedRun): void => saveState(KEY, JSON.stringify(
 export const loadRun = (): SavedRun | null => {
   const text = getState(KEY);
   if (text === '') return null;
-  const json: unknown = parse(text);
+  const json: unknown = parseJson(text);
   const namespace = textAt(json, 'target', 'namespace');
   const deployment = textAt(json, 'target', 'deployment');
   const rolloutId = textAt(json, 'rolloutId');
   const holder = textAt(json, 'holder');
   if (namespace === null || deployment === null || rolloutId === null || holder === null) return null;
   return { target: { namespace, deployment }, rolloutId, holder, finished: field(json, 'finished') === true };
-};
-
-const parse = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 };

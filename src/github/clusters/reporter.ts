@@ -1,15 +1,37 @@
 import type { Reporter } from '../../ports/reporter.ts';
-import { type ControllerStatus, situationOf, statusOfRelease } from '../../report/clusters.ts';
+import {
+  type ClusterRow,
+  type ClustersReport,
+  type ControllerStatus,
+  clustersLine,
+  renderClusters,
+  STANDINGS,
+  situationOf,
+  statusOfRelease,
+  worstOf,
+} from '../../report/clusters.ts';
+import { markerText } from '../../report/escape.ts';
 import { statusDescription } from '../../report/headline.ts';
+import { toPlain } from '../../report/inline.ts';
 import { rolloutOf, type Situation } from '../../report/subject.ts';
+import { isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
 import type { Outcome } from '../../rollout/model/outcome.ts';
-import type { Ms } from '../../util/units.ts';
-import { isLockHeld } from '../comment.ts';
-import type { RunContext } from '../context.ts';
+import { type Ms, ok, type Result } from '../../util/units.ts';
+import { createTrouble, type GitHubClient, type GitHubProblem } from '../client.ts';
+import { commentFinder, type Found, findPlace, isLockHeld, NO_PULL_REQUEST, type Place, put } from '../comment.ts';
+import { type RunContext, resolveContext } from '../context.ts';
 import { latestOnly } from '../latest-only.ts';
 import { placeOf, type ReportTarget, targetOf } from '../report-target.ts';
-import type { Shared } from './rows.ts';
-import { createWriter, type Turn, type WriterOptions } from './writer.ts';
+import {
+  type Commit,
+  type CommitStatusRead,
+  contextOf,
+  readStatuses,
+  statusSeen,
+  targetIn,
+  withStatus,
+} from '../status.ts';
+import { statusText, withoutSubject } from '../status-text.ts';
 
 interface Paced<Value> {
   /** Written at once, in place of whatever waits. */
@@ -127,3 +149,218 @@ const unless = (isShared: (situation: Situation) => boolean, reporter: Reporter)
   report: async (rollout, journal) => (isShared(situationOf(rollout)) ? undefined : reporter.report(rollout, journal)),
   conclude: async (outcome, ...more) => (isShared(outcome) ? undefined : reporter.conclude(outcome, ...more)),
 });
+
+type Written = Promise<Result<Found | null, GitHubProblem>>;
+
+/** `isLast`: nothing of this run comes after it. */
+type WriteShared = (text: string, isLast: boolean) => Written;
+
+/**
+ * One comment that many jobs write. Those that begin together each find none and make one, so whoever made one looks again:
+ * the oldest stays. GitHub may not list what was written a moment ago, so each looks once more before its last word.
+ */
+const sharedComment = (client: GitHubClient, place: Place, marker: string): WriteShared => {
+  const find = commentFinder(client);
+  const { owner, repo } = place;
+  let comment: Found | null = null;
+  const oldest = async (): Written => {
+    const found = await find(place, marker);
+    if (!found.ok) return comment === null ? found : ok(comment);
+    const [first = comment, ...later] = found.value.toSorted((one, other) => one.id - other.id);
+    for (const { id } of later)
+      await client.call('DELETE /repos/{owner}/{repo}/issues/comments/{comment_id}', { owner, repo, comment_id: id });
+    return ok(first);
+  };
+  return async (text, isLast) => {
+    const body = `${marker}\n${text}`;
+    const before = comment === null || isLast ? await oldest() : ok(comment);
+    if (!before.ok) return before;
+    const written = await put(client, place, before.value, body);
+    if (!written.ok) return written;
+    comment = written.value;
+    if (comment?.id === before.value?.id) return written;
+    const kept = await oldest();
+    if (!kept.ok || kept.value?.id === comment?.id) return written;
+    comment = kept.value;
+    return put(client, place, comment, body);
+  };
+};
+
+interface WriterOptions {
+  readonly client: GitHubClient;
+  readonly comment: 'auto' | 'true' | 'false';
+  readonly warn: (text: string) => void;
+  readonly commented: (url: string | null) => void;
+}
+
+interface Turn {
+  readonly word: Word;
+  /** The rollout, or this run's part in it, is over. */
+  readonly isLast: boolean;
+  /** Writes the cluster's own comment: a verdict that found no row must stand somewhere. */
+  readonly alone: () => Promise<void>;
+}
+
+export const SHARED_MARKER = '<!-- canary-rollout-clusters:';
+
+/** Of a commit: the waves of two commits of one pull request may be under way together. */
+const markerOf = ({ namespace, deployment }: Shared, sha: string): string =>
+  `${SHARED_MARKER}${markerText(`${namespace}/${deployment}/${sha}`)} -->`;
+
+type Comment = (context: RunContext, text: string, isLast: boolean) => Promise<void>;
+
+const createComment = ({ client, comment, warn, commented }: WriterOptions, shared: Shared): Comment => {
+  const trouble = createTrouble('comment on the pull request', 'pull-requests: write', warn);
+  let write: WriteShared | null = null;
+  let isUnwanted = comment === 'false';
+  return async (context, text, isLast) => {
+    if (isUnwanted || trouble.isHopeless()) return;
+    if (write === null) {
+      const place = await findPlace(client, context);
+      if (!place.ok) return trouble.meet(place.problem);
+      isUnwanted = place.value === null;
+      if (place.value === null) return comment === 'true' ? trouble.say(NO_PULL_REQUEST) : undefined;
+      write = sharedComment(client, place.value, markerOf(shared, context.sha ?? ''));
+    }
+    const written = await write(text, isLast);
+    return written.ok ? commented(written.value?.url ?? null) : trouble.meet(written.problem);
+  };
+};
+
+const RESTLESS =
+  'Other clusters had news whenever this job wrote the report of all: it may be behind. The commit status of each is right.';
+
+/** For one cluster's row on one commit. */
+const createWriter = (options: WriterOptions, place: RunContext, shared: Shared): ((turn: Turn) => Promise<void>) => {
+  const { client, warn } = options;
+  const trouble = createTrouble('report beside the other clusters', 'statuses: write', warn);
+  const write = createComment(options, shared);
+  let context = place;
+  let written = '';
+  return async ({ word, isLast, alone }) => {
+    if (trouble.isHopeless()) return alone();
+    if (word.line === written) return;
+    context = await resolveContext(client, context);
+    const { repository, sha } = context;
+    if (repository === null || sha === null) return;
+    const commit = { owner: repository.owner, repo: repository.name, sha };
+    const published = await publish({ client, commit, shared, comment: (text) => write(context, text, isLast) }, word);
+    written = published.ok && published.value ? word.line : '';
+    if (published.ok) return isLast && !published.value ? trouble.say(RESTLESS) : undefined;
+    trouble.meet(published.problem);
+    if (isLast || trouble.isHopeless()) await alone();
+  };
+};
+
+/** What a job has to say of its cluster. */
+interface Word {
+  readonly cluster: string;
+  readonly standing: ControllerStatus;
+  readonly line: string;
+  readonly runUrl: string | null;
+  /** Says only that another run is at work: must not replace what that run writes. */
+  readonly isOnlyIfNew?: boolean;
+}
+
+interface Board {
+  readonly client: GitHubClient;
+  readonly commit: Commit;
+  readonly shared: Shared;
+  /** Keeps its trouble to itself: the statuses do not depend on it. */
+  readonly comment: (text: string) => Promise<void>;
+}
+
+type Answer<Value> = Promise<Result<Value, GitHubProblem>>;
+
+const post = async ({ client, commit, shared }: Board, word: Word): Answer<CommitStatusRead> => {
+  const answer = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
+    ...commit,
+    context: contextOf({ ...shared, cluster: word.cluster }),
+    state: STANDINGS[word.standing].state,
+    description: statusText(word.line),
+    ...(word.runUrl === null ? {} : { target_url: withStatus(word.runUrl, word.standing) }),
+  });
+  return answer.ok ? ok(statusSeen(answer.value)) : answer;
+};
+
+/** It leads to the run of the worst. */
+const wordOfAll = (report: ClustersReport, runUrl: string | null): Word => {
+  const standing = worstOf(report.rows);
+  const worst = report.rows.find((row) => row.standing === standing);
+  return { cluster: ALL_CLUSTERS, standing, line: toPlain(clustersLine(report)), runUrl: worst?.runUrl ?? runUrl };
+};
+
+const isSaid = (status: CommitStatusRead | undefined, { standing, line }: Word): boolean =>
+  status?.standing === standing && status.text === withoutSubject(line);
+
+/** A further round is needed only when another cluster had news during the one before. */
+const ROUNDS = 10;
+
+/**
+ * GitHub has no conditional write of a comment, so no row is kept there. Each cluster has a commit status that only its job
+ * writes; the comment and the status of all are drawn from those. Whoever drew them reads the rows again, and draws again if
+ * they changed: so the last to write has drawn the newest rows. false: they never stood still.
+ */
+const publish = async (board: Board, word: Word): Answer<boolean> => {
+  const { client, commit, shared } = board;
+  if (word.isOnlyIfNew === true) {
+    const before = await readStatuses(client, commit, 'latest');
+    if (!before.ok) return before;
+    if (statusIn(before.value, shared, word.cluster) !== undefined) return ok(true);
+  }
+  const own = await post(board, word);
+  if (!own.ok) return own;
+  // A read may not show yet what was written a moment ago.
+  const written = [own.value];
+  let drawn = '';
+  for (let round = 0; round < ROUNDS; round += 1) {
+    const read = await readStatuses(client, commit, 'latest');
+    if (!read.ok) return read;
+    const statuses = [...written, ...read.value];
+    const report = { ...shared, commit: commit.sha, rows: rowsOf(shared, statuses) };
+    const text = renderClusters(report);
+    if (text === drawn) return ok(true);
+    const all = wordOfAll(report, word.runUrl);
+    const isNews = !isSaid(statusIn(statuses, shared, ALL_CLUSTERS), all);
+    const [posted] = await Promise.all([isNews ? post(board, all) : null, board.comment(text)]);
+    if (posted?.ok === false) return posted;
+    if (posted !== null) written.push(posted.value);
+    drawn = text;
+  }
+  return ok(false);
+};
+
+/** One release of a Deployment in several clusters. */
+interface Shared {
+  readonly namespace: string;
+  readonly deployment: string;
+  readonly waves: readonly (readonly string[])[];
+}
+
+/** No cluster can have this name. */
+export const ALL_CLUSTERS = 'all clusters';
+
+/** The newest; GitHub does not tell names apart by their capitals. */
+const statusIn = (
+  statuses: readonly CommitStatusRead[],
+  shared: Shared,
+  cluster: string,
+): CommitStatusRead | undefined => {
+  const name = contextOf({ ...shared, cluster }).toLowerCase();
+  return statuses.filter(({ context }) => context.toLowerCase() === name).toSorted((a, b) => b.id - a.id)[0];
+};
+
+/** A cluster that reports on the commit has its row whether it is listed or not: a list that lacks it must not hide a rollback. */
+const rowsOf = (shared: Shared, statuses: readonly CommitStatusRead[]): readonly ClusterRow[] => {
+  const rowOf = (cluster: string, wave: number | null): ClusterRow => {
+    const { standing = 'not-started', text = '', runUrl = null } = statusIn(statuses, shared, cluster) ?? {};
+    return { cluster, wave, standing, text: text || STANDINGS[standing].words, runUrl };
+  };
+  const listed = shared.waves.flatMap((wave, index) => wave.map((cluster) => rowOf(cluster, index + 1)));
+  const known = new Set(listed.map(({ cluster }) => cluster.toLowerCase()));
+  const others = [...new Set(statuses.map(({ context }) => targetIn(context)?.cluster ?? ''))]
+    .filter((name) => isClusterName(name) && !known.has(name.toLowerCase()) && statusIn(statuses, shared, name))
+    .sort()
+    .slice(0, MOST_CLUSTERS);
+  return [...listed, ...others.map((cluster) => rowOf(cluster, null))];
+};

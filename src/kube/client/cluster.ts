@@ -1,25 +1,36 @@
-// The `Cluster` port over HTTP.
+import type { IncomingMessage } from 'node:http';
 import type { Finding } from '../../findings/finding.ts';
-import type { CallResult, Cluster } from '../../ports/cluster.ts';
+import type { AccessQuestion, CallResult, Cluster, WatchEvent } from '../../ports/cluster.ts';
+import { type Fields, isFields, parseJson } from '../../util/shape.ts';
 import { type Json, ok, type Result } from '../../util/units.ts';
-import { shown } from '../kubeconfig/context.ts';
 import type { Problem } from '../kubeconfig/document.ts';
 import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
+import { shown } from '../kubeconfig/load.ts';
 import { asGoWrites } from '../objects/json-patch.ts';
 import {
+  groupOf,
   isListRef,
   type KubeObject,
   type ListRef,
   type Metadata,
   type ReadRef,
   type Request,
+  type ResourceKind,
 } from '../objects/objects.ts';
-import { can, discover } from './access-review.ts';
-import { createPath, listPath, logPath, objectPath, podPath, servicePath } from './paths.ts';
+import {
+  createPath,
+  discoveryPath,
+  listPath,
+  logPath,
+  objectPath,
+  podPath,
+  servicePath,
+  versionPath,
+} from './paths.ts';
 import { jsonOf, problemOf, type RequestJson, statusIn } from './responses.ts';
-import { type ClusterOptions, createSender, type Sender } from './sender.ts';
-import { type Call, get } from './transport.ts';
-import { watchObjects } from './watch.ts';
+import { type Call, type ClusterOptions, createSender, get, open, type Sender, type Session } from './sender.ts';
+
+// The `Cluster` port over HTTP.
 
 const PAGE_SIZE = 500;
 const FIELD_MANAGER = 'canary-rollout';
@@ -197,4 +208,202 @@ const getText = async (sender: Sender, call: Call, signal: AbortSignal): Promise
   if (outcome.kind === 'unreachable') return { kind: 'unreachable', message: outcome.message };
   const { answer } = outcome;
   return answer.status === 200 ? { kind: 'ok', value: answer.body } : problemOf(call, answer, sender.session().redact);
+};
+
+/** The server ends a watch after this long; a load balancer that cuts idle connections does it earlier. */
+const WATCH_SECONDS = 240;
+
+/**
+ * Begins with an ADDED of every object there is. Ends when the signal fires, the server ends it or refuses it, or the
+ * connection breaks: the caller lists again, and must not do so without a pause.
+ */
+export async function* watchObjects(
+  session: Session,
+  options: ClusterOptions,
+  ref: ListRef,
+  signal: AbortSignal,
+): AsyncGenerator<WatchEvent> {
+  const path = listPath(ref, { watch: '1', timeoutSeconds: WATCH_SECONDS });
+  options.onRequest?.('api');
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout((WATCH_SECONDS + 30) * 1000)]);
+  try {
+    const response = await open(session.loaded, get(path), options.userAgent, deadline);
+    if (response.statusCode !== 200) {
+      response.destroy();
+      return;
+    }
+    for await (const line of linesOf(response)) {
+      const event = eventIn(line, ref);
+      if (event === null) return;
+      yield event;
+    }
+  } catch {
+    // A connection that could not be opened, or that broke, is the end of the watch like any other.
+  }
+}
+
+/** Leaving the loop early closes the connection. */
+async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
+  let rest = '';
+  response.setEncoding('utf8');
+  for await (const chunk of response) {
+    const lines = (rest + chunk).split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines.filter((line) => line !== '');
+  }
+}
+
+const TYPES: ReadonlySet<unknown> = new Set(['ADDED', 'MODIFIED', 'DELETED']);
+
+/** null: an ERROR event (the history is gone) or something that is no event, after which nothing useful follows. */
+const eventIn = (line: string, ref: ListRef): WatchEvent | null => {
+  const event = parseJson(line);
+  return isEvent(event)
+    ? { type: event.type, object: { ...event.object, apiVersion: ref.apiVersion, kind: ref.kind } }
+    : null;
+};
+
+const isEvent = (value: unknown): value is { type: WatchEvent['type']; object: KubeObject } =>
+  typeof value === 'object' &&
+  value !== null &&
+  'type' in value &&
+  TYPES.has(value.type) &&
+  'object' in value &&
+  typeof value.object === 'object' &&
+  value.object !== null &&
+  'metadata' in value.object;
+
+/** Enough to be quick, few enough that a small API server does not throttle. */
+const PARALLEL_REVIEWS = 8;
+/** An APIGroupList: every group with its versions, without their resources. */
+const ALL_GROUPS = '/apis';
+
+const listOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isFields) : []);
+
+/** One SelfSubjectAccessReview per question; the first problem ends it. A resource may name a subresource: `pods/log`. */
+const can = async (
+  requestJson: RequestJson,
+  questions: readonly AccessQuestion[],
+  signal: AbortSignal,
+): Promise<CallResult<readonly boolean[]>> => {
+  const answers: boolean[] = [];
+  for (let start = 0; start < questions.length; start += PARALLEL_REVIEWS) {
+    const batch = questions.slice(start, start + PARALLEL_REVIEWS);
+    for (const result of await Promise.all(batch.map((question) => review(requestJson, question, signal)))) {
+      if (result.kind !== 'ok') return result;
+      answers.push(result.value);
+    }
+  }
+  return { kind: 'ok', value: answers };
+};
+
+const review = async (
+  requestJson: RequestJson,
+  question: AccessQuestion,
+  signal: AbortSignal,
+): Promise<CallResult<boolean>> => {
+  const [resource = '', subresource] = question.resource.split('/');
+  const attributes = {
+    verb: question.verb,
+    group: question.group,
+    resource,
+    namespace: question.namespace,
+    ...(subresource === undefined ? {} : { subresource }),
+    ...(question.name === null ? {} : { name: question.name }),
+  };
+  const body = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    spec: { resourceAttributes: attributes },
+  };
+  const result = await requestJson(
+    {
+      method: 'POST',
+      path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
+      contentType: 'application/json',
+      body: JSON.stringify(body),
+      accept: 'application/json',
+      isQuestion: true,
+    },
+    signal,
+  );
+  if (result.kind !== 'ok') return result;
+  const { status } = result.value;
+  return { kind: 'ok', value: isFields(status) && status['allowed'] === true };
+};
+
+type Type = Pick<ResourceKind, 'apiVersion' | 'plural'>;
+
+const groupIn = (apiVersion: string): string => groupOf({ apiVersion });
+
+/** Versions of each kind's group that serve its plural, the server's preferred one first. */
+const discover = async (
+  requestJson: RequestJson,
+  types: readonly Type[],
+  signal: AbortSignal,
+): Promise<CallResult<readonly (readonly string[])[]>> => {
+  const groups = [...new Set(types.map(({ apiVersion }) => groupIn(apiVersion)))];
+  const found = await groupVersions(requestJson, groups, signal);
+  if (found.kind !== 'ok') return found;
+  const plurals = await all(found.value.map((version) => pluralsOf(requestJson, version, signal)));
+  if (plurals.kind !== 'ok') return plurals;
+  const versionsOf = ({ apiVersion, plural }: Type): readonly string[] =>
+    found.value.filter(
+      (version, index) => groupIn(version) === groupIn(apiVersion) && plurals.value[index]?.includes(plural) === true,
+    );
+  return { kind: 'ok', value: types.map(versionsOf) };
+};
+
+/** The first problem ends it. */
+const all = async <Value>(calls: readonly Promise<CallResult<Value>>[]): Promise<CallResult<readonly Value[]>> => {
+  const values: Value[] = [];
+  for (const answer of await Promise.all(calls)) {
+    if (answer.kind !== 'ok') return answer;
+    values.push(answer.value);
+  }
+  return { kind: 'ok', value: values };
+};
+
+/** The versions of these groups. The list of all groups is one request; a single group is asked for by its name. */
+const groupVersions = async (
+  requestJson: RequestJson,
+  groups: readonly string[],
+  signal: AbortSignal,
+): Promise<CallResult<readonly string[]>> => {
+  const named = groups.filter((group) => group !== '');
+  const reviewOnce = async (path: string): Promise<CallResult<Fields>> => {
+    const answer = await requestJson(get(path), signal);
+    return answer.kind === 'missing' ? { kind: 'ok', value: {} } : answer;
+  };
+  const answers = await all([
+    groups.includes('')
+      ? reviewOnce(discoveryPath(''))
+      : Promise.resolve<CallResult<Fields>>({ kind: 'ok', value: {} }),
+    ...(named.length > 1 ? [reviewOnce(ALL_GROUPS)] : named.map((group) => reviewOnce(discoveryPath(group)))),
+  ]);
+  if (answers.kind !== 'ok') return answers;
+  const [core = {}, ...others] = answers.value;
+  const listed = others.flatMap((one) => [one, ...listOf(one['groups'])]);
+  const versions = named.flatMap((group) => listed.flatMap((one) => versionsIn(group, one)));
+  return { kind: 'ok', value: [...new Set([...versionsIn('', core), ...versions])] };
+};
+
+/** APIVersions of the core group, APIGroup of others. */
+const versionsIn = (group: string, found: Fields): readonly string[] => {
+  if (group === '') return Array.isArray(found['versions']) ? found['versions'].map(String) : [];
+  const preferred = isFields(found['preferredVersion']) ? found['preferredVersion'] : {};
+  const all = [preferred, ...listOf(found['versions'])].map((version) => String(version['groupVersion'] ?? ''));
+  return [...new Set(all)].filter((version) => version.startsWith(`${group}/`));
+};
+
+/** A group may be listed whose version is gone by the time it is asked for. */
+const pluralsOf = async (
+  requestJson: RequestJson,
+  version: string,
+  signal: AbortSignal,
+): Promise<CallResult<readonly string[]>> => {
+  const found = await requestJson(get(versionPath(version)), signal);
+  if (found.kind === 'missing') return { kind: 'ok', value: [] };
+  if (found.kind !== 'ok') return found;
+  return { kind: 'ok', value: listOf(found.value['resources']).map((resource) => String(resource['name'])) };
 };

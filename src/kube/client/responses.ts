@@ -1,6 +1,8 @@
 // Maps API server responses to `CallResult`s.
+
 import type { CallProblem, CallResult } from '../../ports/cluster.ts';
-import type { Answer, Call } from './transport.ts';
+import { type Fields, isFields, parseJson } from '../../util/shape.ts';
+import type { Answer, Call } from './sender.ts';
 
 interface Cause {
   readonly field: string;
@@ -11,19 +13,6 @@ interface StatusBody {
   readonly message: string;
   readonly causes: readonly Cause[];
 }
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-export const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-};
 
 /**
  * Where a patched object cannot be decoded, the API server quotes all of it, with the values of its environment, before it says

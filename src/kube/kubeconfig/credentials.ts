@@ -1,3 +1,5 @@
+import { listOf } from '../../util/shape.ts';
+
 /** Deeper than any kubeconfig. */
 const DEEPEST = 20;
 const SECRET_NAME = /token|secret|passw|passphrase|key-data|credential/i;
@@ -54,8 +56,6 @@ const BEARER = /^\s*bearer\s+(?=\S)/i;
 
 /** The token that is sent, and so the one to hide. */
 export const withoutBearer = (token: string): string => token.replace(BEARER, '').trim();
-
-const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
 /** `{name, value}` of an exec plugin. */
 const variable = (entry: unknown): readonly string[] => {

@@ -1,6 +1,7 @@
 // The one thing that outlives a rollout: an annotation on stable that says which workflow run released it.
+
 import type { RunAttempt } from '../../rollout/model/run-order.ts';
-import { countOf, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { countOf, type Fields, fieldsOf, jsonFields, listOf, textOf } from '../../util/shape.ts';
 import { MARK_PREFIX } from './fencing-tokens.ts';
 import type { KubeObject } from './objects.ts';
 
@@ -12,14 +13,6 @@ export interface LastRelease extends RunAttempt {
   /** ReplicaSets of a later promotion that was undone. `command: rollback` does not go back to them. */
   readonly abandoned?: readonly string[];
 }
-
-const parsed = (text: string): Fields => {
-  try {
-    return fieldsOf(JSON.parse(text));
-  } catch {
-    return {};
-  }
-};
 
 const attemptIn = ({ order, attempt, step }: Fields): RunAttempt => {
   const { workflow, number, trigger } = fieldsOf(order);
@@ -33,7 +26,7 @@ const attemptIn = ({ order, attempt, step }: Fields): RunAttempt => {
 
 /** Anybody who may write the object may write this too: what is not understood counts as absent. */
 export const lastReleaseOf = (object: KubeObject | null): LastRelease => {
-  const fields = parsed(object?.metadata.annotations?.[LAST_RELEASE] ?? '');
+  const fields = jsonFields(object?.metadata.annotations?.[LAST_RELEASE] ?? '');
   const abandoned = listOf(fields['abandoned']).filter((name) => typeof name === 'string');
   return {
     ...attemptIn(fields),

@@ -1,14 +1,15 @@
 /** https://github.com/open-telemetry/opentelemetry-specification, specification/protocol/exporter.md at 00ada59 */
+
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import type { Given, Outbox } from '../../ports/receiver.ts';
 import { plain } from '../../report/escape.ts';
 import type { Facts } from '../../rollout/model/notification.ts';
 import { percentDecoded } from '../../util/percent.ts';
-import { fieldsOf } from '../../util/shape.ts';
+import { fieldsOf, jsonFields } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { below } from '../shared/address.ts';
-import { DeliveryError, fieldsIn } from '../shared/outbox.ts';
+import { DeliveryError } from '../shared/outbox.ts';
 import { toProtobuf } from './protobuf.ts';
 
 export const ADVICE = 'see that OTEL_EXPORTER_OTLP_ENDPOINT takes OTLP over HTTP, and check OTEL_EXPORTER_OTLP_HEADERS';
@@ -99,7 +100,7 @@ const requestOf = ({ environment }: Given, signal: Signal, items: readonly objec
 
 /** In Protobuf: field 1, its length in one or two bytes, and in it field 1, the count, which is not written when it is 0. */
 const isPartlyRejected = (answer: string): boolean => {
-  const { rejectedSpans, rejectedDataPoints } = fieldsOf(fieldsIn(answer)['partialSuccess']);
+  const { rejectedSpans, rejectedDataPoints } = fieldsOf(jsonFields(answer)['partialSuccess']);
   const count = answer.charCodeAt(answer.charCodeAt(1) < 128 ? 2 : 3);
   return Number(rejectedSpans ?? rejectedDataPoints) > 0 || (answer.startsWith('\n') && count === 8);
 };

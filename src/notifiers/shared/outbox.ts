@@ -1,6 +1,5 @@
 import type { Http, HttpAnswer } from '../../ports/http.ts';
 import type { Outbox, PostOptions, Receiver } from '../../ports/receiver.ts';
-import { type Fields, fieldsOf } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 
 /** `unanswered`: it may have arrived all the same. */
@@ -16,15 +15,6 @@ export class DeliveryError extends Error {
     this.retryAfterMs = retryAfterMs;
   }
 }
-
-/** Of an answer that is a JSON object; of any other none. */
-export const fieldsIn = (body: string): Fields => {
-  try {
-    return fieldsOf(JSON.parse(body));
-  } catch {
-    return {};
-  }
-};
 
 const JSON_TYPE = 'application/json; charset=utf-8';
 const ANSWER_MS: Ms = 15_000;

@@ -2,8 +2,19 @@ import type { AzureAuth } from '../../rollout/model/auth-spec.ts';
 import { claimsOf } from '../../util/jwt.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { type AuthDependencies, bearer, homeOf, type Obtained, variable } from './credentials.ts';
-import { fetchToken, fileToken, formTo, jobToken, jsonIn, trustAdvice } from './exchange.ts';
+import {
+  type AuthDependencies,
+  bearer,
+  fetchToken,
+  fileToken,
+  formTo,
+  homeOf,
+  jobToken,
+  jsonIn,
+  type Obtained,
+  trustAdvice,
+  variable,
+} from './credentials.ts';
 
 // The request and the variables are those of azure-identity 1.27.1 for Python: _internal/aad_client_base.py, _constants.py.
 

@@ -5,13 +5,19 @@ import { ok, problem, type Result } from '../../util/units.ts';
 import {
   type AuthDependencies,
   bearer,
+  fetchToken,
+  fileToken,
+  formTo,
   HOUR_MS,
+  jobToken,
+  jobTokenUrl,
+  jsonIn,
   type Obtained,
   type Request,
   type Token,
+  trustAdvice,
   variable,
 } from './credentials.ts';
-import { fetchToken, fileToken, formTo, jobToken, jobTokenUrl, jsonIn, trustAdvice } from './exchange.ts';
 
 // The requests are those of google-auth 2.63.7 for Python: google/oauth2/sts.py, google/oauth2/service_account.py and
 // google/auth/impersonated_credentials.py.

@@ -1,4 +1,4 @@
-import { listOf, textOf } from '../../util/shape.ts';
+import { listOf, parseJson, textOf } from '../../util/shape.ts';
 
 const LONGEST = 200;
 const CONTROL = /[\s\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
@@ -14,14 +14,6 @@ export const wordsOf = (body: string): string | null => {
   const reason =
     textIn(parseJson(body), 0) ?? /<title>([^<]*)/i.exec(body)?.[1] ?? (/^\s*[<{[]/.test(body) ? '' : body);
   return cut(oneLine(reason.slice(0, 4 * LONGEST)).replace(/\.$/, '')) || null;
-};
-
-export const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 };
 
 const textIn = (value: unknown, depth: number): string | null => {

@@ -1,8 +1,8 @@
 import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { ReasonCode } from '../../rollout/model/reason.ts';
-import { isFields } from '../../util/shape.ts';
+import { isFields, parseJson } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { missingIn, parseJson, wordsOf } from './error-text.ts';
+import { missingIn, wordsOf } from './error-text.ts';
 
 export interface QueryProblem {
   readonly code: ReasonCode & ('metrics-unreachable' | 'metric-invalid');
@@ -70,9 +70,10 @@ const errorIn = (body: string): string | null => {
   return typeof content['error'] === 'string' ? content['error'].slice(0, LONGEST_MESSAGE) : null;
 };
 
-const unreachable = (message: string, retryAfterMs: Ms | null = null): QueryAnswer =>
+export const unreachable = (message: string, retryAfterMs: Ms | null = null): Result<never, QueryProblem> =>
   problem({ code: 'metrics-unreachable', message, retryAfterMs });
-const invalid = (message: string): QueryAnswer => problem({ code: 'metric-invalid', message, retryAfterMs: null });
+export const invalid = (message: string): Result<never, QueryProblem> =>
+  problem({ code: 'metric-invalid', message, retryAfterMs: null });
 
 const HISTOGRAM =
   'the query gives a native histogram; only numbers and the `_bucket` series of a classic one can be read';

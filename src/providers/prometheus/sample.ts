@@ -8,12 +8,10 @@ import {
 } from '../../promql/selectors.ts';
 import { FIXED } from '../../promql/statuses.ts';
 import { withoutFailures } from '../../promql/zero-fill.ts';
-import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import type { BoundQuery, BucketSeries, Sample, Series } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import { errorSample, invalidSample, noData } from '../samples.ts';
-import { type QueryAnswer, RANGE_MESSAGE, type RunQuery } from './response.ts';
-import { firstSeries, isUnscraped } from './scrape-targets.ts';
-import { boundOf, toBuckets, toSeries, withoutReplicas } from './series.ts';
+import { type QueryAnswer, RANGE_MESSAGE, type RunQuery, toNumber } from './response.ts';
 
 /**
  * How far before `from` raw points are asked for, so that each series' last point before it is there. As long as
@@ -264,3 +262,141 @@ export const sampleArrivals = async (
     )) ?? [];
   return { metric, arm, kind: 'counters', requests: [...requests, ...toSeries(instead, replicaLabels)], failures: [] };
 };
+
+/** The series of the first query that returns any. null: a query failed. */
+export const firstSeries = async (
+  run: RunQuery,
+  queries: readonly string[],
+  at: Ms | null,
+  signal: AbortSignal,
+): Promise<readonly LabelledSeries[] | null> => {
+  for (const query of queries) {
+    const answer = await run(query, at, signal);
+    if (!answer.ok) return null;
+    if (answer.value.series.length > 0) return answer.value.series;
+  }
+  return [];
+};
+
+/** Whether none of these selectors has the two samples that a rate needs. */
+const isUnscraped = async (
+  run: RunQuery,
+  targets: readonly string[],
+  at: Ms,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const queries = targets.map((selector) => `count(count_over_time(${selector}[5m]) > 1)`);
+  return queries.length > 0 && (await firstSeries(run, queries, at, signal))?.length === 0;
+};
+
+type Labels = LabelledSeries['labels'];
+type Points = LabelledSeries['points'];
+
+/** The upper end of a bucket; Infinity for all requests. null: no bucket of a classic histogram. */
+export const boundOf = (labels: Labels): number | null => {
+  const bound = toNumber(labels['le'] ?? '');
+  return Number.isNaN(bound) || bound === Number.NEGATIVE_INFINITY ? null : bound;
+};
+
+/** Counters as they are judged: series that differ in nothing but `replicaLabels`, or in time, are one. */
+const toSeries = (
+  answer: readonly LabelledSeries[],
+  replicaLabels: readonly string[],
+  isNamed = false,
+): readonly Series[] => {
+  const found = countsOf(answer);
+  const idOf = naming(found, replicaLabels, isNamed);
+  return grouped(found, ({ labels }) => idOf(labels)).map(([first, ...rest]) => ({
+    id: idOf(first.labels),
+    pod: first.labels['pod'] ?? null,
+    points: merged([first, ...rest]),
+  }));
+};
+
+/** The same of a classic histogram; what has no bound is left out. */
+export const toBuckets = (
+  answer: readonly LabelledSeries[],
+  replicaLabels: readonly string[],
+): readonly BucketSeries[] => {
+  const found = countsOf(answer);
+  const idOf = naming(found, [...replicaLabels, 'le']);
+  return grouped(found, ({ labels }) => JSON.stringify([idOf(labels), String(boundOf(labels))])).flatMap(
+    ([first, ...rest]) => {
+      const bound = boundOf(first.labels);
+      const { labels } = first;
+      return bound === null
+        ? []
+        : [{ id: idOf(labels), pod: labels['pod'] ?? null, bound, points: merged([first, ...rest]) }];
+    },
+  );
+};
+
+/** One of each set of series that differ only in `replicaLabels`: of one replica's, as far as it has a number. */
+export const withoutReplicas = (
+  found: readonly LabelledSeries[],
+  replicaLabels: readonly string[],
+): readonly LabelledSeries[] => {
+  const idOf = naming(found, replicaLabels);
+  return grouped(found, ({ labels }) => idOf(labels)).map(
+    ([first, ...rest]) => [first, ...rest].find(({ points }) => Number.isFinite(points[0]?.[1])) ?? first,
+  );
+};
+
+const textOf = (labels: Labels, leftOut: ReadonlySet<string>): string =>
+  JSON.stringify(
+    Object.entries(labels)
+      .filter(([name]) => !leftOut.has(name))
+      .sort(([a], [b]) => (a < b ? -1 : 1)),
+  );
+
+/** The metric's name is left out, except where a selector matches several metrics: they would fall into one. */
+const naming = (
+  found: readonly LabelledSeries[],
+  without: readonly string[],
+  isNamed = false,
+): ((labels: Labels) => string) => {
+  const names = new Set(found.map(({ labels }) => labels['__name__']));
+  const leftOut = new Set(isNamed || names.size > 1 ? without : [...without, '__name__']);
+  const known = new Map<Labels, string>();
+  return (labels) => {
+    const name = known.get(labels) ?? textOf(labels, leftOut);
+    known.set(labels, name);
+    return name;
+  };
+};
+
+type Group = readonly [LabelledSeries, ...LabelledSeries[]];
+
+const NOTHING: ReadonlySet<string> = new Set();
+
+/** The replicas of a group come in the order of their labels, so that the same one is the first every time. */
+const grouped = (found: readonly LabelledSeries[], keyOf: (series: LabelledSeries) => string): readonly Group[] => {
+  const groups = new Map<string, [LabelledSeries, ...LabelledSeries[]]>();
+  for (const series of found) {
+    const key = keyOf(series);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [series]);
+    else group.push(series);
+  }
+  const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+  return [...groups]
+    .sort(([a], [b]) => compare(a, b))
+    .map(([, group]) => group.sort((a, b) => compare(textOf(a.labels, NOTHING), textOf(b.labels, NOTHING))));
+};
+
+/** By time, each time once: what the first replica read. */
+const merged = ([first, ...rest]: Group): Points => {
+  if (rest.length === 0) return first.points;
+  const byTime = new Map<Ms, number>();
+  for (const [at, value] of [first, ...rest].flatMap(({ points }) => points)) {
+    if (!byTime.has(at)) byTime.set(at, value);
+  }
+  return [...byTime].sort(([a], [b]) => a - b);
+};
+
+/** A count is a finite number of at least 0: other points are no counts, and a series without any is none. */
+const countsOf = (found: readonly LabelledSeries[]): readonly LabelledSeries[] =>
+  found.flatMap(({ labels, points }) => {
+    const counts = points.filter(([, value]) => Number.isFinite(value) && value >= 0);
+    return counts.length === 0 ? [] : [{ labels, points: counts }];
+  });

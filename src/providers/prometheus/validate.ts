@@ -1,5 +1,3 @@
-// Pre-flight checks of Prometheus queries against stable.
-
 import { type Finding, finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { SourceCheck } from '../../ports/metrics-provider.ts';
@@ -23,6 +21,7 @@ import {
   isError,
   joined,
   NOTHING,
+  type SeriesIndex,
 } from '../../rules/metrics/empty-selector.ts';
 import { recordedRatesIn } from '../../rules/metrics/gauges.ts';
 import { keepsFailures, keepsSuccesses } from '../../rules/metrics/ineffective-matcher.ts';
@@ -32,10 +31,9 @@ import { codeOf, whereOf } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
 import { type Checked, errorOf, explain, failed, type Missing, notFound, RAW_RANGE } from './findings.ts';
 import { type QueryAnswer, RANGE_MESSAGE, type RunQuery } from './response.ts';
-import { NO_BOUNDS_MESSAGE, withoutSuccesses } from './sample.ts';
-import { firstSeries } from './scrape-targets.ts';
-import { boundOf, toBuckets, withoutReplicas } from './series.ts';
-import { seriesIndexOf } from './series-index.ts';
+import { boundOf, firstSeries, NO_BOUNDS_MESSAGE, toBuckets, withoutReplicas, withoutSuccesses } from './sample.ts';
+
+// Pre-flight checks of Prometheus queries against stable.
 
 type Measured = BoundQuery & { readonly kind: 'measured' };
 
@@ -469,3 +467,47 @@ const onlyFailures = (
     ),
   );
 };
+
+/** For all questions about one selector together: who answers slowly is not waited for. */
+const TIMEOUT_MS: Ms = 8_000;
+/** Long enough for a service that seldom fails to have failed. */
+const PAST = '1d';
+const MOST_VALUES = 100;
+const EXAMPLES = 3;
+
+/** What the store has of a metric, whosever it is. Asks for counts and a few examples, never for all series. */
+const seriesIndexOf = (run: RunQuery, signal: AbortSignal): SeriesIndex => {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  const seriesOf = async (query: string): Promise<readonly LabelledSeries[] | null> => {
+    const answer = await run(query, null, deadline);
+    // A query that a store refuses may be one that finds too much, or looks back too far: that is not nothing.
+    return answer.ok ? answer.value.series : null;
+  };
+  return {
+    has: async (metric, matchers) => {
+      const selector = selectorOf(metric, matchers);
+      const now = await seriesOf(`count(${selector})`);
+      // Without an answer nothing is held against the selector.
+      if (now === null || now.length > 0) return 'now';
+      const past = await seriesOf(`count(last_over_time(${selector}[${PAST}]))`);
+      if (past === null) return 'unknown';
+      return past.length > 0 ? 'past' : 'never';
+    },
+    labels: async (metric, matchers) => {
+      const found = (await seriesOf(`topk(${EXAMPLES}, ${selectorOf(metric, matchers)})`)) ?? [];
+      return new Map(found.flatMap(({ labels }) => Object.entries(labels)));
+    },
+    values: async (metric, label, matchers) => {
+      const counted = `count by (${quoted(label)}) (${selectorOf(metric, matchers)})`;
+      const found = await seriesOf(`topk(${MOST_VALUES}, ${counted})`);
+      if (found === null || found.length >= MOST_VALUES) return null;
+      return found.flatMap(({ labels }) => (Object.hasOwn(labels, label) ? (labels[label] ?? []) : []));
+    },
+  };
+};
+
+const selectorOf = (metric: string, matchers: readonly { readonly text: string }[]): string =>
+  `{${[`__name__=${JSON.stringify(metric)}`, ...matchers.map(({ text }) => text)].join(', ')}}`;
+
+/** In quotes a label may have any name, in stores that know such names. */
+const quoted = (label: string): string => (/^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label));

@@ -3,7 +3,7 @@ import type { BoundQuery, BucketSeries, Sample, Series } from '../../rollout/mod
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { Exposed } from '../exposition.ts';
 import { invalidSample, noData } from '../samples.ts';
-import type { Endpoint } from './endpoint.ts';
+import type { Endpoint } from './read-pod.ts';
 import type { Reading } from './rounds.ts';
 
 /** The queries that a scrape can answer. */

@@ -4,8 +4,8 @@ import type { CallProblem, CallResult } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Exposed } from '../exposition.ts';
 import type { Budget } from './budget.ts';
-import { type Endpoint, endpointOf, hasEnded, type Where } from './endpoint.ts';
 import type { PodProblem, PodReader } from './read-pod.ts';
+import { type Endpoint, endpointOf, hasEnded, type Where } from './read-pod.ts';
 
 export const PODS_PER_ROUND = 10;
 /** Rounds closer together share one: a little less than a second, for timers that come early. */

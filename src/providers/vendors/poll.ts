@@ -1,12 +1,18 @@
 import { isSameProvider } from '../../analysis/providers/planned-buckets.ts';
-import type { Row } from '../../ports/count-provider.ts';
+import type { Cluster } from '../../ports/cluster.ts';
+import type { CountProvider, ProviderQueryRange, ProviderRequest, Refusal, Row } from '../../ports/count-provider.ts';
+import type { Http, HttpAnswer } from '../../ports/http.ts';
+import { bucketStart } from '../../rollout/model/buckets.ts';
 import { placeholdersIn } from '../../rollout/model/placeholders.ts';
 import { inRequests, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
+import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import { bindIn, TARGET_GROUP } from '../../rollout/model/query-language.ts';
-import type { BoundQuery } from '../../rollout/model/sample.ts';
+import type { BoundQuery, Series } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { bounded } from '../bounded.ts';
-import { type ProviderProblem, type SendOptions, send } from './send.ts';
+import { wordsOf } from '../prometheus/error-text.ts';
+import { baseOf, redactorOf } from '../prometheus/query.ts';
+import { invalid, type QueryProblem } from '../prometheus/response.ts';
 import { targetGroupsOf } from './target-groups.ts';
 
 /** Stores limit what one user runs at a time, Log Analytics to five. */
@@ -32,9 +38,6 @@ interface Part extends ProviderQuery {
   readonly written: string;
   readonly side: Side;
 }
-
-const invalid = (message: string): Result<never, ProviderProblem> =>
-  problem({ code: 'metric-invalid', message, retryAfterMs: null });
 
 const textsOf = (query: BoundQuery): readonly (readonly [Side, string])[] => {
   if (query.kind === 'measured') return [['values', query.query]];
@@ -120,3 +123,194 @@ const pointsOf = (rows: readonly Row[], index: number): readonly Point[] =>
   rows.flatMap(({ query, pod, value, ...rest }) =>
     query === index && value !== null ? [{ ...rest, pod: pod || null, value }] : [],
   );
+
+/** One side of one pod. */
+interface Running {
+  /** The most that was ever told of a bucket, by its start: a total that fell would read as a restart. */
+  readonly counts: ReadonlyMap<Ms, number>;
+  /** Once handed on, a point never changes. */
+  readonly points: Series['points'];
+}
+
+type ByPod = ReadonlyMap<string | null, Running>;
+
+/** Counts by bucket as running totals, of one metric and arm. */
+export interface Totals {
+  /** The end of the newest bucket in which anything was counted; null: there is none. */
+  readonly until: Ms | null;
+  readonly requests: ByPod;
+  readonly failures: ByPod;
+}
+
+export const NO_TOTALS: Totals = { until: null, requests: new Map(), failures: new Map() };
+
+export const sumsByBucket = (points: readonly Point[], bucketMs: Ms): ReadonlyMap<Ms, number> => {
+  const sums = new Map<Ms, number>();
+  for (const { at, value } of points) {
+    const start = bucketStart({ bucketMs }, at);
+    sums.set(start, (sums.get(start) ?? 0) + value);
+  }
+  return sums;
+};
+
+/**
+ * Totals end with the last bucket that has a count. Many stores write 0 where nothing has arrived yet, and that must not look
+ * like a time in which nothing failed. What comes late for an earlier bucket is counted with the next one.
+ */
+export const withAnswer = (before: Totals, sides: Sides, bucketMs: Ms): Totals => {
+  const counting = (side: readonly Point[]): readonly Point[] => side.filter(({ value }) => value > 0);
+  const starts = [...sumsByBucket(counting([...sides.requests, ...sides.failures]), bucketMs).keys()];
+  if (starts.length === 0) return before;
+  const until = Math.max(before.until ?? 0, Math.max(...starts) + bucketMs);
+  const goOn = (known: ByPod, told: readonly Point[]): ByPod => {
+    const byPod = Map.groupBy(counting(told), ({ pod }) => pod);
+    return new Map(
+      [...new Set([...known.keys(), ...byPod.keys()])].map((pod) => {
+        const counts = new Map(known.get(pod)?.counts);
+        for (const [start, sum] of sumsByBucket(byPod.get(pod) ?? [], bucketMs))
+          counts.set(start, Math.max(sum, counts.get(start) ?? 0));
+        // Without a point 0 before it, the first bucket would only be where counting starts.
+        const points = known.get(pod)?.points ?? [[Math.max(before.until ?? 0, Math.min(...counts.keys())), 0]];
+        return [pod, { counts, points: extended({ counts, points }, until, bucketMs) }];
+      }),
+    );
+  };
+  return { until, requests: goOn(before.requests, sides.requests), failures: goOn(before.failures, sides.failures) };
+};
+
+const extended = ({ counts, points }: Running, until: Ms, bucketMs: Ms): Series['points'] => {
+  const last = points.at(-1)?.[0] ?? until;
+  let total = [...counts].reduce((sum, [start, count]) => (start < last ? sum + count : sum), 0);
+  const more: (readonly [Ms, number])[] = [];
+  for (let start = last; start < until; start += bucketMs) {
+    total += counts.get(start) ?? 0;
+    more.push([start + bucketMs, Math.round(total)]);
+  }
+  return [...points, ...more];
+};
+
+export const seriesOf = (side: ByPod): readonly Series[] =>
+  [...side].map(([pod, { points }]) => ({ id: JSON.stringify(pod === null ? [] : [['pod', pod]]), pod, points }));
+
+/** Less than a look has in all, so that the reason is the store's silence. */
+const TIMEOUT_MS: Ms = 9_500;
+
+export interface SendOptions {
+  readonly vendor: CountProvider;
+  readonly spec: ProviderSpec;
+  readonly http: Http;
+  readonly cluster: Pick<Cluster, 'proxy' | 'list'>;
+}
+
+export interface ProviderProblem extends Omit<QueryProblem, 'code'> {
+  readonly code: QueryProblem['code'] | 'metric-not-found';
+}
+
+type Rows = Result<readonly Row[], ProviderProblem>;
+
+const trouble = (code: ProviderProblem['code'], message: string, retryAfterMs: Ms | null = null): Rows =>
+  problem({ code, message, retryAfterMs });
+
+const REFUSALS: Readonly<Record<Refusal['kind'], readonly [code: ProviderProblem['code'], state: string]>> = {
+  partial: ['metrics-unreachable', 'answered only in part'],
+  invalid: ['metric-invalid', 'cannot answer the query'],
+  'not-found': ['metric-not-found', 'does not know the metric'],
+  denied: ['metrics-unreachable', 'refused the credentials'],
+  limited: ['metrics-unreachable', 'is asked too often'],
+};
+
+const refusal = (
+  { title }: CountProvider,
+  kind: Refusal['kind'],
+  detail: string,
+  retryAfterMs: Ms | null = null,
+): Rows => trouble(REFUSALS[kind][0], `${title} ${REFUSALS[kind][1]}${detail}`, retryAfterMs);
+
+/** One request. Never rejects; what the store says is cut, on one line and without secrets. */
+const send = async (options: SendOptions, question: ProviderQueryRange, signal: AbortSignal): Promise<Rows> => {
+  const { vendor, spec } = options;
+  const redact = redactorOf(spec);
+  const answer = await deliver(options, vendor.ask(question), signal);
+  if (answer.kind === 'unreachable') return trouble('metrics-unreachable', redact(answer.message));
+  const said = (text: string): string => {
+    const words = wordsOf(JSON.stringify(redact(text)));
+    return words === null ? '' : `: ${words}`;
+  };
+  if (answer.status >= 300 || answer.status === 206) {
+    const own = vendor.refusalOf?.(answer.status, redact(answer.body)) ?? null;
+    const detail = ` (${answer.status})${said(own?.words ?? reasonIn(redact(answer.body)))}`;
+    return own === null ? refused(vendor, answer, detail) : refusal(vendor, own.kind, detail);
+  }
+  const read = readSafely(vendor, answer.body, question);
+  if (read === null)
+    return trouble(
+      'metrics-unreachable',
+      `the answer is not one of ${vendor.title}; is \`store-url\` that of its API?`,
+    );
+  if (read.ok) return ok(read.value.filter(({ at }) => at >= question.from && at < question.to));
+  return refusal(vendor, read.problem.kind, said(read.problem.words));
+};
+
+/** A row that belongs to no query or no time might be the failures: the whole answer is then none. */
+const readSafely = (
+  vendor: CountProvider,
+  body: string,
+  question: ProviderQueryRange,
+): ReturnType<CountProvider['read']> | null => {
+  const isPlaced = ({ query, at }: Row): boolean => question.queries[query] !== undefined && Number.isFinite(at);
+  try {
+    const read = vendor.read(body, question);
+    return read.ok && !read.value.every(isPlaced) ? null : read;
+  } catch {
+    return null;
+  }
+};
+
+/** Vendors nest their reason in lists and causes. */
+const reasonIn = (body: string): string => {
+  const found = /"(?:reason|text|Message|errors)"\s*:\s*\[?\s*("(?:\\.|[^"\\])*")/.exec(body.slice(0, 8_192))?.[1];
+  const innermost = [...body.slice(0, 8_192).matchAll(/"message"\s*:\s*("(?:\\.|[^"\\])*")/g)].at(-1)?.[1];
+  return wordsOf(found ?? innermost ?? body) ?? '';
+};
+
+const refused = (vendor: CountProvider, answer: HttpAnswer & { readonly kind: 'answer' }, detail: string): Rows => {
+  const { status, body, retryAfterMs } = answer;
+  // AWS says both with a 400.
+  const type = /"__type"\s*:\s*"([^"]*)"/.exec(body)?.[1] ?? '';
+  if (status === 429 || type.includes('Throttling')) return refusal(vendor, 'limited', detail, retryAfterMs);
+  if (status === 401 || status === 403 || type.includes('AccessDenied')) return refusal(vendor, 'denied', detail);
+  if (status === 400 || status === 422) return refusal(vendor, 'invalid', detail);
+  if (status === 206) return refusal(vendor, 'partial', detail);
+  const what = status < 400 ? 'a redirect, which is not followed' : 'an error';
+  return trouble('metrics-unreachable', `${vendor.title} answered with ${what}${detail}`, retryAfterMs);
+};
+
+/** An address that was copied with the beginning of the API's own path has it once. */
+const joined = (base: string, path: string): string => {
+  const parts = path.split('/');
+  const heads = parts.map((_, index) => parts.slice(0, parts.length - index).join('/'));
+  return base + path.slice(heads.find((head) => base.endsWith(head))?.length ?? 0);
+};
+
+const deliver = async (
+  { spec: { address, headers: given, ca }, http, cluster }: SendOptions,
+  { path, parameters = [], headers: own = [], body }: ProviderRequest,
+  signal: AbortSignal,
+): Promise<HttpAnswer> => {
+  const url = baseOf(address);
+  url.pathname = joined(url.pathname.replace(/\/+$/, ''), path);
+  for (const [name, value] of parameters) url.searchParams.append(name, String(value));
+  const headers = [...given.filter(([name]) => name.toLowerCase() !== 'content-type'), ...own];
+  if (address.kind === 'service') {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+    const answer = await cluster.proxy(address, `${url.pathname}${url.search}`, deadline, headers);
+    return answer.kind === 'ok'
+      ? { kind: 'answer', retryAfterMs: null, ...answer.value }
+      : { kind: 'unreachable', message: `through the API server: ${answer.message}` };
+  }
+  // A connection that lay idle for a bucket may have been closed; a question changes nothing, also as a POST.
+  const options = { headers, ca, timeoutMs: TIMEOUT_MS, signal, retries: 1 };
+  return body === undefined
+    ? http.get(url.href, options)
+    : http.send('POST', url.href, body.text, { ...options, headers: [...headers, ['Content-Type', body.type]] });
+};

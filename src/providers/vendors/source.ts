@@ -1,14 +1,26 @@
+import type { RuleId } from '../../findings/catalog/index.ts';
+import { type Finding, finding } from '../../findings/finding.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
-import { trustedUntil } from '../../rollout/model/buckets.ts';
+import { bucketStart, trustedUntil } from '../../rollout/model/buckets.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
+import { whereOf } from '../../rules/metrics/shown.ts';
+import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import { noData } from '../samples.ts';
-import { look, type Polled } from './poll.ts';
-import { errorOf, type Sampled, toSample } from './samples.ts';
-import type { ProviderProblem, SendOptions } from './send.ts';
-import { NO_TOTALS } from './totals.ts';
-import { findingsOf } from './validate.ts';
+import { errorSample, noData } from '../samples.ts';
+import type { ProviderProblem, SendOptions } from './poll.ts';
+import {
+  look,
+  NO_TOTALS,
+  type Point,
+  type Polled,
+  type Sides,
+  type Span,
+  seriesOf,
+  sumsByBucket,
+  type Totals,
+  withAnswer,
+} from './poll.ts';
 
 /** So many buckets are asked for again with each look, for what came late. */
 const REQUERIED = 10;
@@ -77,5 +89,184 @@ const sampler = (options: StoreOptions): MetricsProvider['sample'] => {
     return queries.map(
       (query) => (isRaw(query) ? undefined : known.get(keyOf(query))?.sample) ?? noData(query, 'empty'),
     );
+  };
+};
+
+type Warning = readonly [rule: RuleId, message: string, advice: string];
+
+/** Traffic does not rise so many times in a row by chance. */
+const RISING_BUCKETS = 10;
+/** With so many requests in a usual bucket, an empty one is no chance. */
+const BUSY = 20;
+
+/** What stable's last minutes say about one query. */
+const findingsOf = ({ vendor, spec }: SendOptions, polled: Polled, span: Span): readonly Finding[] => {
+  const { query, answer } = polled;
+  const where = whereOf(query);
+  if (!answer.ok) {
+    const { code, message } = answer.problem;
+    const [rule, advice] = problemRule(code, vendor.title);
+    return [finding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code })];
+  }
+  const { sample } = toSample(polled, NO_TOTALS, spec.bucketMs);
+  if (sample.kind === 'no-data' && sample.why === 'several')
+    return [
+      finding(
+        'query-several-series',
+        where,
+        'The query gives several series for stable where one number is needed.',
+        'Aggregate them to one',
+      ),
+    ];
+  if (sample.kind === 'no-data') {
+    const time = `the ${formatDuration(span.to - span.from)} up to ${formatDuration(spec.delayMs)} ago`;
+    const key = query.kind === 'measured' ? 'query' : 'requests';
+    return [
+      finding(
+        'query-no-data',
+        where,
+        `${vendor.title} has nothing of stable for \`${key}\` in ${time}.`,
+        `Check the names in the query, and that stable had requests then${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}`,
+      ),
+    ];
+  }
+  const warnings = query.kind === 'measured' ? [] : warningsOf(answer.value, span, spec.bucketMs);
+  return warnings.map(([rule, message, advice]) => finding(rule, where, message, advice));
+};
+
+const problemRule = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
+  if (code === 'metric-not-found')
+    return [
+      'query-no-data',
+      'Check its name. If it only exists after the first failure, select the failures from the request metric by status',
+    ];
+  return code === 'metric-invalid'
+    ? ['query-rejected', `Try the query in ${vendor}, with stable's names for the placeholders`]
+    : ['metrics-provider-unreachable', 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`'];
+};
+
+const warningsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs: Ms): readonly Warning[] => {
+  const buckets = [...sumsByBucket(requests, bucketMs)].filter(([, sum]) => sum > 0).sort(([a], [b]) => a - b);
+  const sums = buckets.map(([, sum]) => sum);
+  const behind = to - bucketMs - (buckets.at(-1)?.[0] ?? 0);
+  const warnings: Warning[] = [];
+  if (!failures.some(({ value }) => value > 0))
+    warnings.push([
+      'counter-no-failures',
+      `\`failures\` found nothing of stable in ${formatDuration(to - from)}: either nothing failed, or it never finds anything, and then every release passes.`,
+      'Try it in the store over a time in which requests failed',
+    ]);
+  if (sums.length >= RISING_BUCKETS && sums.every((sum, index) => sum > (sums[index - 1] ?? 0)))
+    warnings.push([
+      'counter-running-total',
+      '`requests` rose from each bucket to the next, as a running total does: the same requests would count again and again.',
+      'Ask for the increase within a bucket',
+    ]);
+  if (2 * sums.filter((sum) => Math.abs(sum - Math.round(sum)) > 0.01).length > sums.length)
+    warnings.push([
+      'counter-fractions',
+      '`requests` gives fractions, as a rate or an average does: evidence needs counts.',
+      'Ask for the number of requests',
+    ]);
+  if (behind > 0 && (sums.toSorted((a, b) => a - b)[Math.floor(sums.length / 2)] ?? 0) >= BUSY)
+    warnings.push([
+      'metrics-provider-delay',
+      `The newest count of stable is ${formatDuration(behind)} older than \`delay\` allows for: steps will take longer than planned.`,
+      'Raise `delay` in `store-settings` by as much',
+    ]);
+  return warnings;
+};
+
+/** Without the time to come back: the source keeps it itself, and other sources are not to wait with it. */
+export const errorOf = (query: BoundQuery, { code, message }: Pick<ProviderProblem, 'code' | 'message'>): Sample =>
+  errorSample(query, { code, message });
+
+/** Of the newest bucket that has one, with the time of its end. */
+const newestValue = (query: BoundQuery, values: readonly Point[], bucketMs: Ms): Sample => {
+  const { metric, arm } = query;
+  const start = bucketStart(
+    { bucketMs },
+    values.reduce((most, { at }) => Math.max(most, at), 0),
+  );
+  const [one, ...others] = values.filter(({ at }) => at >= start);
+  if (one === undefined) return noData(query, 'empty');
+  if (others.length > 0) return noData(query, 'several');
+  return Number.isFinite(one.value)
+    ? { metric, arm, kind: 'value', value: one.value, at: start + bucketMs }
+    : noData(query, 'nan');
+};
+
+/** Totals never fall, and requests without their failures would be a pass: both sides end before a provisional count. */
+const settled = (sides: Sides, bucketMs: Ms): Sides => {
+  const starts = sides.failures.flatMap(({ at, isProvisional }) =>
+    isProvisional ? bucketStart({ bucketMs }, at) : [],
+  );
+  const end = Math.min(...starts);
+  const isBefore = ({ at }: Point): boolean => at < end;
+  return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };
+};
+
+interface Sampled {
+  readonly sample: Sample;
+  readonly totals: Totals;
+}
+
+/** An answer as a sample, going on from the totals so far. */
+const toSample = ({ query, answer }: Polled, before: Totals, bucketMs: Ms): Sampled => {
+  if (!answer.ok) return { sample: errorOf(query, answer.problem), totals: before };
+  if (query.kind === 'measured') return { sample: newestValue(query, answer.value.values, bucketMs), totals: before };
+  const totals = withAnswer(before, settled(answer.value, bucketMs), bucketMs);
+  if (totals.requests.size === 0) return { sample: noData(query, 'empty'), totals };
+  const sides = { requests: seriesOf(totals.requests), failures: seriesOf(totals.failures) };
+  return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...sides }, totals };
+};
+
+/** For a job that goes on with a rollout, and was given less than its release. */
+const absent = (inputs: string): MetricsProvider => {
+  const lack = { code: 'metrics-unreachable', message: `it needs ${inputs}, which this job was not given` } as const;
+  const answer = async (queries: readonly BoundQuery[]): Promise<readonly Sample[]> =>
+    queries.map((query) => errorOf(query, lack));
+  return {
+    check: async (queries) => ({
+      findings: queries.map(({ metric }) =>
+        finding('metrics-provider-missing', whereOf({ metric }), lack.message, null, { code: lack.code }),
+      ),
+      scrapeIntervalMs: null,
+      paceMs: 5_000,
+    }),
+    sample: answer,
+    history: answer,
+  };
+};
+
+/** Queries in a store's language go to it, and to nobody else; all others to the rest. */
+export const withVendor = (rest: MetricsProvider | null, store: MetricsProvider | null): MetricsProvider | null => {
+  if (rest === null && store === null) return null;
+  const [others, own] = [rest ?? absent('`prometheus` or `scrape`'), store ?? absent('`store`')];
+  const split = (queries: readonly BoundQuery[]): readonly [readonly BoundQuery[], readonly BoundQuery[]] => [
+    queries.filter((query) => query.store === undefined),
+    queries.filter((query) => query.store !== undefined),
+  ];
+  const both =
+    (verb: 'sample' | 'history'): MetricsProvider['sample'] =>
+    async (queries, ...when) => {
+      const [theirs, its] = split(queries);
+      if (its.length === 0) return others[verb](theirs, ...when);
+      return (
+        await Promise.all([theirs.length === 0 ? [] : others[verb](theirs, ...when), own[verb](its, ...when)])
+      ).flat();
+    };
+  return {
+    ...others,
+    sample: both('sample'),
+    history: both('history'),
+    check: async (queries, signal) => {
+      const [theirs, its] = split(queries);
+      if (its.length === 0) return others.check(theirs, signal);
+      if (theirs.length === 0) return own.check(its, signal);
+      // The times of a plan are those of the rest: a metric of the store carries its own.
+      const [first, second] = await Promise.all([others.check(theirs, signal), own.check(its, signal)]);
+      return { ...first, findings: [...first.findings, ...second.findings] };
+    },
   };
 };

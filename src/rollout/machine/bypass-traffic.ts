@@ -1,10 +1,11 @@
 import { requestSeries } from '../../analysis/new-series.ts';
+import { riseOf } from '../../analysis/stable-failures.ts';
 import { ofUsers } from '../../analysis/user-history.ts';
 import { formatNumber, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 import type { Plan, Target } from '../model/plan.ts';
 import type { Rollout, StepRecord } from '../model/rollout.ts';
-import type { Sample, Series } from '../model/sample.ts';
+import type { Sample } from '../model/sample.ts';
 import type { MetricSpec } from '../model/spec.ts';
 
 /** What reaches stable past the route, by what was counted. */
@@ -41,10 +42,6 @@ export const outsideDue = ({ stage, plan }: Rollout): Ms =>
 /** Where a question about it has to begin. */
 export const outsideFrom = (rollout: Rollout, now: Ms): Ms => Math.min(now, emptySince(rollout, now));
 
-/** Increases between neighbouring points; where a counter begins anew, what it shows is not counted. */
-const increase = (points: Series['points']): number =>
-  points.reduce((sum, [, value], index) => sum + Math.max(0, value - (points[index - 1]?.[1] ?? value)), 0);
-
 /** One answer about stable, as the whole of what is known: the question covers all of the time. */
 export const foldOutside = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const [name] = outsideMetrics(rollout);
@@ -61,7 +58,7 @@ export const foldOutside = (rollout: Rollout, samples: readonly Sample[], now: M
   const instants = points.flatMap((some) => some.map(([at]) => at));
   const ms = instants.length === 0 ? 0 : Math.max(...instants) - Math.min(...instants);
   if (ms < every) return asked;
-  return { ...asked, outside: { requests: points.reduce((sum, some) => sum + increase(some), 0), ms } };
+  return { ...asked, outside: { requests: points.reduce((sum, some) => sum + riseOf(some), 0), ms } };
 };
 
 /** With a weight that was held: stable had more of the requests than the weight leaves it, beyond chance. */

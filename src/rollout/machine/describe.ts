@@ -1,16 +1,25 @@
 import { subjectOf } from '../../analysis/metric-state.ts';
+import { copiedResourcesOf } from '../../kube/objects/managed.ts';
+import { refText } from '../../kube/objects/objects.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../../util/format.ts';
-import type { Arm, Ms } from '../../util/units.ts';
+import { ALL_TRAFFIC, type Arm, type Ms } from '../../util/units.ts';
+import { type AskedWorkflow, isJob, testKind } from '../model/checks.ts';
+import { hasMatch } from '../model/cohort.ts';
+import { cohortText } from '../model/cohort-text.ts';
+import type { Command } from '../model/command.ts';
 import type { Entry } from '../model/journal.ts';
+import type { Plan } from '../model/plan.ts';
 import type { Event, MetricState, Rollout, StageName } from '../model/rollout.ts';
-import { commandEntries } from './describe-commands.ts';
+import { startingText } from '../model/workload-kind.ts';
+import { allTrafficOf } from './bypass-traffic.ts';
 import { podTroubleOf } from './describe-pods.ts';
 import { drainWasSeen } from './drain.ts';
 import { isCleaning } from './phases/cleaning.ts';
+import { isInPlace, isOldVersion } from './phases/in-place.ts';
 import { isKeeping } from './phases/promoting.ts';
 import { record } from './record.ts';
 import { isTerminal } from './stage.ts';
-import { stageText } from './stage-text.ts';
+import { waitsForApproval } from './waiting.ts';
 
 /** What there is to say about one event, in sentences for console and reports. Pure; usually nothing. */
 export const describe = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => [
@@ -227,3 +236,180 @@ const leftText = ({ plan, traffic, reason, paused }: Rollout, now: Ms): string =
   const left = Math.max(0, (paused?.since ?? now) + plan.conduct.holdMs - now);
   return `left with ${formatWeight(traffic.wanted.canary)} on the canary: ${reason?.text ?? ''}; nobody judges it now, and it may stay so for ${formatDuration(left)}`;
 };
+
+type Say = (rollout: Rollout, text: string, level?: Entry['level']) => Entry;
+
+/** What commands, pauses, approvals and workflows have to say, in sentences. Pure. */
+const commandEntries = (before: Rollout, event: Event, after: Rollout, say: Say): readonly Entry[] => [
+  ...(event.kind === 'commanded' ? answered(before, event.command, after, say) : []),
+  ...approvalOf(before, after, say),
+  ...workflowsOf(before, after, say),
+];
+
+const answered = (before: Rollout, command: Command, after: Rollout, say: Say): readonly Entry[] => {
+  const asked = after.asked.at(-1);
+  if (after.asked.length === before.asked.length || asked === undefined) return [];
+  const who = command.by ?? 'somebody with access to the cluster';
+  if (asked.refused !== null)
+    return [say(before, `${who} asked to ${command.name}; refused: ${asked.refused}`, 'warning')];
+  return [say(before, `${who} asked to ${command.name}${consequence(before, command, after)}`)];
+};
+
+const consequence = (before: Rollout, { name }: Command, after: Rollout): string => {
+  const weight = formatWeight(after.traffic.wanted.canary);
+  switch (name) {
+    case 'pause':
+      return `: the weight stands at ${weight} for ${formatDuration(after.plan.conduct.holdMs)} at most, and is judged`;
+    case 'resume':
+      return waitsForApproval(before) ? ': that approves this step' : '';
+    case 'promote':
+      return before.phase === 'progressing' ? ': what is left of the steps is skipped' : '';
+    case 'abort':
+      return '';
+  }
+};
+
+const approvalOf = (before: Rollout, after: Rollout, say: Say): readonly Entry[] => {
+  if (!waitsForApproval(after) || waitsForApproval(before)) return [];
+  const { approvers, timeoutMs } = after.plan.conduct.approval;
+  const who = approvers.length === 0 ? 'anybody who may send commands' : approvers.join(', ');
+  const comment = after.plan.run.pullRequest === null ? '' : ', or the comment `/canary resume`';
+  return [
+    say(
+      after,
+      `waiting for approval by ${who}, ${formatDuration(timeoutMs)} at most; the weight is judged meanwhile. To approve: a job with \`command: resume\`${comment}`,
+    ),
+  ];
+};
+
+// --- workflows and Jobs -------------------------------------------------------
+
+/** What became of the user's own workflows, in sentences. Why one ends the rollout is told where it does. Pure. */
+const workflowsOf = (before: Rollout, after: Rollout, say: Say): readonly Entry[] =>
+  before.workflows === after.workflows
+    ? []
+    : (after.workflows ?? []).flatMap((one, index) => {
+        const news = sentence(before.workflows?.[index], one);
+        return news === null ? [] : [say(after, `the ${testKind(one)} ${one.file} ${news.text}`, news.level)];
+      });
+
+type Sentence = Pick<Entry, 'text'> & Partial<Pick<Entry, 'level'>>;
+
+const sentence = (old: AskedWorkflow | undefined, one: AskedWorkflow): Sentence | null => {
+  if (old === undefined) return { text: 'is being started' };
+  if (one.endedAt !== null && old.endedAt === null) return ending(one);
+  if (one.endedAt !== null) return null;
+  const [run, why] = [one.run?.url ?? null, one.why];
+  if (run !== null && old.run === null) return { text: `runs: ${run}${why === null ? '' : `; ${why}`}` };
+  if (isJob(one) && one.state === 'started' && old.state === 'asked') return { text: 'runs' };
+  if (why === null || why === old.why) return null;
+  if (one.rateLimitedMs !== old.rateLimitedMs)
+    return {
+      text: `is delayed: ${why}. The rollout waits, and this time does not count towards \`within\``,
+      level: 'warning',
+    };
+  if (isJob(one) && one.state === 'asked') return { text: `does not run yet: ${why}`, level: 'warning' };
+  if (run === null && !isJob(one)) return { text: `has no run yet: ${why}`, level: 'warning' };
+  return one.state === 'unheard'
+    ? { text: `is not heard of: ${why}`, level: 'warning' }
+    : { text: `is under way: ${why}` };
+};
+
+const ending = ({ state, why, askedAt, endedAt }: AskedWorkflow): Sentence | null => {
+  if (state === 'passed') return { text: `passed after ${formatDuration((endedAt ?? askedAt) - askedAt)}` };
+  if (state !== 'dropped') return null;
+  return why === null
+    ? { text: 'was cancelled: nothing waits for it any more' }
+    : { text: `could not be cancelled: ${why}`, level: 'warning' };
+};
+
+const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => string>>> = {
+  claim: ({ plan }) =>
+    `marking the objects of ${plan.target.namespace}/${plan.target.deployment} as part of this rollout`,
+  'canary-service': ({ plan }) => `creating the Service ${plan.target.canaryService}`,
+  pin: ({ plan }) => `pinning the traffic to ${plan.target.succeeds?.stable}, whatever is deployed next`,
+  withdraw: ({ plan }) => `deploying the old version again in place of ${plan.target.canaryDeployment}`,
+  preview: () => 'starting a pod of the new version for the preview',
+  'preview-ready': () => 'waiting for the pod of the preview',
+  canary: ({ plan }) => startingText(plan.target),
+  smoke: ({ plan }) => `asking the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
+  watchdog: ({ plan }) =>
+    `starting the watchdog: it returns the traffic when this run is silent for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
+  'hold-autoscaler': ({ plan }) =>
+    isPaused(plan)
+      ? `pausing ${autoscalerText(plan)}`
+      : `holding ${autoscalerText(plan)} at ${plan.stableReplicas} pods or more`,
+  companions: ({ plan }) => `copying for the canary: ${copiesText(copiedResourcesOf(plan.target, false))}`,
+  'scraped-services': ({ plan }) =>
+    `copying for the canary, to have it scraped: ${copiesText(copiedResourcesOf(plan.target, true))}`,
+  'read-stable': ({ plan }) => `looking which version the Deployment ${plan.target.deployment} runs`,
+  'await-stable': ({ plan }) => `waiting for the Deployment ${plan.target.deployment} to run the judged version`,
+  'route-entry': () => 'the canary is ready; adding it to the route with weight 0',
+  'open-preview': ({ plan: { target } }) =>
+    target.preview === undefined ? '' : `opening the new version to requests with ${cohortText(target.preview.cohort)}`,
+  settle: ({ plan }) => `watching for ${formatDuration(plan.timings.standMs)} whether the entry stands`,
+  scale: ({ plan, step, observation }) => {
+    const pods = plan.steps[step]?.canaryReplicas ?? 0;
+    return (observation?.canary?.replicas ?? 0) < pods
+      ? `scaling the canary to ${pods} pods`
+      : `seeing that all ${pods} pods of the canary are ready`;
+  },
+  'end-cohort': () => "the cohort's time is over; taking its rule out of the route",
+  shift: ({ traffic, plan }) =>
+    hasMatch(plan.target) && traffic.wanted.cohort !== null
+      ? `sending requests with ${cohortText(traffic.wanted.cohort)} to the canary`
+      : traffic.wanted.mirror > 0
+        ? `sending the canary copies of ${formatWeight(traffic.wanted.mirror)} of the requests`
+        : `setting the canary's weight to ${formatWeight(traffic.wanted.canary)}`,
+  bake: ({ traffic, plan, step, skipsSteps }) =>
+    `weight ${formatWeight(traffic.wanted.canary)} is in force (${traffic.rung ?? 'not verified'}); ${skipsSteps ? 'judging the canary before the steps are skipped' : `holding it for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
+  capacity: ({ skipsSteps }) =>
+    `${skipsSteps ? 'skipping the steps that are left' : 'all steps passed'}; seeing that the canary has the pods for all traffic`,
+  'all-traffic': (rollout) => `sending ${allTrafficOf(rollout)} to the canary`,
+  commit: () => 'giving up the way back: from here on there is only forward',
+  'update-stable': ({ plan, traffic }) =>
+    `updating the Deployment ${plan.target.deployment}${isInPlace(plan) ? ` in place, with ${formatWeight(traffic.wanted.canary)} on the canary` : ''}`,
+  'stable-ready': () => 'waiting for the updated stable',
+  'without-canary': () => 'the canary has no ready pod any more; returning all traffic to stable',
+  'without-stable': () => 'stable has no ready pod; sending all traffic to the canary',
+  'revert-stable': ({ observation, plan }) =>
+    observation?.stable?.isReleased === true
+      ? `reverting the Deployment ${plan.target.deployment} to the old version`
+      : `waiting for the Deployment ${plan.target.deployment} to be ready`,
+  'return-some': ({ undoes, plan, traffic, observation }) =>
+    isInPlace(plan) && !undoes
+      ? `stable is updated; judging it with the ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} it has`
+      : `stable is ready${undoes && isOldVersion(plan, observation?.stable) ? ' and runs the old version' : ''}; returning ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of the traffic to it`,
+  'return-all': () => 'returning all traffic to stable',
+  'keep-canary': ({ traffic }) =>
+    traffic.wanted.canary === ALL_TRAFFIC
+      ? 'sending all traffic to the canary'
+      : `the canary gets ${formatWeight(traffic.wanted.canary)}, which it has the pods for`,
+  'keep-capacity': () => 'scaling the canary for all traffic',
+  'way-back': ({ plan, traffic }) =>
+    plan.abilities.unit === 'pods' && traffic.firstAt !== null
+      ? 'returning all traffic to stable: scaling the canary to 0 and waiting for its pods to terminate'
+      : 'returning all traffic to stable',
+  drain: () => 'waiting until the canary gets no request any more',
+  'restore-route': () => 'putting the route back as it was',
+  'remove-canary': ({ plan }) => `removing the Deployment ${plan.target.canaryDeployment}`,
+  'give-back': ({ plan }) => `giving the Deployment ${plan.target.canaryDeployment} back`,
+  'remove-service': ({ plan }) => `removing the Service ${plan.target.canaryService}`,
+  'remove-companions': ({ plan }) => `removing the canary's copies: ${copiesText(plan.target.companions)}`,
+  'release-autoscaler': ({ plan }) =>
+    isPaused(plan)
+      ? `letting ${autoscalerText(plan)} scale again`
+      : `giving ${autoscalerText(plan)} its own bounds back`,
+  unclaim: () => 'removing our marks',
+};
+
+const isPaused = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';
+
+const autoscalerText = ({ target }: Plan): string =>
+  target.autoscaler === null ? 'the autoscaler' : refText(target.autoscaler.ref);
+
+const copiesText = (companions: Plan['target']['companions']): string =>
+  companions.map(({ ref }) => refText(ref)).join(', ');
+
+/** What a stage does, as it begins; null: there is nothing to say. */
+const stageText = (rollout: Rollout): string | null => STAGE_TEXT[rollout.stage.name]?.(rollout) ?? null;

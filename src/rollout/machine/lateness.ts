@@ -1,6 +1,6 @@
 // Metrics providers whose data arrives late, in time buckets.
 import type { Folded } from '../../analysis/counted.ts';
-import { evidenceSince } from '../../analysis/late-counts.ts';
+import { evidenceSince } from '../../analysis/counted.ts';
 import { type Answers, noData, subjectOf } from '../../analysis/metric-state.ts';
 import { awaitedProvider, lateCounter } from '../../analysis/providers/planned-buckets.ts';
 import { formatDuration, formatTime } from '../../util/format.ts';

@@ -1,15 +1,13 @@
 import { analyseCohort } from '../../analysis/cohort.ts';
 import { evidenceStep, stepsOf } from '../../analysis/comparing.ts';
-import { type Folded, foldCounted } from '../../analysis/counted.ts';
+import { type Folded, foldCounted, isQuietStep } from '../../analysis/counted.ts';
 import { countedPods, withLives } from '../../analysis/counting.ts';
 import { aheadPace } from '../../analysis/direct-scrape.ts';
-import { inherited } from '../../analysis/inherited-failures.ts';
-import { isQuietStep } from '../../analysis/low-traffic.ts';
 import { type Answers, noData, other, subjectOf, unusable } from '../../analysis/metric-state.ts';
 import { ofOwnPods } from '../../analysis/pod-filter.ts';
 import { withSignals } from '../../analysis/preset-verdicts.ts';
 import { makesUpMin, withoutEarlier } from '../../analysis/query-range.ts';
-import { analyseMeasured, measure } from '../../analysis/threshold.ts';
+import { analyseMeasured, inherited, measure } from '../../analysis/threshold.ts';
 import { withUncounted, withUncountedVerdict } from '../../analysis/uncounted-errors.ts';
 import { type Case, judge } from '../../analysis/verdict.ts';
 import { POD_NAME } from '../../analysis/verdict-text.ts';

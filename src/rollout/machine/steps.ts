@@ -2,7 +2,7 @@ import { subjectOf } from '../../analysis/metric-state.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import type { MetricState, Rollout, StepMetric, StepRecord } from '../model/rollout.ts';
 import type { VerificationLevel } from '../model/traffic.ts';
-import { observedShare } from './share.ts';
+import { observedShare } from './step-gate.ts';
 
 /** Brings the record of the step that runs up to date: what the report shows of it. */
 export const refreshRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { evidenceSchema } from './evidence.ts';
+import { evidenceSchema } from './metric.ts';
 import { count, type Infer, instant, text } from './schema.ts';
 
 const watched = z.object({

@@ -1,4 +1,3 @@
-// The state of a rollout, and the events and effects of its state machine.
 import { z } from 'zod';
 import type { Ms } from '../../util/units.ts';
 import { askedWorkflowSchema, type SmokeOutcome, type WorkflowOutcome } from './checks.ts';
@@ -9,7 +8,9 @@ import {
   type MetricState,
   type MetricVerdict,
   metricStateSchema,
+  outsideTally,
   type Stream,
+  type Tally,
   verdictSchema,
 } from './metric.ts';
 import { type ArmStatus, digestsSchema, type Observation, observationSchema, type Progress } from './observation.ts';
@@ -18,9 +19,63 @@ import { podsStateSchema } from './pods-state.ts';
 import { type ReasonCode, reasonCode, reasonSchema } from './reason.ts';
 import type { Question, Sample } from './sample.ts';
 import { basisPoints, count, duration, elapsed, type Infer, instant, perArm, text, widened } from './schema.ts';
-import { STAGE_NAMES, type StageName } from './stage-name.ts';
-import { outsideTally, type Tally } from './tally.ts';
 import { type Traffic, trafficSchema, verificationLevel } from './traffic.ts';
+
+// The state of a rollout, and the events and effects of its state machine.
+
+/** Named parts of phases. Which ones a phase has, in which order, is data in `phases/`. */
+const STAGE_NAMES = [
+  // preparing
+  'claim',
+  'hold-autoscaler',
+  'canary-service',
+  'companions',
+  'scraped-services',
+  'pin',
+  'preview',
+  'canary',
+  'smoke',
+  'preview-ready',
+  'open-preview',
+  'watchdog',
+  'route-entry',
+  'settle',
+  'workflows',
+  // progressing
+  'scale',
+  'end-cohort',
+  'shift',
+  'bake',
+  // promoting
+  'capacity',
+  'all-traffic',
+  'commit',
+  'read-stable',
+  'await-stable',
+  'update-stable',
+  'without-canary',
+  'without-stable',
+  'stable-ready',
+  'revert-stable',
+  'return-some',
+  'return-all',
+  'keep-canary',
+  'keep-capacity',
+  // rolling back
+  'way-back',
+  'withdraw',
+  // the end of both
+  'drain',
+  'restore-route',
+  'remove-preview',
+  'remove-canary',
+  'give-back',
+  'remove-service',
+  'remove-companions',
+  'release-autoscaler',
+  'unclaim',
+] as const;
+type StageName = (typeof STAGE_NAMES)[number];
 
 export type { ArmStatus, Doubt, MetricState, MetricVerdict, Observation, Progress, StageName, Stream, Tally };
 

@@ -34,8 +34,8 @@ import { rejection } from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
 import type { Dependencies } from './context.ts';
 import { type LockLoss, releaseLock, withLease } from './lease.ts';
+import { EMPTY_CACHE, readAll } from './observe.ts';
 import { notesOf } from './pod-notes.ts';
-import { EMPTY_CACHE, readAll } from './read.ts';
 import { pause, retry } from './retry.ts';
 import { type Released, released } from './run-to-end.ts';
 

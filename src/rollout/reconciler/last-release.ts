@@ -15,7 +15,7 @@ import type { Target } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { attemptIn } from '../model/run-order.ts';
 import type { ReconcileContext } from './context.ts';
-import { readAll } from './read.ts';
+import { readAll } from './observe.ts';
 
 const READ_MS: Ms = 10_000;
 

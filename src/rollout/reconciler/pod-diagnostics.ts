@@ -6,8 +6,8 @@ import { POD_METRICS, type PodDiagnostics, type Usage, usageOf } from '../model/
 import type { Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { failedJobPods } from './jobs.ts';
+import { readAll } from './observe.ts';
 import { notesOf, statesOf, worstFirst } from './pod-notes.ts';
-import { readAll } from './read.ts';
 
 const MOST = { pods: 3, containers: 2, lines: 5_000 } as const;
 

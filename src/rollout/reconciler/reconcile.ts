@@ -10,16 +10,12 @@ import type { Command } from '../model/command.ts';
 import type { Effect, Event, Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
-import { pollJob } from './jobs.ts';
+import { pollJob, pollWorkflow } from './jobs.ts';
 import { holdsLock, keepLease, lostAsleep } from './lease.ts';
-import { observe, refsOf } from './observe.ts';
-import { cacheWithNodes } from './platforms.ts';
-import { EMPTY_CACHE, mergeCaches, readAll } from './read.ts';
+import { cacheWithNodes, EMPTY_CACHE, mergeCaches, observe, readAll, refsOf, watchCanary } from './observe.ts';
 import { bindQueries, counted } from './sampling.ts';
 import { askPods } from './smoke.ts';
-import { watchCanary } from './watch-canary.ts';
 import { keepWatchdog, watchdogStartup } from './watchdog.ts';
-import { pollWorkflow } from './workflows.ts';
 import { write } from './write.ts';
 
 /** What effects under way share: what was seen last, and which of them are still wanted. */

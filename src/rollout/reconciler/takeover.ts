@@ -6,13 +6,12 @@ import { isTerminal } from '../machine/stage.ts';
 import { failOver, isStableGone } from '../machine/transitions.ts';
 import type { Command } from '../model/command.ts';
 import type { Reason } from '../model/reason.ts';
-import type { Event, Rollout } from '../model/rollout.ts';
+import type { Event, Observation, Rollout } from '../model/rollout.ts';
 import type { Until } from '../model/spec.ts';
 import { kindOf } from '../model/workload-kind.ts';
 import { contextOf, type Dependencies, type ReconcileContext, workloadFor } from './context.ts';
 import { holdsLock, releaseLock } from './lease.ts';
-import { type Arms, peekArms } from './peek.ts';
-import { EMPTY_CACHE } from './read.ts';
+import { EMPTY_CACHE, readAll } from './observe.ts';
 import { retry } from './retry.ts';
 import { write } from './write.ts';
 
@@ -187,3 +186,16 @@ const endedText = ({ phase, plan }: Rollout): string =>
   isTerminal(phase)
     ? `an earlier rollout ended (${phase}) and left its state behind; delete the ConfigMap canary-rollout-${plan.target.deployment}`
     : 'the state of an earlier rollout names a router that this version does not have';
+
+// One read of both arms of an orphaned rollout. It needs no lock, and writes nothing.
+
+type Arms = Pick<Observation, 'stable' | 'canary'>;
+
+/** null: the cluster did not answer. */
+export const peekArms = async (
+  { cluster, workload }: Pick<ReconcileContext, 'cluster' | 'workload'>,
+  { plan: { target } }: Rollout,
+): Promise<Arms | null> => {
+  const read = await readAll(cluster, workload.reads(target, true), AbortSignal.timeout(READ_MS));
+  return read.kind === 'read' ? workload.observe(read.seen, target) : null;
+};

@@ -7,8 +7,7 @@ import type { Plan } from '../model/plan.ts';
 import type { Progress, Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { lastResortRequest } from './fencing.ts';
-import { refsOf } from './observe.ts';
-import { readAll } from './read.ts';
+import { readAll, refsOf } from './observe.ts';
 
 const POLL_EVERY_MS: Ms = 30_000;
 const CALL_MS: Ms = 10_000;

@@ -1,10 +1,12 @@
-// Carries out one write effect: reads, plans its requests, and sends them.
-import { unmakeRequest } from '../../kube/objects/managed.ts';
+import { type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
+import { removeAt } from '../../kube/objects/json-patch.ts';
+import { MANAGED_BY, MANAGER, unmakeRequest } from '../../kube/objects/managed.ts';
 import {
   DEPLOYMENT,
   isListRef,
   type ObjectCache,
   type ObjectRef,
+  objectIn,
   objectRef,
   type ReadRef,
   type Request,
@@ -15,6 +17,8 @@ import {
 import { previewObjects } from '../../kube/objects/preview-objects.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
+import { isRollbackWrite } from '../machine/effects.ts';
+import { isOldVersion, leavesAtPromotion } from '../machine/phases/in-place.ts';
 import type { Target } from '../model/plan.ts';
 import type { ReasonCode } from '../model/reason.ts';
 import type { Intent, Rollout, WriteOutcome } from '../model/rollout.ts';
@@ -23,12 +27,11 @@ import type { ReconcileContext } from './context.ts';
 import { claimRequest, commitRequest, isRollbackClosed, lastResortRequest, unmarkRequest } from './fencing.ts';
 import { foreignChange, type Left } from './foreign-change.ts';
 import { withLastRelease } from './last-release.ts';
-import { adoptions, adoptLate } from './late-objects.ts';
-import { refsOf } from './observe.ts';
-import { lostRoute, mergeCaches, readAll } from './read.ts';
+import { lostRoute, mergeCaches, readAll, refsOf } from './observe.ts';
 import { madeRefs, ownMade, strangeMade, withoutRollbackToken } from './router-objects.ts';
-import { updateBlocked } from './update-check.ts';
 import { watchdogReads, watchdogRequests } from './watchdog.ts';
+
+// Carries out one write effect: reads, plans its requests, and sends them.
 
 /** A conflict means: read again, plan again. This often, then it is an answer. */
 const MAX_ROUNDS = 5;
@@ -110,8 +113,6 @@ const trafficRequests = (
   if (!planned.ok || committedAt === null) return planned;
   return ok(planned.value.map((request) => withoutRollbackToken(request, guard)));
 };
-
-const isRollbackWrite = (intent: Intent): boolean => intent.kind === 'way-back' || intent.kind === 'last-resort';
 
 const refusedWith = (code: ReasonCode, reason: string, final: boolean): WriteOutcome => ({
   kind: 'refused',
@@ -308,4 +309,105 @@ const outcomeOf = (problem: CallProblem, what: string, intent: Intent): WriteOut
     case 'unreachable':
       return { kind: 'failed', code: 'cluster-unreachable', reason };
   }
+};
+
+/**
+ * A creation cannot test who holds the rollout: one that a run had sent before it lost its lock may arrive after the next run
+ * has claimed everything. What it makes bears the mark of a holder that is gone, and would be nobody's.
+ */
+const isLate = (seen: ObjectCache, ref: ObjectRef, { holder, wayBack }: Guard): boolean => {
+  const object = objectIn(seen, ref);
+  if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
+  const mark = markOn(object, holder);
+  return (
+    object.metadata.labels?.[MANAGED_BY] === MANAGER &&
+    markOn(object, wayBack) === wayBack.value &&
+    mark !== null &&
+    mark !== holder.value
+  );
+};
+
+const createdRefs = (target: Target): readonly ObjectRef[] => [
+  ...madeRefs(target),
+  ...(target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)]),
+  objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
+  ...previewObjects(target),
+  ...target.companions.map(({ ref }) => ref),
+];
+
+/** Past the point of no return nothing opens a way back again. */
+const adoption = (seen: ObjectCache, ref: ObjectRef, guard: Guard, isCommitted: boolean): Request | null => {
+  const claim = claimRequest(seen, ref, [guard.holder]);
+  if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
+  return { ...claim, body: [...claim.body, removeAt(markPath(ref.kind, guard.wayBack))] };
+};
+
+const ADOPTING: readonly Intent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
+
+/** The claims on objects of this rollout that came too late for the claim of everything. Pure. */
+const adoptions = (
+  { guard }: Pick<ReconcileContext, 'guard'>,
+  { plan: { target }, committedAt }: Rollout,
+  intent: Intent,
+  seen: ObjectCache,
+): readonly Request[] => {
+  if (!ADOPTING.includes(intent.kind)) return [];
+  // At the very end only what can still be removed.
+  const refs = intent.kind === 'unclaim' ? madeRefs(target) : createdRefs(target);
+  return refs
+    .filter((ref) => isLate(seen, ref, guard))
+    .flatMap((ref) => adoption(seen, ref, guard, committedAt !== null) ?? []);
+};
+
+/**
+ * Makes what came late this run's, so that it is written and removed like the rest. Only after the lock was renewed: whoever
+ * still holds it after the read that showed another holder's mark knows that mark to be a predecessor's. Whether anything was
+ * claimed, so that all has to be read again.
+ */
+const adoptLate = async (
+  { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,
+  requests: readonly Request[],
+  { signal, isWanted }: { readonly signal: AbortSignal; readonly isWanted: () => boolean },
+): Promise<boolean> => {
+  const renewed = await store.renew(signal);
+  if (renewed.kind !== 'saved' || !isWanted()) return false;
+  const answers = await Promise.all(requests.map((request) => cluster.send(request, { dryRun: false, signal })));
+  return answers.some(({ kind }) => kind === 'ok' || kind === 'conflict');
+};
+
+// The last check before the point of no return: can stable still be updated?
+
+/** After an attempt whose answer was lost, or a crash in the middle of the commit, a rollback may be closed already. */
+const canRollBack = (
+  { guard, workload }: ReconcileContext,
+  { plan: { target }, stage }: Rollout,
+  seen: ObjectCache,
+): boolean => {
+  const service = target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)];
+  const refs = [...service, ...target.routes, workload.canary(target)];
+  return stage.attempts === 0 && refs.every((ref) => !isRollbackClosed(objectIn(seen, ref), guard));
+};
+
+/**
+ * Why stable's update would fail, from a fresh read and a dry run; null when nothing is known against it, or a rollback is no
+ * longer possible. With `until: promotion` the update is the user's.
+ */
+const updateBlocked = async (
+  context: ReconcileContext,
+  rollout: Rollout,
+  seen: ObjectCache,
+  signal: AbortSignal,
+): Promise<string | null> => {
+  const { workload, guard, cluster } = context;
+  const { target } = rollout.plan;
+  if (workload.cannotUpdate === undefined || leavesAtPromotion(rollout) || !canRollBack(context, rollout, seen))
+    return null;
+  const known = workload.cannotUpdate(seen, target, guard);
+  if (known !== null) return known;
+  if (!isOldVersion(rollout.plan, workload.observe(seen, target).stable)) return 'somebody changed its pod template';
+  const planned = workload.plan(seen, target, { kind: 'update-stable' }, guard);
+  if (!planned.ok) return planned.problem;
+  const answers = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
+  const refusal = answers.find(({ kind }) => kind === 'forbidden' || kind === 'invalid');
+  return refusal === undefined || refusal.kind === 'ok' ? null : `a dry run was refused: ${refusal.message}`;
 };

@@ -10,12 +10,12 @@ import {
   rawOf,
   textOf,
 } from '../../kube/objects/command-annotation.ts';
+import { annotationPath, jsonPatch, type Operation } from '../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Command, StateStore } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
-import { escapePointer, type Operation, patchOf } from './lock.ts';
 
 const MOST_CONFLICTS = 5;
 const AGAIN_MS: Ms = 500;
@@ -71,8 +71,6 @@ async function* commands(channel: Channel, clock: Clock, signal: AbortSignal): A
 const isAway = ({ kind }: CallResult<unknown>): boolean =>
   kind === 'unreachable' || kind === 'throttled' || kind === 'conflict';
 
-const pathOf = (key: string): string => `/metadata/annotations/${escapePointer(key)}`;
-
 /** No operations: there is nothing to do. */
 interface Change<Value> {
   readonly operations: readonly Operation[];
@@ -91,7 +89,7 @@ const change = async <Value>(
     if (found.kind !== 'ok') return found;
     const { operations, done } = plan(found.value);
     if (operations.length === 0) return { kind: 'ok', value: done };
-    const answer = await cluster.send(patchOf(ref, operations), { dryRun: false, signal });
+    const answer = await cluster.send(jsonPatch(ref, operations), { dryRun: false, signal });
     if (answer.kind === 'ok') return { kind: 'ok', value: done };
     if (answer.kind !== 'conflict') return answer;
     found = await cluster.read(ref, signal);
@@ -113,9 +111,9 @@ const receive = (
     const raw = heardText(command);
     const operations: readonly Operation[] = [
       { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
-      { op: 'add', path: pathOf(COMMAND), value: raw },
+      { op: 'add', path: annotationPath(COMMAND), value: raw },
       ...[COMMAND_BY, COMMAND_ID].flatMap((key) =>
-        annotations?.[key] === undefined ? [] : [{ op: 'remove', path: pathOf(key) } as const],
+        annotations?.[key] === undefined ? [] : [{ op: 'remove', path: annotationPath(key) } as const],
       ),
     ];
     return { operations, done: { ...command, raw } };
@@ -134,9 +132,9 @@ const hand = (channel: Channel, command: Omit<Command, 'raw'>, signal: AbortSign
       { op: 'test', path: '/metadata/uid', value: metadata.uid ?? '' },
       ...(metadata.annotations === undefined ? [{ op: 'add', path: '/metadata/annotations', value: {} } as const] : []),
       ...OURS.filter((key) => wanted[key] === null && metadata.annotations?.[key] !== undefined).map(
-        (key) => ({ op: 'remove', path: pathOf(key) }) as const,
+        (key) => ({ op: 'remove', path: annotationPath(key) }) as const,
       ),
-      ...written.map(([key, value]) => ({ op: 'add', path: pathOf(key), value }) as const),
+      ...written.map(([key, value]) => ({ op: 'add', path: annotationPath(key), value }) as const),
     ],
     done,
   });
@@ -152,7 +150,10 @@ const remove = (channel: Channel, { raw, id }: Command, signal: AbortSignal): Pr
     const operations = OURS.flatMap((key) => {
       const value = found.metadata.annotations?.[key];
       if (value === undefined) return [];
-      return [{ op: 'test', path: pathOf(key), value } as const, { op: 'remove', path: pathOf(key) } as const];
+      return [
+        { op: 'test', path: annotationPath(key), value } as const,
+        { op: 'remove', path: annotationPath(key) } as const,
+      ];
     });
     return { operations, done: null };
   };

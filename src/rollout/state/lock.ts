@@ -1,3 +1,4 @@
+import { annotationPath, jsonPatch, type Operation } from '../../kube/objects/json-patch.ts';
 import { type KubeObject, LEASE, type ObjectRef, objectRef, type Request } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
@@ -53,7 +54,7 @@ export const createLock = (cluster: Cluster, namespace: string, name: string, cl
   };
   const patch = async (operations: readonly Operation[], signal: AbortSignal): Promise<Renewed> => {
     const sentAt = clock.now();
-    const answer = await cluster.send(patchOf(ref, operations), { dryRun: false, signal });
+    const answer = await cluster.send(jsonPatch(ref, operations), { dryRun: false, signal });
     if (answer.kind === 'ok') return { kind: 'saved', sentAt };
     const isRefused = answer.kind === 'conflict' || answer.kind === 'missing';
     return isRefused ? lostTo(read, signal) : { kind: 'failed', problem: answer };
@@ -77,28 +78,15 @@ export const createLock = (cluster: Cluster, namespace: string, name: string, cl
   };
 };
 
-export type Operation =
-  | { readonly op: 'test' | 'add'; readonly path: string; readonly value: string | Readonly<Record<string, string>> }
-  | { readonly op: 'remove'; readonly path: string };
-
 interface Claim {
   readonly holder: Holder;
   readonly token: string;
 }
 
-export const escapePointer = (key: string): string => key.replaceAll('~', '~0').replaceAll('/', '~1');
-
 const mine = (holder: Holder, token: string): readonly Operation[] => [
   { op: 'test', path: '/spec/holderIdentity', value: holder.id },
-  { op: 'test', path: `/metadata/annotations/${escapePointer(TOKEN)}`, value: token },
+  { op: 'test', path: annotationPath(TOKEN), value: token },
 ];
-
-export const patchOf = (ref: ObjectRef, operations: readonly Operation[]): Request => ({
-  verb: 'patch',
-  ref,
-  contentType: 'application/json-patch+json',
-  body: operations,
-});
 
 /** Kubernetes writes Lease times with microseconds. */
 const microTime = (at: Ms): string => new Date(at).toISOString().replace('Z', '000Z');

@@ -1,9 +1,8 @@
-import { parseJson } from '../../kube/client/responses.ts';
 import { CONFIG_MAP, type KubeObject, LEASE, listRef } from '../../kube/objects/objects.ts';
 import { stateName } from '../../kube/objects/state-name.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { OpenRollout } from '../../ports/state-store.ts';
-import { isFields } from '../../util/shape.ts';
+import { isFields, parseJson } from '../../util/shape.ts';
 import { MANAGED_BY } from './lock.ts';
 
 const PREFIX = stateName('');

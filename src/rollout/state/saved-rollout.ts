@@ -1,10 +1,10 @@
 import { withoutReadings } from '../../analysis/comparing.ts';
 import { NONE_UNSHARED } from '../../analysis/metric-state.ts';
 import { closed } from '../../analysis/overdispersion.ts';
-import { parseJson } from '../../kube/client/responses.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { groupOf, refText } from '../../kube/objects/objects.ts';
 import type { SavedRollout } from '../../ports/state-store.ts';
+import { parseJson } from '../../util/shape.ts';
 import { type MetricState, type Rollout, rolloutSchema, type Stream } from '../model/rollout.ts';
 
 /** Half of what a ConfigMap may hold. */

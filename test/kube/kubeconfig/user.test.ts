@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { useCredential } from '../../../src/kube/client/credentials.ts';
-import { exchange, get } from '../../../src/kube/client/transport.ts';
+import { exchange, get } from '../../../src/kube/client/sender.ts';
 import { loadKubeconfig } from '../../../src/kube/kubeconfig/load.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { REF, serveDeployment } from '../../rollout/state/one-deployment.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createSources } from '../../../src/providers/select.ts';
+import { createSources } from '../../../src/providers/index.ts';
 import { counted, NOW, podNamed, podsOf, podWorld, signal } from '../pods.ts';
 
 const APP = { kind: 'port', port: '9102', path: '/metrics' } as const;

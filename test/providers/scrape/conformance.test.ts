@@ -1,6 +1,6 @@
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
+import { createSources } from '../../../src/providers/index.ts';
 import { createRouterScrape, createScrape } from '../../../src/providers/scrape/index.ts';
-import { createSources } from '../../../src/providers/select.ts';
 import type { Arm } from '../../../src/util/units.ts';
 import { type ScrapeSubject, type Shown, scrapeSourceConformance } from '../../conformance/scrape-source.ts';
 import { counted, latency, measured, NOW, type PodWorld, podNamed, podsOf, podWorld } from '../pods.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { endpointOf, hasEnded } from '../../../src/providers/scrape/endpoint.ts';
+import { endpointOf, hasEnded } from '../../../src/providers/scrape/read-pod.ts';
 import { podNamed } from '../pods.ts';
 
 const PORT = { kind: 'port', port: '9102', path: '/metrics' } as const;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { HANGS } from '../../../sandbox/app/scenario.ts';
 import { ALB_UNANSWERED } from '../../../sandbox/stores/usages.ts';
-import { unansweredIn } from '../../../src/providers/vendors/unanswered.ts';
+import { unansweredIn } from '../../../src/providers/vendors/cloudwatch.ts';
 import { CANARY, type Opened, openStore, standIn } from '../../conformance/count-store-subject.ts';
 
 const MINUTE = 60_000;

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import { createEndpoints } from '../../../src/providers/web/source.ts';
+import { createEndpoints } from '../../../src/providers/web/index.ts';
 import type { Endpoint } from '../../../src/rollout/model/endpoint.ts';
 import { oneNumberConformance } from '../../conformance/metric-source.ts';
 import { type Scripted, type StartMetricSource, TO } from '../../conformance/metric-source-subject.ts';

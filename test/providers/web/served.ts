@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { createHttp } from '../../../src/adapters/http/http.ts';
 import { connect } from '../../../src/kube/client/cluster.ts';
-import type { EndpointOptions } from '../../../src/providers/web/source.ts';
+import type { EndpointOptions } from '../../../src/providers/web/index.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { TO } from '../../conformance/metric-source-subject.ts';
 

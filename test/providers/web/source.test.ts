@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { listRef, POD } from '../../../src/kube/objects/objects.ts';
-import { createEndpoints } from '../../../src/providers/web/source.ts';
+import { createEndpoints } from '../../../src/providers/web/index.ts';
 import { bindText, bindUrl } from '../../../src/rollout/model/endpoint-placeholders.ts';
 import type { BoundQuery } from '../../../src/rollout/model/sample.ts';
 import { numbersAt, parseJsonPath } from '../../../src/util/json-path.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
-import { observedShare } from '../../../src/rollout/machine/share.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
+import { observedShare } from '../../../src/rollout/machine/step-gate.ts';
 import type { MetricState, Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../../src/rollout/model/sample.ts';
 import { seen } from '../counting.ts';

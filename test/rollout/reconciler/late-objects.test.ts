@@ -6,7 +6,7 @@ import { reopen } from '../../../src/rollout/machine/reopen.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { ArmStatus, Intent, StageName, WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
-import { EMPTY_CACHE } from '../../../src/rollout/reconciler/read.ts';
+import { EMPTY_CACHE } from '../../../src/rollout/reconciler/observe.ts';
 import { reconcile } from '../../../src/rollout/reconciler/reconcile.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
 import { ok } from '../../../src/util/units.ts';

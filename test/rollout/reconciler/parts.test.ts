@@ -9,7 +9,7 @@ import {
   lastResortRequest,
   unmarkRequest,
 } from '../../../src/rollout/reconciler/fencing.ts';
-import { mergeCaches, readAll } from '../../../src/rollout/reconciler/read.ts';
+import { mergeCaches, readAll } from '../../../src/rollout/reconciler/observe.ts';
 import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
 import { problemFinding } from '../../../src/rules/cluster/api-errors.ts';
 import { mailbox } from '../../../src/util/mailbox.ts';

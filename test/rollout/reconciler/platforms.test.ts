@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { type KubeObject, listRef, NODE, refKey } from '../../../src/kube/objects/objects.ts';
-import { cacheWithNodes } from '../../../src/rollout/reconciler/platforms.ts';
-import { EMPTY_CACHE } from '../../../src/rollout/reconciler/read.ts';
+import { cacheWithNodes, EMPTY_CACHE } from '../../../src/rollout/reconciler/observe.ts';
 import { fakeCluster } from '../../fakes/cluster.ts';
 import { anObservation } from '../../fakes/rollout.ts';
 import { signal } from './adapters.ts';

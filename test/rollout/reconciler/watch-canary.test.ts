@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DEPLOYMENT, type KubeObject, objectRef } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import { watchCanary } from '../../../src/rollout/reconciler/watch-canary.ts';
+import { watchCanary } from '../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/workloads/deployment/index.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';

@@ -4,7 +4,7 @@ import type { Clock } from '../../../src/ports/clock.ts';
 import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { ReconcileContext } from '../../../src/rollout/reconciler/context.ts';
-import { EMPTY_CACHE } from '../../../src/rollout/reconciler/read.ts';
+import { EMPTY_CACHE } from '../../../src/rollout/reconciler/observe.ts';
 import { keepWatchdog, removeWatchdog, watchdogStartup } from '../../../src/rollout/reconciler/watchdog.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
 import { jobWatchdog as watchdogFor } from '../../../src/rollout/watchdog/index.ts';

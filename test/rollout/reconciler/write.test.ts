@@ -4,7 +4,7 @@ import { startRollout } from '../../../src/rollout/machine/start.ts';
 import type { Intent } from '../../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../../src/rollout/model/traffic.ts';
 import { withoutMarkTests } from '../../../src/rollout/reconciler/fencing.ts';
-import { EMPTY_CACHE, readAll } from '../../../src/rollout/reconciler/read.ts';
+import { EMPTY_CACHE, readAll } from '../../../src/rollout/reconciler/observe.ts';
 import { write } from '../../../src/rollout/reconciler/write.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { startupOf } from '../../../src/rollout/watchdog/startup.ts';
+import { startupOf } from '../../../src/rollout/watchdog/index.ts';
 import { orders } from './orders.ts';
 
 const { plan } = orders();

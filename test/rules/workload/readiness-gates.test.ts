@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, listRef, POD, REPLICA_SET, refKey } from '../../../src/kube/objects/objects.ts';
-import { mergeCaches } from '../../../src/rollout/reconciler/read.ts';
+import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
 import { gateFindings } from '../../../src/rules/workload/strategy.ts';
 import { deploymentOf } from '../../../src/workloads/deployment/read/shape.ts';
 import { deployment, pod, replicaSet, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, listRef, NODE, refKey } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
-import { mergeCaches } from '../../../src/rollout/reconciler/read.ts';
+import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { created, deployment, type PodOptions, pod, replicaSet, seeFor, service, slice, targetIn } from './world.ts';
 

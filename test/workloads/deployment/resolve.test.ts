@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { DEPLOYMENT, type KubeObject, refKey } from '../../../src/kube/objects/objects.ts';
-import { mergeCaches } from '../../../src/rollout/reconciler/read.ts';
+import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import {
   type Changes,

@@ -8,10 +8,24 @@ import { fieldsOf, textOf } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { deploymentOf, plain } from '../../../workloads/deployment/read/shape.ts';
 import { isSet, switched, textAt } from '../shared.ts';
-import { runsOf } from './analysis.ts';
-import { currentHash, holderOf, isWithinWindow, markFor, replicaSetOf, replicaSetsOf } from './replica-sets.ts';
-import { type Dialect, invalidSpec, statusOfRelease, waitsForPerson } from './status.ts';
-import { BLUE_GREEN, CANARY, indexOf, isBlueGreen, stepsOf } from './steps.ts';
+import {
+  BLUE_GREEN,
+  CANARY,
+  currentHash,
+  type Dialect,
+  holderOf,
+  indexOf,
+  invalidSpec,
+  isBlueGreen,
+  isWithinWindow,
+  markFor,
+  replicaSetOf,
+  replicaSetsOf,
+  runsOf,
+  statusOfRelease,
+  stepsOf,
+  waitsForPerson,
+} from './status.ts';
 
 /** For the revision that was read, and no later one. */
 export const statusPatch = ({ ref, object }: ControllerSnapshot, ...operations: readonly Operation[]): Request => ({

@@ -8,9 +8,7 @@ import { ok, problem } from '../../../util/units.ts';
 import { deploymentOf } from '../../../workloads/deployment/read/shape.ts';
 import { countAt, switched, textAt } from '../shared.ts';
 import { rolloutController, statusPatch } from './argo.ts';
-import { currentHash } from './replica-sets.ts';
-import { pausesOf } from './status.ts';
-import { CANARY, isBlueGreen, writtenSteps } from './steps.ts';
+import { CANARY, currentHash, isBlueGreen, pausesOf, writtenSteps } from './status.ts';
 
 const title = "Devtron's rollout controller";
 

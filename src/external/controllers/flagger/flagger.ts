@@ -1,40 +1,228 @@
+import { finding } from '../../../findings/finding.ts';
+import { asKind } from '../../../kube/objects/built-in.ts';
+import { conditionOf } from '../../../kube/objects/conditions.ts';
+import { entriesOf, pathOf } from '../../../kube/objects/field-managers.ts';
+import { addAt, jsonPatch, testOf, valueAt } from '../../../kube/objects/json-patch.ts';
+import {
+  DEPLOYMENT,
+  type KubeObject,
+  type ListRef,
+  listIn,
+  listRef,
+  type ObjectRef,
+  objectIn,
+  objectRef,
+  refText,
+} from '../../../kube/objects/objects.ts';
+import type { ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
+import {
+  type ControllerCheck,
+  type ControllerStatus,
+  type ControllerStep,
+  UNNOTICED,
+} from '../../../rollout/model/external.ts';
+import type { Revision } from '../../../rollout/model/external-note.ts';
+import type { Reason } from '../../../rollout/model/reason.ts';
+import { canonical, countOf, type Fields, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms, ok, problem } from '../../../util/units.ts';
+import { deploymentOf, isRolledOut, items, plain } from '../../../workloads/deployment/read/shape.ts';
+import { carries, countAt, goDuration, isSet, quoted, reasonOf, superseded, switched, textAt } from '../shared.ts';
+
 // Facts: fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go and deployment_controller.go.
 
-import { finding } from '../../../findings/finding.ts';
-import { conditionOf } from '../../../kube/objects/conditions.ts';
-import { addAt, jsonPatch, testOf } from '../../../kube/objects/json-patch.ts';
-import { objectIn, refText } from '../../../kube/objects/objects.ts';
-import type { ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
-import { type ControllerStatus, UNNOTICED } from '../../../rollout/model/external.ts';
-import type { Revision } from '../../../rollout/model/external-note.ts';
-import { ALL_TRAFFIC, ok, problem } from '../../../util/units.ts';
-import { deploymentOf, isRolledOut, plain } from '../../../workloads/deployment/read/shape.ts';
-import { carries, countAt, isSet, reasonOf, superseded, switched, textAt } from '../shared.ts';
-import {
-  checksOf,
-  complaintSince,
-  eventsOf,
-  failureOf,
-  hooksOf,
-  intervalOf,
-  isSkipped,
-  iterationsOf,
-  stallOf,
-  stepsOf,
-  switchedWeight,
-  thresholdOf,
-} from './analysis.ts';
-import {
-  baseline,
-  hasFailed,
-  hasPromoted,
-  isPromoting,
-  isReverted,
-  mayHaveMissed,
-  phaseOf,
-  primaryOf,
-  targetOf,
-} from './status.ts';
+// Facts: fluxcd/flagger 1.44, pkg/apis/flagger/v1beta1/canary.go and pkg/controller/scheduler*.go.
+
+const analysisOf = (canary: KubeObject): Fields =>
+  fieldsOf(valueAt(canary, '/spec/analysis') ?? valueAt(canary, '/spec/canaryAnalysis'));
+
+const isSkipped = (canary: KubeObject): boolean =>
+  isSet(canary, '/spec/skipAnalysis') || Object.keys(analysisOf(canary)).length === 0;
+
+const intervalOf = (canary: KubeObject): Ms =>
+  Math.max(10_000, goDuration(textOf(analysisOf(canary)['interval']) ?? '') ?? 60_000);
+
+const thresholdOf = (canary: KubeObject): number => countOf(analysisOf(canary)['threshold']) || 1;
+
+/** The controller's `-mesh-provider` flag is not in the Canary. It shows as iterations that the spec does not ask for. */
+const isRouterless = (canary: KubeObject): boolean =>
+  textAt(canary, '/spec/provider') === 'kubernetes' ||
+  (!countOf(analysisOf(canary)['iterations']) &&
+    countAt(canary, '/status/iterations') > 0 &&
+    countAt(canary, '/status/canaryWeight') === 0);
+
+/** Above 0 it is blue-green or an A/B test. Without a router Flagger makes ten of them by itself. */
+const iterationsOf = (canary: KubeObject): number =>
+  countOf(analysisOf(canary)['iterations']) || (isRouterless(canary) ? 10 : 0);
+
+/** Blue-green switches after its last iteration, if there is a router. null: only the controller's flag says so. */
+const switchedWeight = (canary: KubeObject): BasisPoints | null => {
+  if (isRouterless(canary)) return 0;
+  return textAt(canary, '/spec/provider') === '' ? null : ALL_TRAFFIC;
+};
+
+const hooksOf = (canary: KubeObject, ...types: readonly string[]): readonly string[] =>
+  items(analysisOf(canary)['webhooks'])
+    .filter(({ type }) => types.includes(textOf(type) || 'rollout'))
+    .map(({ name }) => plain(textOf(name) ?? ''));
+
+/** `stepWeight` goes before `stepWeights`, whose last one goes before `maxWeight`; the last step may pass the maximum. */
+const weightsOf = (analysis: Fields): readonly number[] => {
+  const listed = listOf(analysis['stepWeights']).flatMap((one) => countOf(one) ?? []);
+  const step = countOf(analysis['stepWeight']) ?? 0;
+  const most = Math.min(100, listed.at(-1) ?? (countOf(analysis['maxWeight']) || 100));
+  return step === 0 ? listed.slice(0, 100) : Array.from({ length: Math.ceil(most / step) }, (_, at) => (at + 1) * step);
+};
+
+/** Why Flagger would stay at one weight forever: it only advances or promotes while `nextStepWeight` is above 0. */
+const stallOf = (canary: KubeObject): string | null => {
+  const analysis = analysisOf(canary);
+  if (iterationsOf(canary) > 0 || countOf(analysis['stepWeight'])) return null;
+  const weights = [0, ...weightsOf(analysis)];
+  if (weights.length === 1) return 'its analysis has no `stepWeight`, `stepWeights` or `iterations`';
+  const last = weights.find((weight, index) => weight >= 100 || (weights[index + 1] ?? 100) <= weight) ?? 100;
+  return last >= 100 ? null : `its \`stepWeights\` do not increase after ${last}`;
+};
+
+const stepsOf = (canary: KubeObject): readonly ControllerStep[] => {
+  const iterations = iterationsOf(canary);
+  const weights = iterations > 0 ? [0] : weightsOf(analysisOf(canary));
+  return weights.map((weight, index) => ({
+    weight: Math.min(100, weight) * 100,
+    intervalMs: intervalOf(canary) * Math.max(1, iterations),
+    approval:
+      hooksOf(canary, 'confirm-traffic-increase', index === weights.length - 1 ? 'confirm-promotion' : '').length > 0,
+  }));
+};
+
+const eventsOf = ({ ref, object }: ControllerSnapshot): ListRef => ({
+  ...listRef({ apiVersion: 'v1', kind: 'Event', plural: 'events' }, ref.namespace),
+  fieldSelector: `involvedObject.uid=${object.metadata.uid ?? ''},type=Warning`,
+});
+
+/** These follow every rollback, whatever its cause. */
+const NO_CAUSE = /^(?:Canary failed!|Rolling back \S+ failed checks threshold|Post-rollout hook)/;
+
+/** Its last complaint since a time of its own clock. Only Events say why, and they get lost: nothing is decided by them. */
+const complaintSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
+  const last = listIn(snapshot.seen, eventsOf(snapshot))
+    .map((event) => asKind('Event', event))
+    .map(({ lastTimestamp, message = '' }) => ({
+      at: Date.parse(lastTimestamp ?? ''),
+      text: message.replace('(combined from similar events): ', ''),
+    }))
+    .filter(({ at, text }) => at >= since && !NO_CAUSE.test(text))
+    .sort((one, other) => one.at - other.at)
+    .at(-1);
+  return last === undefined ? null : quoted(last.text.replace(/^(?:Halt (?:\S+ )?advancement|Rolling back \S+) /, ''));
+};
+
+const SPOKEN: readonly (readonly [name: string, words: string])[] = [
+  ['request-success-rate', 'success rate'],
+  ['request-duration', 'request duration'],
+];
+
+const isBeyond = (complaint: string, name: string): boolean => {
+  const words = SPOKEN.find(([one]) => one === name)?.[1] ?? name;
+  return complaint.startsWith(`${words} `) && /^\S+ [<>] \S+$/.test(complaint.slice(words.length + 1));
+};
+
+const isAbout = (complaint: string, name: string): boolean =>
+  isBeyond(complaint, name) || complaint.includes(`check ${name} failed`);
+
+const limitText = ({ name, threshold, thresholdRange }: Fields): string => {
+  const { min, max } = fieldsOf(thresholdRange ?? { [name === 'request-success-rate' ? 'min' : 'max']: threshold });
+  const limits = [typeof min === 'number' && `at least ${min}`, typeof max === 'number' && `at most ${max}`];
+  return limits.filter((one) => one !== false).join(', ');
+};
+
+/** Flagger tells no values. That a step followed is all that says that they held. */
+const checksOf = (
+  canary: KubeObject,
+  verdict: ControllerCheck['verdict'],
+  complaint: string | null = null,
+): readonly ControllerCheck[] =>
+  [
+    ...items(analysisOf(canary)['metrics']).map((one) => [plain(textOf(one['name']) ?? ''), limitText(one)] as const),
+    ...hooksOf(canary, 'pre-rollout', 'rollout').map((name) => [name, 'a webhook'] as const),
+  ].map(([name, explanation]) =>
+    complaint !== null && isAbout(complaint, name)
+      ? { name, verdict: 'failed', value: null, explanation: complaint }
+      : { name, verdict, value: null, explanation },
+  );
+
+const failureOf = ({ object }: ControllerSnapshot, complaint: string | null): Reason => {
+  if (complaint === null)
+    return reasonOf('engine-failed', 'Flagger gave it up, and no Event that can be read says why; its log does');
+  const text = `Flagger: ${complaint}`;
+  const metric = checksOf(object, 'pending').find(({ name }) => isBeyond(complaint, name));
+  if (metric !== undefined) return reasonOf('metric-failed', text, metric.name);
+  if (complaint.startsWith('manual webhook')) return reasonOf('aborted-by-user', text);
+  return reasonOf(
+    /^canary \w+ \S+ not ready|^progress deadline/.test(complaint) ? 'canary-not-ready' : 'engine-failed',
+    text,
+  );
+};
+
+// Which revision a Canary's status describes.
+// Facts: fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go, spec.go and util.go.
+
+const targetOf = ({ ref, object }: ControllerSnapshot, suffix = ''): ObjectRef =>
+  objectRef(DEPLOYMENT, ref.namespace, `${textAt(object, '/spec/targetRef/name')}${suffix}`);
+const primaryOf = (snapshot: ControllerSnapshot): ObjectRef => targetOf(snapshot, '-primary');
+const phaseOf = ({ object }: ControllerSnapshot): string => textAt(object, '/status/phase');
+
+const isPromoting = (snapshot: ControllerSnapshot): boolean => ['Promoting', 'Finalising'].includes(phaseOf(snapshot));
+
+/** Flagger gives the primary's pods a new id at each promotion, and at no other time. */
+const promotionId = (snapshot: ControllerSnapshot): string =>
+  textOf(
+    valueAt(objectIn(snapshot.seen, primaryOf(snapshot)) ?? {}, '/spec/template/metadata/annotations/flagger-id'),
+  ) ?? '';
+
+/** The hash cannot be computed outside of Go, only compared. `tick` goes on while the phase is Failed; `turn` does not. */
+const baseline = (snapshot: ControllerSnapshot): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
+  hash: textAt(snapshot.object, '/status/lastAppliedSpec'),
+  turn: textOf(conditionOf(snapshot.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
+  tick: textAt(snapshot.object, '/status/lastTransitionTime'),
+  // A promotion that is under way has written its id already, and still counts as one since the baseline.
+  promotion: isPromoting(snapshot) ? 'under way' : promotionId(snapshot),
+});
+
+/** The primary's images do not prove a promotion: a release that changes only configuration has the same ones. */
+const hasPromoted = (snapshot: ControllerSnapshot, { baseline: then }: Revision): boolean =>
+  promotionId(snapshot) !== then['promotion'];
+
+/** The tick that finds a new revision after a failed one writes the new hash while the phase is still Failed. */
+const hasFailed = (snapshot: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
+  const now = baseline(snapshot);
+  const isNewHash = now.hash !== then['hash'];
+  if (phaseOf(snapshot) !== 'Failed') return false;
+  return now.turn === then['turn'] ? wasThere && !isNewHash && now.tick !== then['tick'] : isNewHash || wasThere;
+};
+
+/**
+ * The phase stays Failed when the template is reverted to the promoted one. A failed change of a tracked ConfigMap or
+ * Secret leaves the same hashes, but there nobody has written the template since the failure.
+ */
+const isReverted = (snapshot: ControllerSnapshot, { baseline: then, wasThere }: Revision): boolean => {
+  const { hash, turn } = baseline(snapshot);
+  if (hash !== textAt(snapshot.object, '/status/lastPromotedSpec') || (wasThere && turn !== then['turn'])) return false;
+  if (Object.keys(fieldsOf(valueAt(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
+  const target = objectIn(snapshot.seen, targetOf(snapshot));
+  const writers = target === null ? [] : entriesOf(target);
+  return writers.some(({ at, owns }) => at >= Date.parse(turn) && owns(pathOf('spec.template')));
+};
+
+/**
+ * The primary's pod spec is a copy of the target's, with `-primary` after the names of ConfigMaps, Secrets and the app
+ * (pkg/canary/deployment_controller.go). A webhook may change either, so a difference is only a reason to wait.
+ */
+const mayHaveMissed = (snapshot: ControllerSnapshot): boolean => {
+  const [target, primary] = [targetOf(snapshot), primaryOf(snapshot)].map((ref) =>
+    canonical(valueAt(objectIn(snapshot.seen, ref) ?? {}, '/spec/template/spec') ?? null).replaceAll('-primary"', '"'),
+  );
+  return target !== primary;
+};
 
 const serviceOf = (snapshot: ControllerSnapshot): string =>
   textAt(snapshot.object, '/spec/service/name') || targetOf(snapshot).name;

@@ -8,6 +8,7 @@ import {
   splitsRequests,
   stage,
   unreached,
+  workloadPending,
 } from './rule.ts';
 
 const restored = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
@@ -30,14 +31,6 @@ const givenBack = ({ phase, undoes }: Rollout): WorkloadStage => ({
   kind: 'give-back',
   images: phase === 'promoting' && !undoes ? 'released' : 'found',
 });
-
-const pairLeft = (rollout: Rollout): string | null => {
-  const unwritten = notWritten(rollout);
-  if (unwritten !== null) return unwritten;
-  const progress = freshObservation(rollout)?.progress ?? null;
-  if (progress?.kind === 'done') return null;
-  return progress?.kind === 'pending' ? progress.waitingFor : 'a look at the canary Deployment';
-};
 
 /**
  * The end of every rollout. The Service goes last, and only after the route names it no more: a route to a missing
@@ -66,7 +59,7 @@ export const cleaning: readonly StageRule[] = [
     applies: ({ plan }) => kindOf(plan.target).canary === 'borrowed',
     intent: (rollout) => ({ kind: 'workload', stage: givenBack(rollout) }),
     watches: givenBack,
-    waitingFor: pairLeft,
+    waitingFor: (rollout) => notWritten(rollout) ?? workloadPending(rollout, 'a look at the canary Deployment'),
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'go-on',
   }),

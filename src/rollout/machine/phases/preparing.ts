@@ -14,6 +14,7 @@ import {
   unfinished,
   unreached,
   unverified,
+  workloadPending,
 } from './rule.ts';
 import { smoke } from './smoke.ts';
 import { workflows } from './workflows.ts';
@@ -30,12 +31,6 @@ const stableShrunk = (rollout: Rollout): string | null => {
 };
 
 const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.own != null;
-
-const previewMissing = (rollout: Rollout): string | null => {
-  const progress = freshObservation(rollout)?.progress ?? null;
-  if (progress?.kind === 'done') return null;
-  return progress?.kind === 'pending' ? progress.waitingFor : 'a look at the pod of the preview';
-};
 
 /** The new version beside the stable one, without a request on it yet. */
 export const preparing: readonly StageRule[] = [
@@ -85,7 +80,7 @@ export const preparing: readonly StageRule[] = [
   stage('preview-ready', 'canary-not-ready', {
     applies: hasPreviewPod,
     watches: () => ({ kind: 'preview' }),
-    waitingFor: previewMissing,
+    waitingFor: (rollout) => workloadPending(rollout, 'a look at the pod of the preview'),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   stage('route-entry', 'weight-not-confirmed', {

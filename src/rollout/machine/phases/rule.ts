@@ -126,14 +126,15 @@ export const podsMissing = (rollout: Rollout, wanted: number): string | null => 
 /** What is released keeps its versions itself, and the canary is the next stable. */
 export const canaryBecomesStable = ({ plan }: Rollout): boolean => !kindOf(plan.target).updatesStable;
 
-/** What the workload still waits for in the stage that it was asked about. */
-export const unfinished = (rollout: Rollout): string | null => {
-  const unwritten = notWritten(rollout);
-  if (unwritten !== null) return unwritten;
+/** What the workload still waits for in the stage that it was asked about. `unobserved`: until a poll tells. */
+export const workloadPending = (rollout: Rollout, unobserved: string): string | null => {
   const progress = freshObservation(rollout)?.progress ?? null;
   if (progress?.kind === 'done') return null;
-  return progress?.kind === 'pending' ? progress.waitingFor : 'a look at what is deployed';
+  return progress?.kind === 'pending' ? progress.waitingFor : unobserved;
 };
+
+export const unfinished = (rollout: Rollout): string | null =>
+  notWritten(rollout) ?? workloadPending(rollout, 'a look at what is deployed');
 
 /** The canary has an autoscaler of its own, whose minimum has to follow what is needed, however many pods there are now. */
 export const canaryScalesItself = ({ plan }: Rollout): boolean =>
