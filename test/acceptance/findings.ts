@@ -1,5 +1,4 @@
 import { expect } from 'vitest';
-import type { RuleId } from '../../src/findings/catalog/index.ts';
 import type { Release } from './shop.ts';
 
 /** The rule ids in `result.findings`, in order. */
@@ -8,7 +7,7 @@ export const rulesIn = ({ result }: Release): string[] => result.findings.map(({
 /** `result.findings` has a finding of this rule and severity. Its place or message contains all of `data`: names and numbers. */
 export const expectFinding = (
   { result }: Release,
-  rule: RuleId,
+  rule: string,
   severity: 'error' | 'warning',
   ...data: readonly (string | RegExp)[]
 ): void => {

@@ -1,7 +1,10 @@
-import { MODES, ODDS } from '../metrics/analysis.ts';
+import type { AnalysisSpec } from '../../rollout/model/spec.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { type InputDefinition, input } from './input-definition.ts';
 import { RECEIVER_INPUTS } from './receiver-inputs.ts';
+
+export const ODDS = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
+export const MODES = ['decide', 'dry-run'] as const satisfies readonly AnalysisSpec['mode'][];
 
 /** Never in the config file: a pull request must not choose who the job is, nor where its token is exchanged. */
 const authInput = (name: string, store: string): InputDefinition =>

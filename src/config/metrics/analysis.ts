@@ -1,10 +1,8 @@
 import { MULTIPLES } from '../../analysis/evidence.ts';
 import type { AnalysisSpec } from '../../rollout/model/spec.ts';
+import { MODES, ODDS } from '../inputs/inputs.ts';
 import { choiceOf, durationOf, type Reading, scalarOf } from '../text/fields.ts';
 import { quote } from '../text/words.ts';
-
-export const ODDS = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
-export const MODES = ['decide', 'dry-run'] as const satisfies readonly AnalysisSpec['mode'][];
 
 const MIN_REQUESTS_DEFAULT = 20;
 const [SMALLEST_MULTIPLE] = MULTIPLES;

@@ -106,7 +106,7 @@ export const services: Workload['services'] = (cache, request) => {
 const isHeadless = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
 
 /**
- * The one that can only be meant, where no route has told (`preflight/infer-service.ts`). Where pods are the weight, all with the
+ * The one that can only be meant, where no route has told (`preflight/choose-route.ts`). Where pods are the weight, all with the
  * same selector are split alike.
  */
 const likeliest = (
