@@ -1,6 +1,6 @@
 import { relative, sep } from 'node:path';
 import { INPUTS } from '../config/inputs/inputs.ts';
-import { ignoredWarning, keysOfWith } from '../config/inputs/undeclared.ts';
+import { ignoredWarning, isSurelyOfWith, keysOfWith } from '../config/inputs/undeclared.ts';
 import { type ConfigRead, type ConfigText, readSpec, unlessFollowed } from '../config/read.ts';
 import type { Catalogue } from '../config/release/routes.ts';
 import { hiderOf } from '../config/secrets/without-credentials.ts';
@@ -37,12 +37,11 @@ const keysInWorkflow = ({ environment, context }: Process): readonly string[] =>
   });
 };
 
-/** An undeclared name is an error only where the workflow file shows it under `with:`. Any other is ignored with a warning. */
+/** An undeclared name is an error only where it is known to be under `with:`. Any other is ignored with a warning. */
 export const withInputs = (run: Process): Process => {
   const values = readInputs(INPUTS.map(({ name }) => name));
-  // Ignored, it would release for real. No shell can set a variable with a hyphen, so it is a key of `with:`.
-  const dryRun = run.environment['INPUT_DRY-RUN']?.trim().toLowerCase() === 'false' ? [] : ['dry-run'];
-  const written = run.inputs.unknown.length === 0 ? [] : [...dryRun, ...keysInWorkflow(run)];
+  const { unknown } = run.inputs;
+  const written = unknown.length === 0 ? [] : [...unknown.filter(isSurelyOfWith), ...keysInWorkflow(run)];
   const ignored = run.inputs.unknown.filter((name) => !written.includes(name));
   const next = { ...run, inputs: { values, unknown: run.inputs.unknown.filter((name) => written.includes(name)) } };
   if (ignored.length > 0 && !run.isPost && !isAllowed('input-ignored', configureAs(next, 'own').allow)) {

@@ -30,6 +30,9 @@ export const keysOfWith = ({ workflow, job, action }: Step): readonly string[] =
   });
 };
 
+/** No shell can set a variable with a hyphen, and this one is known as a setting of a release: `dry-run`, `private-cluster`. */
+export const isSurelyOfWith = (name: string): boolean => name.includes('-') && inputInstead(name) !== null;
+
 const hintFor = (name: string): string => {
   const near = nearest(
     name,
