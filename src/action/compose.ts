@@ -8,8 +8,8 @@ import { hiderOf } from '../config/secrets/without-credentials.ts';
 import type { Settings } from '../config/settings.ts';
 import { isDnsSubdomain } from '../config/text/names.ts';
 import { CONTROLLERS } from '../external/controllers/index.ts';
-import { createClient, type GitHubClient } from '../github/client.ts';
-import { runOf } from '../github/context.ts';
+import { createClient, type GitHubClient, isEnterpriseServer } from '../github/client.ts';
+import { type RunContext, runOf } from '../github/context.ts';
 import { createOutbox, type Outbox, saveUnsent } from '../github/outbox.ts';
 import { buildReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
 import { createWaits, type Waits } from '../github/time-budget.ts';
@@ -27,6 +27,8 @@ import { PRESETS } from '../providers/presets/index.ts';
 import { withDirectScrape } from '../providers/scrape/direct/index.ts';
 import { withEndpoints } from '../providers/web/index.ts';
 import { createJournal, type Journal } from '../rollout/model/journal.ts';
+import type { Outcome } from '../rollout/model/outcome.ts';
+import type { Run } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { createClusterId } from '../rollout/reconciler/cluster-id.ts';
@@ -38,12 +40,15 @@ import { jobWatchdog } from '../rollout/watchdog/index.ts';
 import { routers } from '../routers/index.ts';
 import { REFUSED_ROUTES } from '../routers/refused.ts';
 import { CLUSTER_RULES } from '../rules/index.ts';
-import { problem } from '../util/units.ts';
+import { type Ms, problem } from '../util/units.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
+import { knativeWorkload } from '../workloads/knative/knative.ts';
 import { askedIn, configureAs } from './configure.ts';
 import { type EarlyWarnings, earlyWarnings } from './early-warnings.ts';
-import { createFleet, type Fleet } from './fleet.ts';
+import { writePage } from './page/write.ts';
+import { createRecordReporter } from './records/deployment-records.ts';
 import { readJobFile } from './runner/job-file.ts';
+import type { ActionLog } from './runner/log.ts';
 import { saveRun } from './runner/state.ts';
 import { mask } from './runner/toolkit.ts';
 import type { Process } from './start.ts';
@@ -295,3 +300,51 @@ const storeOf = (cluster: Cluster, { namespace, deployment }: OpenRollout): Stat
     randomToken: token,
     routeKinds: routers.flatMap(({ kinds }) => kinds),
   });
+
+/** What runs where: deployment records, and the page. */
+export interface Fleet {
+  /** What a rollout keeps of this run's inputs, for whichever run ends it. */
+  readonly kept: Pick<Run, 'cluster' | 'clusters' | 'environment' | 'isRecorded'>;
+  readonly records: Reporter;
+  connected(cluster: Cluster): void;
+  /** Writes the page where one is asked for. The outcome is another only where that failed. */
+  page(spec: ControlSpec, outcome: Outcome): Promise<Outcome>;
+}
+
+interface Parts {
+  readonly context: RunContext;
+  readonly log: ActionLog;
+  readonly client: GitHubClient | null;
+  readonly settings: Settings;
+  readonly workload: Spec['workload'];
+  readonly now: () => Ms;
+}
+
+const keptOf = ({ clusterName, clusters, environment, isRecorded }: Settings): Fleet['kept'] => ({
+  ...(clusterName === undefined ? {} : { cluster: clusterName }),
+  ...(clusters === undefined ? {} : { clusters }),
+  ...(environment === undefined ? {} : { environment }),
+  ...(isRecorded === undefined ? {} : { isRecorded }),
+});
+
+export const createFleet = ({ context, log, client, settings, workload, now }: Parts): Fleet => {
+  const kept = keptOf(settings);
+  const logging = { info: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
+  const place = { ...kept, repository: runOf(context).repository };
+  const isKnative = workload === knativeWorkload.name;
+  const isServer = isEnterpriseServer(context.apiUrl);
+  let cluster: Cluster | null = null;
+  return {
+    kept,
+    records: createRecordReporter({ ...logging, client, cluster: () => cluster, place, isKnative, isServer }),
+    connected: (found) => {
+      cluster = found;
+    },
+    page: async (spec, outcome) => {
+      const { page, clusterName: name, clusters = [] } = settings;
+      if (page === undefined || name === undefined) return outcome;
+      const expected = clusters.flat();
+      return writePage({ ...logging, ...page, client, context, cluster, name, expected, spec, now: now() }, outcome);
+    },
+  };
+};

@@ -1,11 +1,10 @@
 import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
+import { CERTIFICATE } from '../text/credentials.ts';
 import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
 import type { Report, ScalarTree } from '../text/tree.ts';
 import { readAuth } from './auth.ts';
 import { goesInClear, readAddress } from './prometheus-address.ts';
 import { readHeaders } from './prometheus-headers.ts';
-
-export const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
 
 /**
  * What the API server reads itself: kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/endpoints/filters/authentication.go

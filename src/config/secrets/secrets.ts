@@ -1,7 +1,13 @@
 import { RECEIVER_INPUTS, type ReceiverInput } from '../inputs/receiver-inputs.ts';
-import { CERTIFICATE } from '../providers/prometheus.ts';
 import { headerLines } from '../providers/prometheus-headers.ts';
-import { assignedIn, credentialsIn, isCredentialName, pairSecrets, randomIn } from '../text/credentials.ts';
+import {
+  assignedIn,
+  CERTIFICATE,
+  credentialsIn,
+  isCredentialName,
+  pairSecrets,
+  randomIn,
+} from '../text/credentials.ts';
 import { unquoted } from '../text/quotes.ts';
 import { isPlainKubeconfig, kubeconfigSecrets } from './kubeconfig-secrets.ts';
 

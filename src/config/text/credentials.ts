@@ -78,3 +78,5 @@ export const randomIn = (text: string): readonly string[] =>
     const marked = run.split('.').filter((part) => /[A-Z]/.test(part));
     return [...marked, ...run.split(/[^A-Za-z0-9]+/)].some(isRandom);
   });
+
+export const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;

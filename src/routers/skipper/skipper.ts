@@ -20,22 +20,65 @@ import {
 } from '../base/preview/dialect.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import { withPreview } from '../base/preview/sibling.ts';
-import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { copyOf, type Described, type Listing, readEntries, readRules, removeEntry } from '../base/weighted/entries.ts';
+import type { Dialect, Role, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import {
+  copyOf,
+  type Described,
+  type Listing,
+  readEntries,
+  readRules,
+  removeEntry,
+  roleOf,
+} from '../base/weighted/entries.ts';
 import { weightedRouter } from '../base/weighted/router.ts';
 import { hasStable, ofRole } from '../base/weighted/rules.ts';
-import {
-  backendsOf,
-  canaryOf,
-  type Definition,
-  definitionsOf,
-  isPreviewRoute,
-  previewNames,
-  previewOf,
-} from './definitions.ts';
 import { groupsOf, skipperIngress, WEIGHTS } from './ingress.ts';
 import { addFirst, alreadyMatches, CONSISTENT_HASH, hasTraffic, predicatesFor } from './predicates.ts';
 import { EXTRA, isExtraOutranked, isOutranked, OWN, outrankedInGroup, rivalIn } from './route-priority.ts';
+
+const backendsOf = (object: KubeObject): readonly Fields[] =>
+  listOf(fieldsOf(object['spec'])['backends']).map(fieldsOf);
+
+/** That of the preview: it leads to stable while the preview is closed. */
+const previewOf = (name: string): string => `${name}-preview`;
+
+/** The names of those of this Service; none where there is no preview. */
+const previewNames = (
+  object: KubeObject,
+  { preview, service }: Pick<Sides, 'preview' | 'service'>,
+): ReadonlySet<string> => {
+  const all = preview === undefined ? [] : backendsOf(object);
+  const known = new Set(all.map(({ name }) => name));
+  const stable = all.filter(({ serviceName }) => service !== null && serviceName === service);
+  return new Set(stable.map(({ name }) => previewOf(textOf(name) ?? '')).filter((name) => known.has(name)));
+};
+
+/** Whether a route leads to the preview, open or closed. */
+const isPreviewRoute = (route: unknown, previews: ReadonlySet<string>): boolean =>
+  listOf(fieldsOf(route)['backends']).some((entry) => previews.has(textOf(fieldsOf(entry)['backendName']) ?? ''));
+
+/** Routes name backends that the group defines; the canary's is a copy of stable's. */
+const canaryOf = (name: string): string => `${name}-canary`;
+
+interface Definition {
+  readonly name: string;
+  readonly at: string;
+  readonly role: Role;
+  readonly fields: Fields;
+}
+
+const definitionsOf = (object: KubeObject, sides: Sides): readonly Definition[] => {
+  const namespace = object.metadata.namespace ?? sides.namespace;
+  const previews = previewNames(object, sides);
+  return backendsOf(object).flatMap((fields, index) => {
+    const name = textOf(fields['name']);
+    if (name === null || previews.has(name)) return [];
+    const isService = ['service', '', null].includes(textOf(fields['type']));
+    const service = textOf(fields['serviceName']);
+    const role = roleOf(isService && service !== null ? { name: service, namespace } : null, sides);
+    return [{ name, at: `/spec/backends/${index}`, role, fields }];
+  });
+};
 
 const KIND = routeKind('zalando.org/v1', 'RouteGroup', 'routegroups');
 
