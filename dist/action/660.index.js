@@ -1,8 +1,8 @@
-export const id = 442;
-export const ids = [442];
+export const id = 660;
+export const ids = [660];
 export const modules = {
 
-/***/ 81442:
+/***/ 63660:
 /***/ ((__unused_webpack___webpack_module__, __webpack_exports__, __webpack_require__) => {
 
 // ESM COMPAT FLAG
@@ -15,76 +15,40 @@ __webpack_require__.d(__webpack_exports__, {
 
 // EXTERNAL MODULE: external "node:path"
 var external_node_path_ = __webpack_require__(76760);
-// EXTERNAL MODULE: ./lib/compose.js + 252 modules
-var compose = __webpack_require__(98698);
-// EXTERNAL MODULE: ./lib/config/read.js + 64 modules
-var config_read = __webpack_require__(47298);
+// EXTERNAL MODULE: ./lib/adapters/clock.js
+var clock = __webpack_require__(61642);
+// EXTERNAL MODULE: ./lib/config/read.js + 36 modules
+var config_read = __webpack_require__(23573);
 // EXTERNAL MODULE: ./lib/config/text/path.js
 var text_path = __webpack_require__(29909);
 // EXTERNAL MODULE: ./lib/config/text/tree.js
 var text_tree = __webpack_require__(6266);
 // EXTERNAL MODULE: ./lib/config/text/words.js
 var words = __webpack_require__(23281);
-// EXTERNAL MODULE: ./lib/configure.js + 1 modules
-var configure = __webpack_require__(28668);
-// EXTERNAL MODULE: ./lib/core/rejection.js
-var rejection = __webpack_require__(70748);
-// EXTERNAL MODULE: ./lib/core/units.js
-var units = __webpack_require__(17564);
-// EXTERNAL MODULE: ./lib/drive/clock.js
-var clock = __webpack_require__(28766);
-// EXTERNAL MODULE: ./lib/github/annotations.js
-var annotations = __webpack_require__(43941);
-// EXTERNAL MODULE: ./lib/github/log.js
-var github_log = __webpack_require__(30853);
-// EXTERNAL MODULE: ./lib/github/outputs.js
-var github_outputs = __webpack_require__(74573);
-// EXTERNAL MODULE: ./lib/github/summary.js
-var github_summary = __webpack_require__(65671);
-// EXTERNAL MODULE: ./lib/github/workspace-file.js + 1 modules
-var workspace_file = __webpack_require__(40381);
-// EXTERNAL MODULE: external "node:fs"
-var external_node_fs_ = __webpack_require__(73024);
-;// CONCATENATED MODULE: ./lib/github/workspace-folder.js
-
-
-const NOT_OURS = ['.git', 'node_modules', 'vendor'];
-/** Links to folders are not followed. */
-const below = (workspace, folder) => (0,external_node_fs_.readdirSync)((0,external_node_path_.join)(workspace, folder), { withFileTypes: true }).flatMap((entry) => {
-    const path = external_node_path_.posix.join(folder, entry.name);
-    if (entry.isDirectory())
-        return NOT_OURS.includes(entry.name) ? [] : below(workspace, path);
-    return /\.ya?ml$/i.test(entry.name) ? [path] : [];
-});
-/** The YAML files in and below a folder of the workspace; null: the path is no such folder. */
-const yamlFilesIn = (workspace, folder) => {
-    const full = (0,external_node_path_.join)(workspace, folder);
-    if (!(0,external_node_fs_.existsSync)(full) || !(0,external_node_fs_.statSync)(full).isDirectory())
-        return null;
-    const inside = (0,external_node_path_.relative)((0,external_node_fs_.realpathSync)(workspace), (0,external_node_fs_.realpathSync)(full));
-    return inside.startsWith('..') || (0,external_node_path_.isAbsolute)(inside) ? null : below(workspace, folder).toSorted();
-};
-
+// EXTERNAL MODULE: ./lib/findings/position.js
+var position = __webpack_require__(45187);
+// EXTERNAL MODULE: ./lib/github/reporters.js
+var reporters = __webpack_require__(49701);
 // EXTERNAL MODULE: ./node_modules/markdown-table/index.js
 var markdown_table = __webpack_require__(735);
 // EXTERNAL MODULE: ./lib/config/text/credentials.js
 var credentials = __webpack_require__(99118);
-// EXTERNAL MODULE: ./lib/core/text/redact.js
-var redact = __webpack_require__(37974);
 // EXTERNAL MODULE: ./lib/report/document.js
 var report_document = __webpack_require__(71509);
 // EXTERNAL MODULE: ./lib/report/escape.js
 var report_escape = __webpack_require__(72527);
 // EXTERNAL MODULE: ./lib/report/inline.js
 var inline = __webpack_require__(58849);
-// EXTERNAL MODULE: ./lib/core/objects/objects.js
-var objects = __webpack_require__(15124);
-// EXTERNAL MODULE: ./lib/core/objects/owner.js
-var objects_owner = __webpack_require__(32143);
+// EXTERNAL MODULE: ./lib/util/redact.js
+var redact = __webpack_require__(45171);
+// EXTERNAL MODULE: ./lib/kube/objects/objects.js
+var objects = __webpack_require__(79390);
+// EXTERNAL MODULE: ./lib/kube/objects/owner.js
+var objects_owner = __webpack_require__(17653);
 // EXTERNAL MODULE: ./lib/config/text/durations.js
 var durations = __webpack_require__(88001);
-// EXTERNAL MODULE: ./lib/core/text/shape.js
-var shape = __webpack_require__(79022);
+// EXTERNAL MODULE: ./lib/util/shape.js
+var shape = __webpack_require__(49293);
 ;// CONCATENATED MODULE: ./lib/migrate/read/field.js
 
 
@@ -124,9 +88,10 @@ const titleOf = ({ type, namespace, name }) => `${type.split('.')[0]} ${namespac
 /** `k8s/canary.yaml:14`; what is of the cluster has no lines. */
 const placeOf = ({ source, path }) => source.file === null ? titleOf(source) : `${source.file}:${source.lineOf(path) ?? 1}`;
 
-// EXTERNAL MODULE: ./lib/config/text/document.js
-var text_document = __webpack_require__(19695);
-;// CONCATENATED MODULE: ./lib/migrate/read/kinds.js
+;// CONCATENATED MODULE: ./lib/migrate/read/sources.js
+
+
+
 
 const flagger = (kind, plural) => ({ apiVersion: 'flagger.app/v1beta1', kind, plural });
 const argo = (kind, plural) => ({ apiVersion: 'argoproj.io/v1alpha1', kind, plural });
@@ -154,22 +119,15 @@ const NAMED_KINDS = [
 ];
 const WORKFLOW = 'Workflow';
 const typeOf = (type) => (0,objects/* groupOf */.F8)(type) === '' ? type.kind : `${type.kind}.${(0,objects/* groupOf */.F8)(type)}`;
-
-;// CONCATENATED MODULE: ./lib/migrate/read/sources.js
-
-
-
-
-
-const OF_AN_ENGINE = /\bkind["']?\s*:\s*["']?(?:Canary|MetricTemplate|AlertProvider|Rollout|(?:Cluster)?AnalysisTemplate|Experiment)\b|azure\/k8s-deploy@/i;
+const OF_A_CONTROLLER = /\bkind["']?\s*:\s*["']?(?:Canary|MetricTemplate|AlertProvider|Rollout|(?:Cluster)?AnalysisTemplate|Experiment)\b|azure\/k8s-deploy@/i;
 /** What tells the image, and the settings of Flagger itself. */
-const BESIDE = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
+const SUPPORTING_KINDS = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 /** The engines' own definitions are long, and name their kinds. */
 const DEFINITION = /^kind: *CustomResourceDefinition/m;
 /** Queries and annotations have braces too. */
 const OF_HELM = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
 const RENDER = 'a template: render it first, with `helm template` for one, and name the result in `from`';
-const isWorthReading = (text) => OF_AN_ENGINE.test(text) || BESIDE.test(text);
+const isWorthReading = (text) => OF_A_CONTROLLER.test(text) || SUPPORTING_KINDS.test(text);
 const sourceOf = (content, file = null, lineOf = () => null) => {
     const { apiVersion, kind, metadata, jobs, runs } = (0,shape/* fieldsOf */.Pf)(content);
     const { name, generateName, namespace } = (0,shape/* fieldsOf */.Pf)(metadata);
@@ -192,19 +150,19 @@ const lineIn = (tree, [head, ...rest], line) => {
     return next === undefined ? line : lineIn(next, rest, (entry ?? next).place.line ?? line);
 };
 const readDocument = (file, text, before) => {
-    const meant = text.replace(/^[ \t]*#.*$/gm, '');
+    const intended = text.replace(/^[ \t]*#.*$/gm, '');
     const skip = (line, why) => ({
         sources: [],
-        skipped: OF_AN_ENGINE.test(meant) ? [{ place: `${file}:${before + (line ?? 1)}`, why }] : [],
+        skipped: OF_A_CONTROLLER.test(intended) ? [{ place: `${file}:${before + (line ?? 1)}`, why }] : [],
     });
-    if (!isWorthReading(meant) || DEFINITION.test(meant))
+    if (!isWorthReading(intended) || DEFINITION.test(intended))
         return { sources: [], skipped: [] };
-    if (OF_HELM.test(meant))
-        return skip(meant.slice(0, meant.search(OF_HELM)).split('\n').length, RENDER);
-    const { tree, issues } = (0,text_document/* parseYaml */.hN)(file, text, '');
+    if (OF_HELM.test(intended))
+        return skip(intended.slice(0, intended.search(OF_HELM)).split('\n').length, RENDER);
+    const { tree, issues } = (0,text_tree/* parseYaml */.hN)(file, text, '');
     const [issue] = issues;
     if (issue !== undefined)
-        return skip(issue.line, /\{[{%]/.test(text.split('\n')[(issue.line ?? 1) - 1] ?? '') ? RENDER : issue.message);
+        return skip(issue.at.line, /\{[{%]/.test(text.split('\n')[(issue.at.line ?? 1) - 1] ?? '') ? RENDER : issue.message);
     if (tree === null)
         return { sources: [], skipped: [] };
     const within = (content, prefix) => sourceOf(content, file, (path) => before + lineIn(tree, [...prefix, ...path], tree.place.line ?? 1));
@@ -461,6 +419,102 @@ const unaccounted = (field, rows) => {
         ];
 };
 
+;// CONCATENATED MODULE: ./lib/migrate/alerts.js
+
+
+const TEAMS = ['teams-webhook', 'the address of a flow of Teams (Workflows)'];
+/** By the engines' words: our input, and what its secret holds. */
+const RECEIVERS = {
+    slack: [
+        'slack-webhook',
+        'an incoming webhook of the channel; with `slack-token` instead, one message follows the release',
+    ],
+    msteams: TEAMS,
+    teams: TEAMS,
+    event: ['events-webhook', "this address; it gets CloudEvents, not Flagger's payload"],
+};
+/** The engine's own address is a secret, wherever it stands, and is never read. */
+const alertRow = (field, type) => {
+    const [input, what] = entryIn(RECEIVERS, type) ?? [];
+    if (input === undefined)
+        return byHand(field, 'Send it in a step after the release, from the outputs `status` and `reason`.');
+    const secret = input.toUpperCase().replace('-', '_');
+    return {
+        ...byHand(field, `Make the secret \`${secret}\`, with ${what}. There is one for a release, and it hears of good ones too.`),
+        inputs: { [input]: expression(`secrets.${secret}`) },
+    };
+};
+
+// EXTERNAL MODULE: ./lib/rollout/model/cohort-text.js
+var cohort_text = __webpack_require__(4264);
+;// CONCATENATED MODULE: ./lib/migrate/course.js
+// The steps of a translated release.
+
+
+
+
+const MINUTE = 60_000;
+/** For what an engine released without holding any share of the users. */
+const LOW_WEIGHT = 10;
+const HOUR = 60 * MINUTE;
+/** The default of `timeout`, less an hour for pods and promotion. */
+const FITS_MS = 4 * HOUR;
+const APPROVAL = '`approval: true`, given by `/canary resume` or `command: resume`. It does not wait for ever: after `approval-timeout` (1 h) the release is rolled back.';
+const BEFORE_USERS = 'Give the job an `environment` with required reviewers: it then waits before it starts.';
+/** The other tools take a weight that is finer than one pod, so it must not be refused here. */
+const byPodsRow = (field) => changed(field, 'Without a router the share follows the number of pods, and stable keeps all of its own. With `allow: rounding` one pod may get more than the first weight: the plan says how much.', { route: 'replicas', allow: ['rounding'] });
+const keysOf = (steps) => {
+    const all = steps.map(({ weight, intervalMs, approval }) => ({
+        weight,
+        interval: (0,durations/* formatDuration */.a3)(intervalMs || MINUTE),
+        ...(approval ? { approval } : {}),
+    }));
+    const interval = all[0]?.interval ?? '';
+    return all.every((step) => step.interval === interval && !('approval' in step))
+        ? { weights: all.map(({ weight }) => weight).join(', '), interval }
+        : { steps: all };
+};
+/** A release that needs more than the default `timeout`. */
+const timeoutRows = (field, total) => {
+    const long = `The steps take \`${(0,durations/* formatDuration */.a3)(total)}\`, and a runner works as long; one of GitHub's stops after 6 h. Shorten them, use a runner of your own with \`timeout-minutes\`, or keep the controller.`;
+    return total > FITS_MS ? [remark(byHand(field, long, { timeout: (0,durations/* formatDuration */.a3)(total + HOUR) }))] : [];
+};
+/** The steps in their shortest form, and the time that they need. `isGated`: somebody approves, even without a step. */
+const courseRows = (field, steps, isGated = false) => {
+    if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
+        return [
+            remark(changed(field, `It holds no share of the traffic: a step of ${LOW_WEIGHT} % is added.`)),
+            ...courseRows(field, [...steps, { weight: LOW_WEIGHT, intervalMs: MINUTE, approval: isGated }]),
+        ];
+    if (steps.length === 0)
+        return [
+            remark(changed(field, 'It holds no share of the traffic: the default `weights` apply, a minute each.', {
+                interval: '1m',
+            })),
+        ];
+    const total = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
+    return [remark(becomes(field, keysOf(steps))), ...timeoutRows(field, total)];
+};
+/** Why a weight cannot follow the steps so far; null: it can. */
+const unfit = (weight, before, byPods) => {
+    if (weight < (before.at(-1)?.weight ?? 0))
+        return 'Weights only rise here: this one is left out.';
+    return byPods && weight >= 100 ? 'By pods the canary never has all traffic: stable is updated instead.' : null;
+};
+/** One cookie among others, as the documentation of Flagger writes it: `^(.*?;)?(type=insider)(;.*)?$`. */
+const ONE_COOKIE = /^\^?(?:\(\.\*\??; ?[*?]?\)\?|\.\*)?\(?([\w-]+)=([\w-]+)\)?(?:\(;\.\*\)\?|\.\*)?\$?$/;
+const cohortOf = (kind, name, value) => cohort_text/* COHORT_NAME */.gs.test(name) && cohort_text/* COHORT_VALUE */.q1.test(value) ? `${kind} ${name}=${value}` : null;
+/** A header with `exact` or `regex`, as `match` and `preview` take it; null: it stands for more than one value. */
+const cohortIn = (header, matcher, isNginx = false) => {
+    const [exact, regex] = [textAt(matcher, 'exact'), textAt(matcher, 'regex')];
+    if (header.toLowerCase() !== 'cookie')
+        return cohortOf('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
+    // Only for ingress-nginx is `exact` a cookie's name (flagger 1.44.0, pkg/router/ingress.go); elsewhere it is the header.
+    const [, name = isNginx ? exact : '', value = 'always'] = ONE_COOKIE.exec(exact || regex) ?? [];
+    return cohortOf('cookie', name, value);
+};
+const ONE_COHORT = 'Users are chosen by one header or cookie with one exact value: `header NAME=VALUE` or `cookie NAME=VALUE`. Let your CDN or login set one for all of them.';
+
 ;// CONCATENATED MODULE: ./lib/migrate/release.js
 
 
@@ -514,167 +568,16 @@ const appsOf = (source, deployment, { sources }) => [source, named(sources, sour
     .flatMap((one) => partsOf(at(specOf(one), 'selector', 'matchLabels')))
     .map((label) => textAt(label));
 
-;// CONCATENATED MODULE: ./lib/migrate/alerts.js
-
-
-const TEAMS = ['teams-webhook', 'the address of a flow of Teams (Workflows)'];
-/** By the engines' words: our input, and what its secret holds. */
-const RECEIVERS = {
-    slack: [
-        'slack-webhook',
-        'an incoming webhook of the channel; with `slack-token` instead, one message follows the release',
-    ],
-    msteams: TEAMS,
-    teams: TEAMS,
-    event: ['events-webhook', "this address; it gets CloudEvents, not Flagger's payload"],
-};
-/** The engine's own address is a secret, wherever it stands, and is never read. */
-const alertRow = (field, type) => {
-    const [input, what] = entryIn(RECEIVERS, type) ?? [];
-    if (input === undefined)
-        return byHand(field, 'Send it in a step after the release, from the outputs `status` and `reason`.');
-    const secret = input.toUpperCase().replace('-', '_');
-    return {
-        ...byHand(field, `Make the secret \`${secret}\`, with ${what}. There is one for a release, and it hears of good ones too.`),
-        inputs: { [input]: expression(`secrets.${secret}`) },
-    };
-};
-
-// EXTERNAL MODULE: ./lib/core/text/cohort.js
-var cohort = __webpack_require__(26246);
-;// CONCATENATED MODULE: ./lib/migrate/course.js
-
-
-
-
-const MINUTE = 60_000;
-/** For what an engine released without holding any share of the users. */
-const LOW_WEIGHT = 10;
-const HOUR = 60 * MINUTE;
-/** The default of `timeout`, less an hour for pods and promotion. */
-const FITS_MS = 4 * HOUR;
-const APPROVAL = '`approval: true`, given by `/canary resume` or `command: resume`. It does not wait for ever: after `approval-timeout` (1 h) the release is rolled back.';
-const BEFORE_USERS = 'Give the job an `environment` with required reviewers: it then waits before it starts.';
-/** The other tools take a weight that is finer than one pod, so it must not be refused here. */
-const byPodsRow = (field) => changed(field, 'Without a router the share follows the number of pods, and stable keeps all of its own. With `allow: rounding` one pod may get more than the first weight: the plan says how much.', { route: 'replicas', allow: ['rounding'] });
-const keysOf = (steps) => {
-    const all = steps.map(({ weight, intervalMs, approval }) => ({
-        weight,
-        interval: (0,durations/* formatDuration */.a3)(intervalMs || MINUTE),
-        ...(approval ? { approval } : {}),
-    }));
-    const interval = all[0]?.interval ?? '';
-    return all.every((step) => step.interval === interval && !('approval' in step))
-        ? { weights: all.map(({ weight }) => weight).join(', '), interval }
-        : { steps: all };
-};
-/** The steps in their shortest form, and the time that they need. `isGated`: somebody approves, even without a step. */
-const courseRows = (field, steps, isGated = false) => {
-    if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
-        return [
-            remark(changed(field, `It holds no share of the traffic: a step of ${LOW_WEIGHT} % is added.`)),
-            ...courseRows(field, [...steps, { weight: LOW_WEIGHT, intervalMs: MINUTE, approval: isGated }]),
-        ];
-    if (steps.length === 0)
-        return [
-            remark(changed(field, 'It holds no share of the traffic: the default `weights` apply, a minute each.', {
-                interval: '1m',
-            })),
-        ];
-    const total = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
-    const long = `The steps take \`${(0,durations/* formatDuration */.a3)(total)}\`, and a runner works as long; one of GitHub's stops after 6 h. Shorten them, use a runner of your own with \`timeout-minutes\`, or keep the controller.`;
-    return [
-        becomes(field, keysOf(steps)),
-        ...(total > FITS_MS ? [byHand(field, long, { timeout: (0,durations/* formatDuration */.a3)(total + HOUR) })] : []),
-    ].map(remark);
-};
-/** Why a weight cannot follow the steps so far; null: it can. */
-const unfit = (weight, before, byPods) => {
-    if (weight < (before.at(-1)?.weight ?? 0))
-        return 'Weights only rise here: this one is left out.';
-    return byPods && weight >= 100 ? 'By pods the canary never has all traffic: stable is updated instead.' : null;
-};
-/** One cookie among others, as the documentation of Flagger writes it: `^(.*?;)?(type=insider)(;.*)?$`. */
-const ONE_COOKIE = /^\^?(?:\(\.\*\??; ?[*?]?\)\?|\.\*)?\(?([\w-]+)=([\w-]+)\)?(?:\(;\.\*\)\?|\.\*)?\$?$/;
-const cohortOf = (kind, name, value) => cohort/* COHORT_NAME */.gs.test(name) && cohort/* COHORT_VALUE */.q1.test(value) ? `${kind} ${name}=${value}` : null;
-/** A header with `exact` or `regex`, as `match` and `preview` take it; null: it stands for more than one value. */
-const cohortIn = (header, matcher) => {
-    const [exact, regex] = [textAt(matcher, 'exact'), textAt(matcher, 'regex')];
-    if (header.toLowerCase() !== 'cookie')
-        return cohortOf('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
-    // Of ingress-nginx only the cookie's name is given.
-    const [, name = exact, value = 'always'] = ONE_COOKIE.exec(exact || regex) ?? [];
-    return cohortOf('cookie', name, value);
-};
-const ONE_COHORT = 'Users are chosen by one header or cookie with one exact value. Let your CDN or login set one for all of them.';
-
-;// CONCATENATED MODULE: ./lib/migrate/flagger/hooks.js
-
-
-
-
-
-
-
-const TEST = 'Make a Job or a workflow of this test, and name it in `checks`';
-const GATE = `The gate is not asked. In its place: ${APPROVAL}`;
-/** By `type`: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
-const HOOKS = {
-    'confirm-rollout': [byHand, BEFORE_USERS],
-    'pre-rollout': [byHand, `${TEST}, with \`at: start\`.`],
-    rollout: [byHand, `${TEST}: it runs at each weight.`],
-    'confirm-traffic-increase': [changed, `${GATE} The first weight needs none.`],
-    'confirm-promotion': [changed, GATE],
-    'post-rollout': [byHand, 'Call it in a step after the release, with `if: always()` and the output `status`.'],
-    rollback: [byHand, 'It is not asked. Whoever decides there sends `/canary abort` or `command: abort`.'],
-};
-const LOAD = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
-/** A GET and nothing else, perhaps with a word that the answer must have. Parameters may hold a token. */
-const PLAIN_GET = /^curl(?: +-[sSf]+)* +http:\/\/([a-z0-9-]+)[a-z0-9.-]*(?::(\d+))?(\/[\w/.-]*)?(?: *\| *grep(?: -q)? +(\w+))?$/;
-const hookRow = (hook, canaryService) => {
-    const type = textAt(hook, 'type') || 'rollout';
-    if (type === 'event')
-        return [alertRow(hook, type)];
-    const command = ['rollout', 'pre-rollout'].includes(type) ? textAt(hook, 'metadata', 'cmd') : '';
-    if (LOAD.test(command))
-        return [
-            byHand(hook, 'No load is made here. With few users, send it through the route from a job beside the release: a step needs `min-requests`.'),
-        ];
-    const usual = textAt(specOf(hook.source), 'service', 'port');
-    const [, host, port = usual, path = '/', body] = PLAIN_GET.exec(command) ?? [];
-    if (host === canaryService && port === usual) {
-        const checks = [{ path, ...(body === undefined ? {} : { body }) }];
-        return [
-            changed(hook, "One of `checks`: the canary's pods are asked at the start and at each weight, which needs `get` on `pods/proxy`.", { checks }),
-        ];
-    }
-    const known = entryIn(HOOKS, type);
-    return known === undefined ? [] : [known[0](hook, known[1])];
-};
-const hookRows = (analysis, canaryService) => itemsOf(at(analysis, 'webhooks')).flatMap((hook) => hookRow(hook, canaryService));
-const alertRows = (analysis, { sources }) => itemsOf(at(analysis, 'alerts')).flatMap((alert) => {
-    const name = textAt(alert, 'providerRef', 'name');
-    const provider = named(sources, alert.source, ALERT_PROVIDER, name, textAt(alert, 'providerRef', 'namespace') || undefined);
-    if (provider === null)
-        return [notRead(alert, ALERT_PROVIDER.kind, name)];
-    const spec = specOf(provider);
-    return [
-        alertRow(at(spec, 'type'), textAt(spec, 'type')),
-        ...fatesIn(spec, [
-            ['address secretRef channel', carried, 'not read: a secret of the repository says where it goes'],
-            ['username', lost, 'Messages have the name of their webhook.'],
-            ['proxy', byHand, 'Give the job `HTTPS_PROXY`.'],
-        ]),
-        ...fatesIn(alert, [
-            ['name providerRef', carried, 'its AlertProvider'],
-            ['severity', lost, 'Messages are not chosen by severity.'],
-        ]),
-    ];
-});
-
+// EXTERNAL MODULE: ./lib/util/units.js
+var units = __webpack_require__(48223);
+// EXTERNAL MODULE: ./lib/config/metrics/syntax.js
+var syntax = __webpack_require__(24673);
+// EXTERNAL MODULE: ./lib/promql/tree.js + 4 modules
+var tree = __webpack_require__(46099);
 // EXTERNAL MODULE: ./node_modules/yaml/dist/index.js
 var dist = __webpack_require__(38815);
 ;// CONCATENATED MODULE: ./lib/migrate/print/check.js
+
 
 
 const CONFIG_PATH = '.github/canary.yml';
@@ -690,7 +593,7 @@ const yamlOf = (keys) => {
     return document.toString({ lineWidth: 0 });
 };
 /** What the runner could put in for an expression. */
-const standIn = (expression) => {
+const sampleValue = (expression) => {
     if (/_HEADERS\b/.test(expression))
         return 'X-Name: value';
     if (/_ACCOUNT\b/.test(expression))
@@ -701,15 +604,16 @@ const standIn = (expression) => {
 const check = (config, given, catalogue) => {
     // An image or a manifest that the workflow makes is known only when it runs.
     const { manifest: _, image = '$', ...others } = given;
-    const inputs = Object.entries({ ...others, image: image.includes('$') ? 'example.com/app:1' : image }).map(([name, text]) => [name, text.replace(/\$\{\{.*?\}\}/g, standIn)]);
+    const inputs = Object.entries({ ...others, image: image.includes('$') ? 'example.com/app:1' : image }).map(([name, text]) => [name, text.replace(/\$\{\{.*?\}\}/g, sampleValue)]);
     const file = { path: CONFIG_PATH, text: yamlOf(config) };
     const read = (0,config_read/* readSpec */.O)({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
-    return { issues: 'issues' in read ? read.issues : [], warnings: read.warnings };
+    return { issues: 'issues' in read ? read.issues : [], warnings: read.warnings.map(position/* renderFinding */.Kj) };
 };
 
-// EXTERNAL MODULE: ./lib/config/inputs/inputs.js + 6 modules
-var inputs = __webpack_require__(95407);
+// EXTERNAL MODULE: ./lib/config/inputs/inputs.js
+var inputs = __webpack_require__(28257);
 ;// CONCATENATED MODULE: ./lib/migrate/print/settle.js
+// Merges rows into a configuration, and drops those that fail validation.
 
 
 
@@ -771,9 +675,9 @@ const settle_keysOf = (rows) => {
     const isTrusted = typeof prometheus === 'string' && Object.keys(inputs).some((key) => key.startsWith('prometheus-'));
     return isTrusted ? { config: rest, inputs: merged([inputs, { prometheus }]) } : { config: whole, inputs };
 };
-const settle_keyOf = ({ file, path }) => (file === CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file);
+const settle_keyOf = ({ at: { file, path } }) => file === CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
 /** Left out, these would release something else, or with less care than today. */
-const NEEDED = ['deployment', 'image', 'metrics', 'steps'];
+const NEEDED = ['deployment', 'image', 'metrics', 'steps', 'strategy', 'keep-stable'];
 /** The keys of the rows, as far as our own checks accept them. A row whose key is refused says so instead. */
 const settle = (given, catalogue) => {
     const rows = withOneRouter(withoutRivals(given), catalogue);
@@ -793,16 +697,15 @@ const settle = (given, catalogue) => {
     return NEEDED.includes(key) ? { rows: rest, keys: null, warnings: [] } : settle(rest, catalogue);
 };
 
-// EXTERNAL MODULE: ./lib/config/metrics/promql.js + 1 modules
-var promql = __webpack_require__(29207);
 ;// CONCATENATED MODULE: ./lib/migrate/metrics/arms.js
+
 
 
 /** Stand for the hashes of the pod templates, which an engine knows only during a release. */
 const CANARY_HASH = 'HASH_OF_CANARY';
 const STABLE_HASH = 'HASH_OF_STABLE';
 const sliceOf = (node, query) => query.slice(node?.from ?? 0, node?.to ?? 0);
-const matcherNodes = (node) => (0,promql/* nodesOf */.Nh)(node).filter(({ name }) => name === 'UnquotedLabelMatcher');
+const matcherNodes = (node) => (0,tree/* nodesOf */.Nh)(node).filter(({ name }) => name === 'UnquotedLabelMatcher');
 const matcherOf = (node, query) => {
     const literal = sliceOf(node.getChild('StringLiteral'), query);
     const operator = sliceOf(node.getChild('MatchOp'), query);
@@ -872,6 +775,20 @@ const forEachArm = (matcher, metric, names) => {
         return isOwn || names.apps.includes(value) ? byPods(metric) : null;
     return OF_SERVICE.test(label) ? byService(matcher, metric, names) : null;
 };
+/** Whether the matcher left stable out under the controller. */
+const isOfCanary = ({ label, operator, value }, names) => {
+    if (operator.startsWith('!'))
+        return /primary|stable/.test(value);
+    if (value.includes(CANARY_HASH) || names.labels[label] === value)
+        return true;
+    if (withName(value, names.canaryService ?? '', '') !== null)
+        return true;
+    if (names.isShared === true || withName(value, names.deployment, '') === null)
+        return false;
+    // Flagger's primary is `NAME-primary`, which only an open pattern matches. The Service `NAME` is not the canary's.
+    const isOfPods = [OF_POD, OF_WORKLOAD, OF_APP].some((one) => one.test(label)) && !/\.[*+]\$?$/.test(value);
+    return isOfPods || withName(value, names.deployment, '', POD_SUFFIX) !== null;
+};
 /** On one line, without comments; texts stay as they are. */
 const compact = (query) => query
     .replace(/("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`)|(?:\s|#.*)+/g, (found, text, index) => {
@@ -891,7 +808,7 @@ const readsStable = (all, { deployment, services }) => {
 /** A query for the engine's canary as one for either version. */
 const forArms = (written, names) => {
     const text = compact(written);
-    const all = matcherNodes((0,promql/* readable */.HD)(text).top).map((node) => {
+    const all = matcherNodes((0,tree/* readable */.HD)(text).top).map((node) => {
         const matcher = matcherOf(node, text);
         return {
             ...matcher,
@@ -903,14 +820,22 @@ const forArms = (written, names) => {
         return (0,units/* problem */.CC)(READS_STABLE);
     const query = all.reduceRight((rest, { node, instead }) => instead === null ? rest : `${rest.slice(0, node.from)}${instead}${rest.slice(node.to)}`, text);
     const replaced = new Set(all.filter(({ label, instead }) => instead?.startsWith(`${label}=`) === false).map(({ label }) => label));
-    if ((0,promql/* tellsArmsApart */.mT)(query) && !query.includes(CANARY_HASH))
-        return (0,units.ok)({ query, replaced: [...replaced] });
+    const wasWider = !all.some((one) => isOfCanary(one, names));
+    if ((0,syntax/* selectsByVersion */.$Z)(query) && !query.includes(CANARY_HASH))
+        return (0,units.ok)({ query, replaced: [...replaced], wasWider });
     return (0,units/* problem */.CC)(query.includes('nginx_ingress')
         ? 'ingress-nginx counts each version in another way, which one query cannot ask; `preset: nginx` does'
         : `${CANNOT_TELL}; if the series are the app's own, add \`pod=~"{{pods}}"\` to each selector`);
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/metrics/share.js
+;// CONCATENATED MODULE: ./lib/migrate/metrics/prometheus.js
+// Translates Prometheus metrics, by what the syntax tree of a query says about its result.
+
+
+
+
+
+
 
 
 
@@ -944,7 +869,7 @@ const combined = (left, operator, right) => {
     return null;
 };
 /** What stands in where there is no data or no traffic. */
-const share_GUARD = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
+const prometheus_GUARD = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
 const termOf = (node, query) => {
     if (node === null)
         return null;
@@ -961,7 +886,7 @@ const termOf = (node, query) => {
     if (node.name !== 'BinaryExpr' || first === null || last === null)
         return null;
     const left = termOf(first, query);
-    if (share_GUARD.test(query.slice(first.to, node.to).replaceAll(' ', '')))
+    if (prometheus_GUARD.test(query.slice(first.to, node.to).replaceAll(' ', '')))
         return left;
     const right = termOf(last, query);
     return left === null || right === null ? null : combined(left, query.slice(first.to, last.from).trim(), right);
@@ -969,10 +894,14 @@ const termOf = (node, query) => {
 const OPPOSITE = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
 const selectorText = (metric, matchers) => `${metric}{${[...new Set(matchers.map(matcherText))].join(', ')}}`;
 const percentText = (percent) => `${Number(percent.toFixed(6))}%`;
+/** A request is in every bucket above its duration, and seconds or bytes are not requests: neither is evidence to count. */
+const countsEvents = ({ metric, matchers }) => metric.endsWith('_bucket')
+    ? matchers.some(({ label, operator }) => label === 'le' && operator === '=')
+    : !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
 /** A limit on a share of one counter as `requests`, `failures` and `ceiling`; null: it is something else. */
 const asCounted = (query, { min, max }) => {
-    const term = termOf((0,promql/* expressionOf */.ez)((0,promql/* readable */.HD)(query).top), query);
-    if (term?.part === undefined || term.all === undefined)
+    const term = termOf((0,syntax/* expressionOf */.ez)((0,tree/* readable */.HD)(query).top), query);
+    if (term?.part === undefined || term.all === undefined || !countsEvents(term.all))
         return null;
     const { part, all, offset, scale } = term;
     const has = ({ matchers }, one) => matchers.map(matcherText).includes(matcherText(one));
@@ -994,16 +923,66 @@ const asCounted = (query, { min, max }) => {
         return null;
     return counted([...all.matchers, { ...telling, operator: OPPOSITE[telling.operator] ?? '' }], 1 - least);
 };
-
-;// CONCATENATED MODULE: ./lib/migrate/metrics/prometheus.js
-
-
-
-
-
-
-
-
+const rootOf = (query) => (0,syntax/* expressionOf */.ez)((0,tree/* readable */.HD)(query).top);
+const nameOf = (node, query) => sliceOf(node?.firstChild, query).toLowerCase();
+const operandsOf = (node) => {
+    if (node.name === 'BinaryExpr')
+        return [node.firstChild, node.lastChild].filter((one) => one !== null);
+    if (node.name === 'ParenExpr' || node.name === 'UnaryExpr')
+        return node.lastChild === null ? [] : [node.lastChild];
+    return node.getChild('FunctionCallBody')?.getChildren('Expr') ?? [];
+};
+const isRange = ({ name }) => name === 'MatrixSelector' || name === 'SubqueryExpr';
+const isNumber = ({ name }) => name === 'NumberDurationLiteral';
+/** `gone`: labels that an enclosing function removes. */
+const isSingle = (node, query, gone = []) => {
+    const name = nameOf(node, query);
+    if (isNumber(node) || node.name === 'StringLiteral')
+        return true;
+    if (node.name === 'FunctionCall' && name === 'scalar')
+        return true;
+    if (node.name === 'AggregateExpr') {
+        const modifier = node.getChild('AggregateModifier');
+        if (modifier === null)
+            return !['topk', 'bottomk', 'count_values'].includes(name);
+        const fixed = matcherNodes(node)
+            .map((one) => matcherOf(one, query))
+            .flatMap(({ label, operator }) => (operator === '=' ? [label] : []));
+        const labels = modifier.getChild('GroupingLabels')?.getChildren('LabelName') ?? [];
+        return nameOf(modifier, query) === 'by' && labels.every((one) => [...gone, ...fixed].includes(sliceOf(one, query)));
+    }
+    if (!['FunctionCall', 'BinaryExpr', 'ParenExpr', 'UnaryExpr'].includes(node.name))
+        return false;
+    return operandsOf(node).every((one) => isSingle(one, query, name === 'histogram_quantile' ? ['le'] : gone));
+};
+/** Whether the query gives at most one series, however many pods there are. */
+const givesOneSeries = (query) => {
+    const root = rootOf(query);
+    // A range is no number at all, which the check of the metric reports.
+    return root === null || isRange(root) || isSingle(root, query);
+};
+/** The power to which the value grows with traffic or pods: 1 for a sum, 0 for a ratio of sums or an average. */
+const degreeOf = (node, query) => {
+    const name = nameOf(node, query);
+    if (node.name === 'AggregateExpr' && (name === 'sum' || name === 'count'))
+        return 1;
+    if (node.name === 'FunctionCall' && name.startsWith('histogram_'))
+        return name === 'histogram_count' ? 1 : 0;
+    if (node.name === 'FunctionCall' && ['rate', 'irate', 'increase'].includes(name))
+        return 1;
+    const degrees = operandsOf(node).map((one) => degreeOf(one, query));
+    const isRatio = node.name === 'BinaryExpr' && node.getChild('Div') !== null;
+    return isRatio ? (degrees[0] ?? 0) - (degrees[1] ?? 0) : Math.max(0, ...degrees);
+};
+/** Whether the value is a total, which is lower for a version that has less of the traffic. */
+const isTotal = (query) => {
+    const root = rootOf(query);
+    return root !== null && degreeOf(root, query) > 0;
+};
+/** Whether a longer range changes the value's scale, as with `increase` or `max_over_time`; a rate is per second. */
+const dependsOnRange = (query) => (0,tree/* nodesOf */.Nh)((0,tree/* readable */.HD)(query).top)
+    .filter(isRange)
+    .some((range) => !['rate', 'irate'].includes(nameOf(range.parent?.parent, query)));
 const ON_EVIDENCE = 'The canary is compared with stable on evidence, so it can be rolled back below your limit, which stays as `ceiling`.';
 const dryKeys = ({ isDry }) => (isDry ? { 'dry-run': true } : {});
 /** Each metric is checked by itself, so that one that is refused takes no other with it. */
@@ -1013,21 +992,56 @@ const accepted = (rows, { world, names }) => {
     const [issue] = check({ ...around, ...config }, inputs, world.catalogue).issues;
     return issue === undefined ? (0,units.ok)(rows) : (0,units/* problem */.CC)(issue.message);
 };
-const prometheusMetric = (limited, judging) => {
-    const { name, field, limits, pace } = limited;
-    const found = forArms(limited.query, judging.names);
+const WIDER = "It measured stable, or both versions together. Here the limit applies to the canary alone: check that it fits the canary's share of the traffic.";
+/** `> 0` asks only that there is traffic, which holds at any share. */
+const ANY_AT_ALL = 1e-9;
+const FLOOR = 'its lower limit is on a total, which the canary cannot reach with its first share of the traffic; write a ratio, or add the `query` with a `min` that fits the first weight';
+/** A `query` must give one number, so of several series the one that decides is taken: one metric for each end. */
+const reduced = (query, { limits, series }) => {
+    const { min, max } = limits;
+    const [highest, lowest] = series === 'any' ? ['min', 'max'] : ['max', 'min'];
+    return [
+        ...(min === undefined ? [] : [{ query: `${lowest}(${query})`, min }]),
+        ...(max === undefined ? [] : [{ query: `${highest}(${query})`, max }]),
+    ];
+};
+const queryRows = (written, limited) => {
+    const { name, field, limits, pace, range, series } = limited;
+    const query = range !== undefined && dependsOnRange(written) ? written.replaceAll('{{window}}', range) : written;
+    const isSingle = givesOneSeries(query) || Object.keys(limits).length === 0;
+    const metrics = (isSingle ? [{ query, ...limits }] : reduced(query, limited)).map((keys) => ({
+        name,
+        language: 'promql',
+        ...keys,
+        ...pace,
+        ...dryKeys(limited),
+    }));
+    const several = 'The query may give several series, of which the controller read only one. Here every series has to be within the limit: narrow the selector if only one is meant.';
+    return [
+        isSingle || series !== undefined ? carried(field, '`query`', { metrics }) : changed(field, several, { metrics }),
+    ];
+};
+const prometheusMetric = (limited, analysisInput) => {
+    const { name, field, limits, series, isLate } = limited;
+    const found = forArms(limited.query, analysisInput.names);
     if (!found.ok)
         return found;
-    const { query, replaced } = found.value;
+    const { query, replaced, wasWider } = found.value;
+    if ((wasWider || isLate === true) && (limits.min ?? 0) > ANY_AT_ALL && isTotal(query))
+        return (0,units/* problem */.CC)(FLOOR);
+    if (series === 'any' && Object.keys(limits).length > 1 && !givesOneSeries(query))
+        return (0,units/* problem */.CC)('it passes if any one series is within a range; write a query that gives one number');
     const counted = asCounted(query, limits);
-    const config = {
-        metrics: [{ name, language: 'promql', ...(counted ?? { query, ...limits, ...pace }), ...dryKeys(limited) }],
-    };
+    const metrics = [{ name, language: 'promql', ...counted, ...dryKeys(limited) }];
     const relabelled = `It selects each version by its pods or workload, no longer by ${(0,words/* listed */.KE)(replaced)}. The plan tells whether your series have that label.`;
-    const row = counted === null
-        ? carried(field, '`query`', config)
-        : changed(field, `Now \`requests\` and \`failures\`. ${ON_EVIDENCE}`, config);
-    return accepted([row, ...(replaced.length > 0 ? [changed(field, relabelled)] : [])], judging);
+    const rows = [
+        ...(counted === null
+            ? queryRows(query, limited)
+            : [changed(field, `Now \`requests\` and \`failures\`. ${ON_EVIDENCE}`, { metrics })]),
+        ...(replaced.length > 0 ? [changed(field, relabelled)] : []),
+        ...(wasWider ? [changed(field, WIDER)] : []),
+    ];
+    return accepted(rows, analysisInput);
 };
 const leftOut = (field, name, why) => byHand(field, `The metric \`${name}\` is left out: ${why}.`);
 const IN_CLUSTER = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
@@ -1057,7 +1071,7 @@ const headersRow = (field) => ({
 });
 const UNVERIFIED = 'The certificate of an `https://` address is always checked: give its authority as `prometheus-ca`.';
 /** A release that was judged must not come over as one that is not. `address`: of the Prometheus to use where no row has one. */
-const stillJudged = (field, rows, address = '') => {
+const withFallbackPreset = (field, rows, address = '') => {
     const { config, inputs } = settle_keysOf(rows);
     if ('metrics' in config || 'checks' in config)
         return rows;
@@ -1070,9 +1084,25 @@ const stillJudged = (field, rows, address = '') => {
     return [...rows, ...added.map(remark)];
 };
 
+;// CONCATENATED MODULE: ./lib/migrate/metrics/variables.js
+
+
+/** A text with each `{{ name }}` put in. `find` gives null for what has no value that may be printed. */
+const filled = (text, find) => {
+    const unknown = [];
+    const whole = text.replace(/\{\{([^{}]*)\}\}/g, (use, name) => {
+        const value = find(name.trim());
+        if (value === null)
+            unknown.push(use);
+        return value ?? use;
+    });
+    const [first] = unknown;
+    return first === undefined ? (0,units.ok)(whole) : (0,units/* problem */.CC)(`${(0,words/* quote */.hD)(first)} has no value in what was read, or is a secret`);
+};
+
 // EXTERNAL MODULE: ./lib/config/text/names.js
 var names = __webpack_require__(32288);
-;// CONCATENATED MODULE: ./lib/migrate/metrics/stores.js
+;// CONCATENATED MODULE: ./lib/migrate/metrics/vendors.js
 
 
 
@@ -1134,7 +1164,7 @@ const whyNotOf = (type) => entryIn(VENDORS, type.toLowerCase()) === undefined
     ? (entryIn(INSTEAD, type.toLowerCase()) ?? `\`${type}\` cannot be read here; keep the controller if you need it`)
     : null;
 /** `kube_deployment:checkout`, `deploymentName = 'checkout'`, `eq("k8s.workload.name","checkout")`; Graphite has only positions. */
-const stores_forArms = (query, store, { deployment, services, byPods }) => {
+const vendors_forArms = (query, store, { deployment, services, byPods }) => {
     const put = (text, key, name, instead) => {
         const before = store === 'graphite' ? String.raw `\.` : `(?:${key})(?:[._]?name)?["'\`]? ?[:=,] ?["']?`;
         return (0,names/* isDnsSubdomain */.sg)(name)
@@ -1143,16 +1173,18 @@ const stores_forArms = (query, store, { deployment, services, byPods }) => {
     };
     return (byPods ? [] : services).reduce((text, name) => put(text, '(?:kube|destination)_service', name, '{{service}}'), put(query, 'workload|deployment', deployment, '{{deployment}}'));
 };
-const storeMetric = (limited, asking, judging) => {
+const vendorMetric = (limited, asking, analysisInput) => {
     const store = asking.type.toLowerCase();
     const vendor = entryIn(VENDORS, store);
     if (vendor === undefined)
         return (0,units/* problem */.CC)(whyNotOf(store) ?? '');
-    const query = stores_forArms(vendor.query(limited.query.replace(/\s+/g, ' ')), store, judging.names);
-    const services = new Set(limited.query.match(/(?<=_service\w*\W{1,5})[\w-]+/g)?.filter((name) => judging.names.services.includes(name)));
+    const query = vendors_forArms(vendor.query(limited.query.replace(/\s+/g, ' ')), store, analysisInput.names);
+    const services = new Set(limited.query
+        .match(/(?<=_service\w*\W{1,5})[\w-]+/g)
+        ?.filter((name) => analysisInput.names.services.includes(name)));
     if (query.includes(STABLE_HASH) || query.includes('-primary') || services.size > 1)
         return (0,units/* problem */.CC)(READS_STABLE);
-    if (!(0,promql/* tellsArmsApart */.mT)(query) || query.includes(CANARY_HASH))
+    if (!(0,syntax/* selectsByVersion */.$Z)(query) || query.includes(CANARY_HASH))
         return (0,units/* problem */.CC)(`${CANNOT_TELL}; write it for \`store: ${store}\`, and select by \`{{deployment}}\``);
     const { every: _, ...pace } = limited.pace;
     const metrics = [{ name: limited.name, query, ...limited.limits, ...pace, ...dryKeys(limited) }];
@@ -1161,49 +1193,16 @@ const storeMetric = (limited, asking, judging) => {
         .join()
         .match(/(?<=secrets\.)\w+/g) ?? [];
     const text = `A \`query\` of \`store: ${store}\`, measured once a minute, over that minute: check a limit on a sum. As \`requests\` and \`failures\` it would be compared with stable.`;
+    const { isShared, canaryService } = analysisInput.names;
+    const isOfCanary = [CANARY_HASH, canaryService || CANARY_HASH].some((name) => limited.query.includes(name));
+    const wasWider = !isOfCanary && (isShared === true || !query.includes('{{deployment}}'));
     return accepted([
         { ...changed(limited.field, text, { metrics }), inputs },
+        ...(wasWider ? [changed(limited.field, WIDER)] : []),
         ...(secrets.length === 0
             ? []
             : [remark(byHand(asking.field, `Make the secrets ${(0,words/* listed */.KE)(secrets)}.${vendor.note ?? ''}`))]),
-    ], judging);
-};
-
-;// CONCATENATED MODULE: ./lib/migrate/metrics/variables.js
-
-
-/** A text with each `{{ name }}` put in. `find` gives null for what has no value that may be printed. */
-const filled = (text, find) => {
-    const unknown = [];
-    const whole = text.replace(/\{\{([^{}]*)\}\}/g, (use, name) => {
-        const value = find(name.trim());
-        if (value === null)
-            unknown.push(use);
-        return value ?? use;
-    });
-    const [first] = unknown;
-    return first === undefined ? (0,units.ok)(whole) : (0,units/* problem */.CC)(`${(0,words/* quote */.hD)(first)} has no value in what was read, or is a secret`);
-};
-
-;// CONCATENATED MODULE: ./lib/migrate/flagger/external.js
-
-
-
-/** `NAMESPACE/NAME?labelSelector=…`: flagger 1.44.0, pkg/metrics/providers/externalmetrics.go */
-const QUERY = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
-const externalMetric = ({ name, field, query, limits, pace }, judging) => {
-    const [, external, search] = QUERY.exec(query) ?? [];
-    if (external === undefined)
-        return (0,units/* problem */.CC)('its query is not `NAMESPACE/NAME?labelSelector=…`');
-    const { deployment, services } = judging.names;
-    const labels = (new URLSearchParams(search).get('labelSelector') ?? '').replace(/(?<==)[\w.-]+/g, (value) => {
-        if (value === deployment)
-            return '{{deployment}}';
-        return services.includes(value) ? '{{service}}' : value;
-    });
-    const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
-    const text = "`external`, asked of the cluster's API server, in the namespace of the release. Check that `labels` tell the versions apart.";
-    return accepted([changed(field, text, { metrics })], judging);
+    ], analysisInput);
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/flagger/provider.js
@@ -1326,12 +1325,12 @@ const byWeights = (analysis) => {
     };
 };
 /** One of the conditions is enough, and all headers of it have to fit. */
-const cohortRows = (match) => {
+const cohortRows = (match, provider) => {
     const cohorts = itemsOf(match).map((condition) => {
         const [header, ...more] = partsOf(at(condition, 'headers'));
         return header === undefined || more.length > 0 || partsOf(condition).length > 1
             ? null
-            : cohortIn(keyOf(header), header);
+            : cohortIn(keyOf(header), header, provider === 'nginx');
     });
     const chosen = cohorts.findIndex((cohort) => cohort !== null);
     const text = '`match`. Chosen users differ from the others: their numbers are shown, and only a total failure rolls back.';
@@ -1339,9 +1338,10 @@ const cohortRows = (match) => {
         ? changed(condition, text, { match: cohorts[index] ?? '' })
         : byHand(condition, `Left out. ${ONE_COHORT}`));
 };
-const byIterations = (analysis, iterations, hasRouter) => {
+const byIterations = (analysis, iterations, provider) => {
+    const hasRouter = provider !== 'kubernetes';
     const intervalMs = iterations * intervalOf(analysis);
-    const cohort = hasRouter ? cohortRows(at(analysis, 'match')) : [];
+    const cohort = hasRouter ? cohortRows(at(analysis, 'match'), provider) : [];
     const hasCohort = cohort.some(({ fate }) => fate === 'changed');
     const text = hasCohort
         ? `The chosen users have the canary for so many intervals. Then ${LOW_WEIGHT} % of all users have it for as long, and are judged.`
@@ -1359,6 +1359,9 @@ const byIterations = (analysis, iterations, hasRouter) => {
 const mirrorRows = (analysis, provider) => {
     if (!isOn(analysis, 'mirror'))
         return fatesIn(analysis, [['mirror mirrorWeight', carried, 'off']]);
+    // `runAB` never mirrors.
+    if ((numberAt(analysis, 'iterations') ?? 0) > 0 && itemsOf(at(analysis, 'match')).length > 0)
+        return fatesIn(analysis, [['mirror mirrorWeight', carried, 'not used by Flagger either, in an A/B test']]);
     if (!['istio', 'gatewayapi', ''].includes(provider))
         return fatesIn(analysis, [
             ['mirror mirrorWeight', lost, 'Only Istio and routes of the Gateway API copy requests.'],
@@ -1372,7 +1375,7 @@ const mirrorRows = (analysis, provider) => {
 const stepRows = (analysis, provider) => {
     const hasRouter = provider !== 'kubernetes';
     const iterations = numberAt(analysis, 'iterations') || (hasRouter ? 0 : ITERATIONS_WITHOUT_ROUTER);
-    const { steps, rows } = iterations > 0 ? byIterations(analysis, iterations, hasRouter) : byWeights(analysis);
+    const { steps, rows } = iterations > 0 ? byIterations(analysis, iterations, provider) : byWeights(analysis);
     const gates = itemsOf(at(analysis, 'webhooks')).map((hook) => textAt(hook, 'type'));
     const held = steps.map((step, index) => ({
         ...step,
@@ -1388,8 +1391,6 @@ const stepRows = (analysis, provider) => {
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/flagger/metrics.js
-
-
 
 
 
@@ -1442,7 +1443,11 @@ const commonRows = (metric, limit = (field) => carried(field, 'the limit')) => [
             carried,
             '`metrics`',
         ],
-        ['interval', changed, 'A metric looks at the time since the weight was set, not at a fixed window.'],
+        [
+            'interval',
+            changed,
+            'A rate or ratio covers the time since the weight was set. A query such as `increase` keeps its range.',
+        ],
     ]),
 ];
 const paceOf = ({ analysis }) => ({
@@ -1497,6 +1502,7 @@ const limitedOf = (metric, field, analysed) => {
         limits: limitsOf(metric),
         pace: paceOf(analysed),
         isDry: false,
+        range: (0,durations/* formatDuration */.a3)(durationAt(metric, 'interval') ?? MINUTE),
     });
 };
 const prometheusRows = (provider) => [
@@ -1528,7 +1534,7 @@ const translated = (metric, holder, analysed) => {
     };
     const made = asking.type === 'externalmetrics'
         ? externalMetric(limited.value, analysed)
-        : storeMetric(limited.value, asking, analysed);
+        : vendorMetric(limited.value, asking, analysed);
     return made.ok
         ? (0,units.ok)([...made.value, ...fatesIn(provider, [['type address secretRef', carried, 'where it is asked']])])
         : made;
@@ -1555,18 +1561,34 @@ const metricRows = (analysed) => {
         .filter((metric) => !builtIn.includes(metric))
         .flatMap((metric) => customRows(metric, analysed));
     const server = metricsServerOf(spec, world.sources);
-    const isAsked = metrics.some((metric) => !isGiven(at(metric, 'templateRef')));
-    const isTold = server !== '' || !custom.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
+    const hasBuiltIn = metrics.some((metric) => !isGiven(at(metric, 'templateRef')));
+    const hasAddress = server !== '' || !custom.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
     const threshold = '`failed-checks` of each `query`, counted for each by itself. Counted metrics and `checks` need none: they roll back as soon as they are sure.';
     const rows = [
         ...builtInRows(builtIn, analysed),
         ...custom,
-        ...(isAsked && isTold
+        ...(hasBuiltIn && hasAddress
             ? [addressRow(at(spec, 'metricsServer'), server)]
             : fatesIn(spec, [['metricsServer', carried, 'no metric asks it']])),
         ...fatesIn(analysis, [['threshold', changed, threshold]]),
     ];
-    return metrics.length === 0 ? rows : stillJudged(at(analysis, 'metrics'), rows, server);
+    return metrics.length === 0 ? rows : withFallbackPreset(at(analysis, 'metrics'), rows, server);
+};
+/** `NAMESPACE/NAME?labelSelector=…`: flagger 1.44.0, pkg/metrics/providers/externalmetrics.go */
+const QUERY = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
+const externalMetric = ({ name, field, query, limits, pace }, analysisInput) => {
+    const [, external, search] = QUERY.exec(query) ?? [];
+    if (external === undefined)
+        return (0,units/* problem */.CC)('its query is not `NAMESPACE/NAME?labelSelector=…`');
+    const { deployment, services } = analysisInput.names;
+    const labels = (new URLSearchParams(search).get('labelSelector') ?? '').replace(/(?<==)[\w.-]+/g, (value) => {
+        if (value === deployment)
+            return '{{deployment}}';
+        return services.includes(value) ? '{{service}}' : value;
+    });
+    const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
+    const text = "`external`, asked of the cluster's API server, in the namespace of the release. Check that `labels` tell the versions apart.";
+    return accepted([changed(field, text, { metrics })], analysisInput);
 };
 
 ;// CONCATENATED MODULE: ./lib/migrate/flagger/canary.js
@@ -1577,6 +1599,63 @@ const metricRows = (analysed) => {
 
 
 
+
+
+const TEST = 'Make a Job or a workflow of this test, and name it in `checks`';
+const GATE = `The gate is not asked. In its place: ${APPROVAL}`;
+/** By `type`: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
+const HOOKS = {
+    'confirm-rollout': [byHand, BEFORE_USERS],
+    'pre-rollout': [byHand, `${TEST}, with \`at: start\`.`],
+    rollout: [byHand, `${TEST}: it runs at each weight.`],
+    'confirm-traffic-increase': [changed, `${GATE} The first weight needs none.`],
+    'confirm-promotion': [changed, GATE],
+    'post-rollout': [byHand, 'Call it in a step after the release, with `if: always()` and the output `status`.'],
+    rollback: [byHand, 'It is not asked. Whoever decides there sends `/canary abort` or `command: abort`.'],
+};
+const LOAD = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
+/** A GET and nothing else, perhaps with a word that the answer must have. Parameters may hold a token. */
+const PLAIN_GET = /^curl(?: +-[sSf]+)* +http:\/\/([a-z0-9-]+)[a-z0-9.-]*(?::(\d+))?(\/[\w/.-]*)?(?: *\| *grep(?: -q)? +(\w+))?$/;
+const hookRow = (hook, canaryService) => {
+    const type = textAt(hook, 'type') || 'rollout';
+    if (type === 'event')
+        return [alertRow(hook, type)];
+    const command = ['rollout', 'pre-rollout'].includes(type) ? textAt(hook, 'metadata', 'cmd') : '';
+    if (LOAD.test(command))
+        return [
+            byHand(hook, 'No load is made here. With few users, send it through the route from a job beside the release: a step needs `min-requests`.'),
+        ];
+    const usual = textAt(specOf(hook.source), 'service', 'port');
+    const [, host, port = usual, path = '/', body] = PLAIN_GET.exec(command) ?? [];
+    if (host === canaryService && port === usual) {
+        const checks = [{ path, ...(body === undefined ? {} : { body }) }];
+        return [
+            changed(hook, "One of `checks`: the canary's pods are asked at the start and at each weight, which needs `get` on `pods/proxy`.", { checks }),
+        ];
+    }
+    const known = entryIn(HOOKS, type);
+    return known === undefined ? [] : [known[0](hook, known[1])];
+};
+const hookRows = (analysis, canaryService) => itemsOf(at(analysis, 'webhooks')).flatMap((hook) => hookRow(hook, canaryService));
+const alertRows = (analysis, { sources }) => itemsOf(at(analysis, 'alerts')).flatMap((alert) => {
+    const name = textAt(alert, 'providerRef', 'name');
+    const provider = named(sources, alert.source, ALERT_PROVIDER, name, textAt(alert, 'providerRef', 'namespace') || undefined);
+    if (provider === null)
+        return [notRead(alert, ALERT_PROVIDER.kind, name)];
+    const spec = specOf(provider);
+    return [
+        alertRow(at(spec, 'type'), textAt(spec, 'type')),
+        ...fatesIn(spec, [
+            ['address secretRef channel', carried, 'not read: a secret of the repository says where it goes'],
+            ['username', lost, 'Messages have the name of their webhook.'],
+            ['proxy', byHand, 'Give the job `HTTPS_PROXY`.'],
+        ]),
+        ...fatesIn(alert, [
+            ['name providerRef', carried, 'its AlertProvider'],
+            ['severity', lost, 'Messages are not chosen by severity.'],
+        ]),
+    ];
+});
 // The fields: flagger 1.44.0, pkg/apis/flagger/v1beta1/canary.go.
 const OF_SPEC = [
     ['autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name', carried, 'the autoscaler is found and held'],
@@ -1626,6 +1705,7 @@ const rowsOf = (spec, world) => {
         services,
         apps: appsOf(spec.source, deployment, world),
         labels: {},
+        canaryService: `${apexOf(spec)}-canary`,
         byPods: provider === 'kubernetes',
     };
     return [
@@ -1653,7 +1733,6 @@ const fromCanary = (source, world) => ({
 });
 
 ;// CONCATENATED MODULE: ./lib/migrate/read/cluster.js
-
 
 
 
@@ -1735,8 +1814,8 @@ const readCluster = async (cluster, namespace, routeKinds, signal) => {
     };
 };
 
-// EXTERNAL MODULE: ./lib/core/objects/selecting.js
-var selecting = __webpack_require__(51212);
+// EXTERNAL MODULE: ./lib/kube/objects/selecting.js
+var selecting = __webpack_require__(38602);
 ;// CONCATENATED MODULE: ./lib/migrate/argo/condition.js
 
 // What conditions mean: argo-rollouts 9f8d111, utils/evaluate/evaluate.go.
@@ -1762,14 +1841,21 @@ const bare = (condition) => condition
     .replace(new RegExp(String.raw `(?:asFloat|asInt|float)\(["']?(${VALUE}|${NUMBER})["']?\)`, 'g'), '$1')
     .replace(/^(?:all|any)\(result,\{?#([^#{}]+)\}?\)$/, 'result$1')
     .replace(/(?<![\w!])\(([^()|&]*)\)/g, '$1');
-/** Ours include their ends, and `restarts < 1` must not let one restart pass. */
+/** Small beside the limit, and large enough to survive in 15 digits. */
+const hairOf = (than) => than === 0 ? 1e-9 : Math.max(Math.min(1e-9, Math.abs(than) * 1e-6), Math.abs(than) * 1e-13);
+/** Ours include their ends, and `< 1` or `< 0.5` must not let that very number pass. */
 const condition_limitsOf = (operator, than) => {
-    const hair = operator.length === 1 && Number.isInteger(than) ? 1e-9 : 0;
+    const moved = (way) => operator.length === 1 ? Number((than + way * hairOf(than)).toPrecision(15)) : than;
     if (operator.startsWith('<'))
-        return { max: than - hair };
+        return { max: moved(-1) };
     if (operator.startsWith('>'))
-        return { min: than + hair };
+        return { min: moved(1) };
     return operator === '==' ? { min: than, max: than } : null;
+};
+/** It fails where any series is bad just if it succeeds where all are good. */
+const seriesOf = (written, isOfFailure) => {
+    const [, word] = /^\s*(all|any)\s*\(/.exec(written) ?? [];
+    return word === undefined ? {} : { series: (word === 'all') === isOfFailure ? 'any' : 'all' };
 };
 /** The range in which a measurement is good. */
 const readCondition = (written, isOfFailure) => {
@@ -1788,10 +1874,11 @@ const readCondition = (written, isOfFailure) => {
     if (value === undefined || others.length > 0 || parts.includes(null) || !isRange)
         return (0,units/* problem */.CC)('its condition is no range of one number, as `min` and `max` are');
     const isGuarded = terms.length > compared.length || written.includes('default(');
-    return (0,units.ok)({ limits: Object.assign({}, ...parts), path: value.replace(/^result(?:\[0\])?/, ''), isGuarded });
+    const path = value.replace(/^result(?:\[0\])?/, '');
+    return (0,units.ok)({ limits: Object.assign({}, ...parts), path, isGuarded, ...seriesOf(written, isOfFailure) });
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/templates.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/metrics.js
 
 
 
@@ -1800,7 +1887,13 @@ const readCondition = (written, isOfFailure) => {
 
 
 
-const templates_OF_ANALYSIS = [
+
+
+
+
+
+
+const metrics_OF_ANALYSIS = [
     ['args', carried, 'put into the metrics'],
     ['dryRun', carried, '`dry-run`'],
     ['startingStep', changed, 'Metrics are judged from the first step on.'],
@@ -1836,8 +1929,17 @@ const fillOf = (holders, rollout) => {
         return argument === undefined ? null : argumentOf(argument, rollout);
     });
 };
-/** `metricName` is a regular expression. None of a file is run: only a name, or its start with `.*`, is understood. */
-const isNamedBy = (pattern, name) => pattern === name || (pattern.endsWith('.*') && name.startsWith(pattern.slice(0, -2)));
+/** Letters, `.`, `.*`, anchors and alternatives. Any other pattern is not run: one from a file could take forever. */
+const isPlain = (pattern) => /^[\w .^$|-]*$/.test(pattern.replaceAll('.*', ''));
+/** `metricName` is an unanchored regular expression: argo-rollouts 9f8d111, utils/analysis/helpers.go. */
+const isNamedBy = (pattern, name) => isPlain(pattern) &&
+    pattern.split('|').some((alternative) => {
+        const end = alternative.split('.*').reduce((from, piece) => {
+            const search = Object.assign(new RegExp(piece, 'g'), { lastIndex: from });
+            return search.test(name) ? search.lastIndex : Number.POSITIVE_INFINITY;
+        }, 0);
+        return end <= name.length;
+    });
 /** The metrics of all templates that an analysis names, and of those that they name. */
 const readAnalysis = (analysis, { sources }) => {
     const holders = [analysis];
@@ -1864,31 +1966,24 @@ const readAnalysis = (analysis, { sources }) => {
     const fits = (one, metric) => isNamedBy(textAt(one, 'metricName'), textAt(metric, 'name'));
     const unmet = dry.filter((one) => !all.some((metric) => fits(one, metric)));
     return {
-        metrics: all.map((metric) => ({ metric, fill, isDry: dry.some((one) => fits(one, metric)) })),
+        metrics: all.map((metric) => ({ metric, analysis, fill, isDry: dry.some((one) => fits(one, metric)) })),
         rows: [
             ...rows,
-            ...holders.flatMap((one) => fatesIn(one, templates_OF_ANALYSIS)),
-            ...unmet.map((one) => changed(one, 'No metric has this name, so all decide. Add `dry-run: true` to those that are meant.')),
+            ...holders.flatMap((one) => fatesIn(one, metrics_OF_ANALYSIS)),
+            ...unmet.map((one) => byHand(one, `${isPlain(textAt(one, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can roll a release back. Add \`dry-run: true\` to those that should only report.`)),
         ],
     };
 };
 /** '': it has none, or an argument of it is unknown. */
-const templates_settingOf = ({ metric, fill }, ...path) => {
+const metrics_settingOf = ({ metric, fill }, ...path) => {
     const text = fill(at(metric, ...path));
     return text.ok ? text.value : '';
 };
 /** How long an analysis holds up its step: until the last measurement of its slowest metric. */
 const lengthOf = (analysis, world) => Math.max(0, ...readAnalysis(analysis, world).metrics.map((one) => {
-    const waits = Math.max(0, (numberIn(templates_settingOf(one, 'count')) ?? 1) - 1);
-    return (durationIn(templates_settingOf(one, 'initialDelay')) ?? 0) + waits * (durationIn(templates_settingOf(one, 'interval')) ?? 0);
+    const waits = Math.max(0, (numberIn(metrics_settingOf(one, 'count')) ?? 1) - 1);
+    return (durationIn(metrics_settingOf(one, 'initialDelay')) ?? 0) + waits * (durationIn(metrics_settingOf(one, 'interval')) ?? 0);
 }));
-
-;// CONCATENATED MODULE: ./lib/migrate/argo/web.js
-
-
-
-
-
 const OF_WEB = [
     ['method jsonPath', carried, '`query`'],
     ['timeoutSeconds', lost, 'The time for an answer cannot be chosen.'],
@@ -1899,7 +1994,7 @@ const OF_A_SERVICE = /^http:\/\/([a-z0-9-]+)(?:\.(?:[a-z0-9-]+|\{\{namespace\}\}
 const VERDICT = /^result((?:\.\w+)*)(?: *== *(?:true|["']([\w -]+)["']))?$/;
 const holdsSomething = (field) => textAt(field) !== '' || partsOf(field).some(holdsSomething);
 /** A parameter is printed only where its value is the name of a version: any other may be a key. */
-const web_urlOf = (written, { services, byPods }) => {
+const metrics_urlOf = (written, { services, byPods }) => {
     const [, service = '', port = '80', path = '/'] = OF_A_SERVICE.exec(written) ?? [];
     if (services.includes(service))
         return `service://{{namespace}}/{{service}}:${port}${path}`;
@@ -1913,58 +2008,46 @@ const web_urlOf = (written, { services, byPods }) => {
         ? null
         : [address, parameters.join('&')].filter(Boolean).join('?');
 };
-const judgedBy = (measuring, condition) => {
-    const root = `$${templates_settingOf(measuring, 'provider', 'web', 'jsonPath').replace(/^\{?\$?|\}$/g, '')}`;
+const thresholdsOf = (measuring, condition) => {
+    const root = `$${metrics_settingOf(measuring, 'provider', 'web', 'jsonPath').replace(/^\{?\$?|\}$/g, '')}`;
     if (condition.ok)
         return (0,units.ok)({ query: `${root}${condition.value.path}`, ...condition.value.limits });
-    const [, path, word] = VERDICT.exec(templates_settingOf(measuring, 'successCondition')) ?? [];
+    const [, path, word] = VERDICT.exec(metrics_settingOf(measuring, 'successCondition')) ?? [];
     return path === undefined
         ? condition
         : (0,units.ok)({ query: `${root}${path}${word === undefined ? '' : ` == "${word}"`}`, min: 1 });
 };
 /** argo-rollouts 9f8d111, metricproviders/webmetric/webmetric.go */
-const webMetric = (measuring, condition, pace, judging) => {
+const webMetric = (measuring, condition, pace, analysisInput) => {
     const { metric } = measuring;
     const web = at(metric, 'provider', 'web');
     if (!['', 'GET'].includes(textAt(web, 'method')))
         return (0,units/* problem */.CC)('a metric with `url` sends only GET');
     if (['headers', 'authentication'].some((key) => holdsSomething(at(web, key))))
         return (0,units/* problem */.CC)('its login is not printed; write it as a metric with `url`, beside the inputs `web` and `web-headers`');
-    const written = templates_settingOf(measuring, 'provider', 'web', 'url');
+    const written = metrics_settingOf(measuring, 'provider', 'web', 'url');
     const [, service = '', , path = '/'] = OF_A_SERVICE.exec(written) ?? [];
     const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'the limit']]);
-    if (conditions.length === 0 && !measuring.isDry && judging.names.services.includes(service)) {
+    if (conditions.length === 0 && !measuring.isDry && analysisInput.names.services.includes(service)) {
         const text = "One of `checks`: the canary's pods are asked at the start and at each weight, on the port of their users.";
         return (0,units.ok)([changed(metric, text, { checks: [{ path }] })]);
     }
     if (conditions.length === 0)
         return (0,units/* problem */.CC)("it only asks whether an address answers; if that is the app's, add its path to `checks`");
-    const [url, judged] = [web_urlOf(written, judging.names), judgedBy(measuring, condition)];
+    const [url, judged] = [metrics_urlOf(written, analysisInput.names), thresholdsOf(measuring, condition)];
     if (url === null)
         return (0,units/* problem */.CC)('its address may hold a key, or is none that a runner reaches; write it as a metric with `url`');
     if (!judged.ok)
         return judged;
     const metrics = [{ name: textAt(metric, 'name'), url, ...judged.value, ...pace, ...dryKeys(measuring) }];
     const text = '`url`, asked from the runner or through the API server. Only JSON is an answer.';
-    return accepted([changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, OF_WEB)], judging);
+    return accepted([changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, OF_WEB)], analysisInput);
 };
-
-;// CONCATENATED MODULE: ./lib/migrate/argo/metrics.js
-
-
-
-
-
-
-
-
-
 // The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
 const OF_METRIC = [
     ['name', carried, '`metrics`'],
     ['interval', carried, '`every` of a `query`; counts are read all the time'],
     ['count', changed, 'It is judged for as long as the release lasts, not a number of times.'],
-    ['failureLimit', changed, '`failure-limit` of a `query`, counted anew in each step. Counted metrics need none.'],
     [
         'initialDelay',
         changed,
@@ -2011,20 +2094,12 @@ const conditionRows = (metric, { isGuarded }) => {
         ...(keyOf(field) === 'successCondition' ? fatesIn(metric, [['failureCondition', changed, both]]) : []),
     ];
 };
-const metrics_paceOf = (measuring) => {
-    const every = durationIn(templates_settingOf(measuring, 'interval'));
-    const limit = numberIn(templates_settingOf(measuring, 'failureLimit')) ?? 0;
-    return {
-        ...(every === null ? {} : { every: (0,durations/* formatDuration */.a3)(every) }),
-        ...(limit > 0 ? { 'failure-limit': limit } : {}),
-    };
-};
 /** The controller writes `sigv4: {}` where there is none. */
 const isSet = (field) => partsOf(field).length > 0;
 const metrics_prometheusRows = (provider, measuring) => {
     const login = at(provider, 'authentication');
     return [
-        addressRow(at(provider, 'address'), templates_settingOf(measuring, 'provider', 'prometheus', 'address')),
+        addressRow(at(provider, 'address'), metrics_settingOf(measuring, 'provider', 'prometheus', 'address')),
         ...[at(provider, 'headers'), at(login, 'basicAuth')].filter(isSet).map(headersRow),
         ...[at(login, 'oauth2')]
             .filter(isSet)
@@ -2056,18 +2131,18 @@ const queryOf = (provider) => {
         value: (textAt(provider, 'formula') || keyOf(first)).replace(/\w+/g, (name) => textAt(queries, name) || name),
     };
 };
-const metricOf = (limited, provider, measuring, judging) => {
+const metricOf = (limited, provider, measuring, analysisInput) => {
     const type = keyOf(provider);
     if (type === 'prometheus')
-        return prometheusMetric(limited, judging);
-    const address = templates_settingOf(measuring, 'provider', type, 'address');
-    const made = storeMetric(limited, { type, field: provider, address, hasLogin: false }, judging);
+        return prometheusMetric(limited, analysisInput);
+    const address = metrics_settingOf(measuring, 'provider', type, 'address');
+    const made = vendorMetric(limited, { type, field: provider, address, hasLogin: false }, analysisInput);
     return made.ok ? (0,units.ok)([...made.value, ...fatesIn(provider, OF_STORE)]) : made;
 };
-const metrics_translated = (measuring, provider, judging) => {
+const metrics_translated = (measuring, provider, analysisInput) => {
     const { metric, fill, isDry } = measuring;
     if (keyOf(provider) === 'web')
-        return webMetric(measuring, conditionOf(measuring), metrics_paceOf(measuring), judging);
+        return webMetric(measuring, conditionOf(measuring), metrics_paceOf(measuring), analysisInput);
     const why = keyOf(provider) === 'prometheus' ? null : whyNotOf(keyOf(provider));
     if (why !== null)
         return (0,units/* problem */.CC)(why);
@@ -2077,33 +2152,94 @@ const metrics_translated = (measuring, provider, judging) => {
         return condition;
     if (!query.ok)
         return query;
-    const { limits } = condition.value;
-    const limited = { name: textAt(metric, 'name'), field, query: query.value, limits, pace: metrics_paceOf(measuring), isDry };
-    const made = metricOf(limited, provider, measuring, judging);
+    const limited = {
+        ...condition.value,
+        name: textAt(metric, 'name'),
+        field,
+        query: query.value,
+        pace: metrics_paceOf(measuring),
+        isDry,
+        isLate: isLate(measuring.analysis),
+    };
+    const made = metricOf(limited, provider, measuring, analysisInput);
     return made.ok ? (0,units.ok)([...made.value, ...conditionRows(metric, condition.value)]) : made;
 };
-const metrics_rowsOf = (measuring, judging) => {
+const metrics_rowsOf = (measuring, analysisInput) => {
     const { metric } = measuring;
     const provider = partsOf(at(metric, 'provider')).find(isGiven);
-    const made = provider === undefined ? (0,units/* problem */.CC)('it has no `provider`') : metrics_translated(measuring, provider, judging);
+    const made = provider === undefined ? (0,units/* problem */.CC)('it has no `provider`') : metrics_translated(measuring, provider, analysisInput);
     return [
         ...(made.ok
-            ? [...made.value, ...fatesIn(metric, OF_METRIC)]
+            ? [...made.value, ...fatesIn(metric, OF_METRIC), ...toleranceRows(measuring)]
             : [leftOut(metric, textAt(metric, 'name'), made.problem)]),
         ...(provider !== undefined && keyOf(provider) === 'prometheus' ? metrics_prometheusRows(provider, measuring) : []),
     ];
 };
 /** Of all analyses of a Rollout; `experiments` judged it too, and do not come over. */
-const metrics_metricRows = (analyses, experiments, judging) => {
+const metrics_metricRows = (analyses, experiments, analysisInput) => {
     const rows = analyses.flatMap((analysis) => {
-        const read = readAnalysis(analysis, judging.world);
-        return [...read.rows, ...read.metrics.flatMap((one) => metrics_rowsOf(one, judging))];
+        const read = readAnalysis(analysis, analysisInput.world);
+        const made = read.metrics.flatMap((one) => metrics_rowsOf(one, analysisInput));
+        const hasLimits = made.some(({ config = {} }) => 'metrics' in config);
+        return [...read.rows, ...made, ...(hasLimits ? lateRows(analysis) : [])];
     });
     const [first] = [...analyses, ...experiments];
-    return first === undefined ? rows : stillJudged(first, rows);
+    return first === undefined ? rows : withFallbackPreset(first, rows);
 };
+// When an analysis of a Rollout runs, and how many bad measurements it tolerates.
+// argo-rollouts 9f8d111, analysis/analysis.go (`assessMetricStatus`).
+const isBackground = (analysis) => keyOf(analysis) === 'analysis' && !analysis.path.includes('steps');
+/** Whether Argo ran it only after the canary had had a smaller share without it. */
+const isLate = (analysis) => {
+    if (keyOf(analysis) !== 'analysis')
+        return keyOf(analysis) === 'postPromotionAnalysis';
+    const index = isBackground(analysis) ? (numberAt(analysis, 'startingStep') ?? 0) : Number(analysis.path.at(-2));
+    const before = itemsOf(at(specOf(analysis.source), 'strategy', 'canary', 'steps')).slice(0, index + 1);
+    const first = before.findIndex((step) => (0,shape/* canonical */.$N)(at(step, 'analysis').value ?? null) === (0,shape/* canonical */.$N)(analysis.value));
+    const weights = before.slice(0, first < 0 ? undefined : first).map((step) => numberAt(step, 'setWeight') || null);
+    return new Set(weights.filter((weight) => weight !== null)).size > 1;
+};
+const lateRows = (analysis) => {
+    const when = keyOf(analysis) === 'analysis' ? 'from a later step on' : 'after the switch, with all traffic';
+    const text = `Argo applied these limits only ${when}. Here they apply from the first weight on. If a good canary cannot meet them that early, loosen them, set \`ignore-first\`, or add \`dry-run: true\` to the metric.`;
+    return isLate(analysis) ? [remark(byHand(analysis, text))] : [];
+};
+const metrics_HOUR = 60 * MINUTE;
+/** The keys for how many bad measurements roll back, and what that means beside Argo's `failureLimit`. */
+const toleranceOf = (measuring) => {
+    const numberOf = (key) => numberIn(metrics_settingOf(measuring, key));
+    const limit = numberOf('failureLimit') ?? 0;
+    if (limit < 0) {
+        const inAnHour = Math.ceil(metrics_HOUR / (durationIn(metrics_settingOf(measuring, 'interval')) || MINUTE));
+        const count = numberOf('count') ?? 0;
+        const checks = count > 0 ? Math.max(1, count - (numberOf('consecutiveSuccessLimit') ?? 1) + 1) : inAnHour;
+        return [
+            { 'failed-checks': checks },
+            `In Argo a bad measurement never failed it. Here a \`query\` holds the step while it is bad, and rolls back at ${checks} bad measurements: raise \`failed-checks\` to wait longer. Counted metrics roll back as soon as the evidence is enough.`,
+        ];
+    }
+    if (limit > 0 && isBackground(measuring.analysis))
+        return [
+            { 'failed-checks': limit + 1 },
+            '`failed-checks` of a `query`, counted over the whole release as in Argo. No step ends while a measurement is bad. Counted metrics need none.',
+        ];
+    return [
+        limit > 0 ? { 'failure-limit': limit } : {},
+        '`failure-limit` of a `query`, counted anew in each step. Counted metrics need none.',
+    ];
+};
+const metrics_paceOf = (measuring) => {
+    const every = durationIn(metrics_settingOf(measuring, 'interval'));
+    return { ...(every === null ? {} : { every: (0,durations/* formatDuration */.a3)(every) }), ...toleranceOf(measuring)[0] };
+};
+const toleranceRows = (measuring) => fatesIn(measuring.metric, [['failureLimit', changed, toleranceOf(measuring)[1]]]);
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/routing.js
+;// CONCATENATED MODULE: ./lib/migrate/argo/rollout.js
+
+
+
+
+
 
 
 
@@ -2111,7 +2247,7 @@ const metrics_metricRows = (analyses, experiments, judging) => {
  * By router, the fields that name routes, with our word for their kind: argo-rollouts 9f8d111,
  * pkg/apis/rollouts/v1alpha1/types.go. Plugins are called as whoever installs them likes: their fields tell what they are.
  */
-const routing_ROUTES = {
+const rollout_ROUTES = {
     istio: { virtualService: 'virtualservice', virtualServices: 'virtualservice' },
     nginx: { stableIngress: 'nginx', stableIngresses: 'nginx' },
     alb: { ingress: 'alb', ingresses: 'alb' },
@@ -2161,10 +2297,19 @@ const namespaceRows = (holder) => {
     const isSame = textAt(holder, 'namespace') === holder.source.namespace;
     return fatesIn(holder, [isSame ? ['namespace', carried, '`namespace`'] : ['namespace', byHand, ELSEWHERE]]);
 };
-/** A name, or something with one. Istio's may have its namespace behind a dot. */
-const routing_routeRows = (route, kind) => {
+/**
+ * `NAME.NAMESPACE`, where the name may have dots: argo-rollouts 9f8d111, utils/istio/istio.go. `NAME.NAMESPACE.svc` is a
+ * host, and means the same.
+ */
+const virtualServiceIn = (text) => {
+    const parts = text.replace(/\.cluster\.local$/, '').split('.');
+    const short = parts.length > 2 && parts.at(-1) === 'svc' ? parts.slice(0, -1) : parts;
+    return short.length === 1 ? short : [short.slice(0, -1).join('.'), ...short.slice(-1)];
+};
+/** A name, or something with one. */
+const rollout_routeRows = (route, kind) => {
     const field = isGiven(at(route, 'name')) ? at(route, 'name') : route;
-    const [name = '', namespace = null] = kind === 'virtualservice' ? textAt(field).split('.') : [textAt(field)];
+    const [name = '', namespace = null] = kind === 'virtualservice' ? virtualServiceIn(textAt(field)) : [textAt(field)];
     if (name === '')
         return [];
     const config = { route: [`${kind}/${name}`] };
@@ -2178,7 +2323,7 @@ const routing_routeRows = (route, kind) => {
 const routerRows = (router, kinds) => {
     const routes = Object.entries(kinds).flatMap(([key, kind]) => {
         const field = at(router, key);
-        return (Array.isArray(field.value) ? itemsOf(field) : [field]).flatMap((route) => routing_routeRows(route, kind));
+        return (Array.isArray(field.value) ? itemsOf(field) : [field]).flatMap((route) => rollout_routeRows(route, kind));
     });
     const others = [...fatesIn(router, OF_ROUTER), ...namespaceRows(router)];
     if (routes.length > 0)
@@ -2192,7 +2337,7 @@ const routingRows = (routing) => {
         return [byPodsRow(routing)];
     return [
         ...partsOf(routing).flatMap((router) => {
-            const kinds = entryIn(routing_ROUTES, keyOf(router));
+            const kinds = entryIn(rollout_ROUTES, keyOf(router));
             return kinds === undefined ? [] : routerRows(router, kinds);
         }),
         ...partsOf(at(routing, 'plugins')).flatMap((plugin) => routerRows(plugin, OF_PLUGINS)),
@@ -2203,12 +2348,6 @@ const routingRows = (routing) => {
         ]),
     ];
 };
-
-;// CONCATENATED MODULE: ./lib/migrate/argo/steps.js
-
-
-
-
 const HOLDS = ['pause', 'analysis', 'experiment'];
 const isApproval = (hold) => keyOf(hold) === 'pause' && !isGiven(at(hold, 'duration'));
 const stagesOf = (parts, total, world) => {
@@ -2276,7 +2415,7 @@ const otherRows = (part) => {
             return [];
     }
 };
-const steps_stepRows = (canary, world) => {
+const rollout_stepRows = (canary, world) => {
     const parts = itemsOf(at(canary, 'steps')).flatMap(partsOf);
     const rows = parts.flatMap(otherRows);
     const stages = stagesOf(parts, numberAt(canary, 'trafficRouting', 'maxTrafficWeight') || 100, world);
@@ -2304,19 +2443,6 @@ const steps_stepRows = (canary, world) => {
     const weights = parts.filter((part) => keyOf(part) === 'setWeight' && numberAt(part) !== null);
     return [...rows, ...weights.map((part) => carried(part, 'the weights')), ...courseRows(at(canary, 'steps'), steps)];
 };
-
-;// CONCATENATED MODULE: ./lib/migrate/argo/rollout.js
-
-
-
-
-
-
-
-
-
-
-
 const IN_DEPLOYMENT = 'It belongs into a Deployment, which takes the place of the Rollout in your manifests.';
 // The fields: argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 const rollout_OF_SPEC = [
@@ -2370,7 +2496,7 @@ const canaryRows = (canary, world) => {
     return [
         ...routingRows(at(canary, 'trafficRouting')),
         ...(isGiven(service) ? [becomes(service, { service: textAt(service) })] : []),
-        ...steps_stepRows(canary, world),
+        ...rollout_stepRows(canary, world),
         ...becomesDuration(at(canary, 'scaleDownDelaySeconds'), 'drain'),
         ...(isOn(dynamic)
             ? [changed(dynamic, inPlace, { 'promote-at': 'last-step' })]
@@ -2398,6 +2524,7 @@ const blueGreenRows = (blueGreen, world) => {
                 interval: (0,durations/* formatDuration */.a3)(before),
                 'keep-stable': (0,durations/* formatDuration */.a3)(after),
             })),
+            ...timeoutRows(blueGreen, before + after),
         ];
     return [
         ...common,
@@ -2422,11 +2549,13 @@ const namesOf = (strategy, world) => {
         deployment: name,
         services: [name, ...services.filter(Boolean)],
         apps: appsOf(strategy.source, deploymentNameOf(specOf(strategy.source)), world),
+        canaryService: textAt(strategy, 'canaryService') || textAt(strategy, 'previewService'),
+        isShared: true,
         labels: labels('canaryMetadata', 'previewMetadata'),
         byPods: keyOf(strategy) === 'canary' && !isGiven(at(strategy, 'trafficRouting')),
     };
 };
-const judgedRows = (strategy, world) => {
+const analysisRows = (strategy, world) => {
     const steps = itemsOf(at(strategy, 'steps'));
     const analyses = [
         ...['analysis', 'prePromotionAnalysis', 'postPromotionAnalysis'].map((key) => at(strategy, key)),
@@ -2462,7 +2591,7 @@ const rollout_rowsOf = (spec, world) => {
         ...fatesIn(spec, rollout_OF_SPEC),
         ...fatesIn(strategy, OF_STRATEGY),
         ...(keyOf(strategy) === 'canary' ? canaryRows(strategy, world) : blueGreenRows(strategy, world)),
-        ...judgedRows(strategy, world),
+        ...analysisRows(strategy, world),
         ...notificationRows(source),
     ];
 };
@@ -2775,10 +2904,10 @@ const fromKruise = (source, world) => ({
     rows: kruise_rowsOf(specOf(source), world),
 });
 
-// EXTERNAL MODULE: ./lib/core/objects/json-patch.js
-var json_patch = __webpack_require__(71987);
-// EXTERNAL MODULE: ./lib/core/objects/service-host.js
-var service_host = __webpack_require__(88922);
+// EXTERNAL MODULE: ./lib/kube/objects/json-patch.js
+var json_patch = __webpack_require__(15561);
+// EXTERNAL MODULE: ./lib/kube/objects/service-host.js
+var service_host = __webpack_require__(72100);
 ;// CONCATENATED MODULE: ./lib/migrate/leave/routes.js
 
 
@@ -2828,98 +2957,9 @@ const stillNamed = (all, service) => {
         : `The Service \`${service}\` stays, and leads to the Deployment, because \`${titleOf(found.route)}\` still names it. Take it out there, then delete it.`;
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/leave/argo-scene.js
-
-
-
-
-
-
-
-
-// What the controller writes and takes back: argo-rollouts 9f8d111, service/service.go and rollout/trafficrouting/istio/controller.go.
-const HASH = 'rollouts-pod-template-hash';
-const MANAGED = 'argo-rollouts.argoproj.io/managed-by-rollouts';
-const strategyIn = (rollout) => strategyOf(specOf(rollout));
-const refers = (rollout) => isGiven(at(specOf(rollout), 'workloadRef'));
-const subsetsOf = (rollout) => at(strategyIn(rollout), 'trafficRouting', 'istio', 'destinationRule');
-const withoutHash = ({ value }) => Object.fromEntries(Object.entries((0,selecting/* texts */.Te)(value)).filter(([key]) => key !== HASH));
-/** Labels that the controller puts on the pods that serve; a Service may select by them. */
-const roleOf = (rollout) => (0,selecting/* texts */.Te)(at(strategyIn(rollout), keyOf(strategyIn(rollout)) === 'canary' ? 'stableMetadata' : 'activeMetadata', 'labels')
-    .value);
-const isPodOf = (pod, rollout) => {
-    const metadata = at(wholeOf(pod), 'metadata');
-    const owner = textAt(metadata, 'ownerReferences', 0, 'name');
-    const ofDeployment = `${deploymentNameOf(specOf(rollout))}-${textAt(metadata, 'labels', 'pod-template-hash')}`;
-    return owner === `${rollout.name}-${textAt(metadata, 'labels', HASH)}` || owner === ofDeployment;
-};
-/** The pods that a Service has once the hash is out of its selector. */
-const podsBehind = (service, sources) => {
-    const selector = at(specOf(service), 'selector');
-    const isSelected = (pod) => (0,selecting/* matches */.cK)({ matchLabels: withoutHash(selector), matchExpressions: [] }, (0,selecting/* texts */.Te)(at(wholeOf(pod), 'metadata', 'labels').value));
-    const isOver = (pod) => ['Succeeded', 'Failed'].includes(textAt(wholeOf(pod), 'status', 'phase'));
-    return partsOf(selector).length === 0
-        ? []
-        : sources.filter((one) => isA(one, objects/* POD */.Sm) && !isOver(one) && isSelected(one));
-};
-const isPinned = (service) => isGiven(at(specOf(service), 'selector', HASH));
-const obstacle = ({ rollout, deployment, sources, services, own }) => {
-    const [status, strategy] = [at(wholeOf(rollout), 'status'), strategyIn(rollout)];
-    if (textAt(status, 'phase') === '')
-        return 'Its status has no `phase`: no controller has it, or one that is too old to tell when it has let go.';
-    if (textAt(status, 'phase') !== 'Healthy' || textAt(status, 'stableRS') !== textAt(status, 'currentPodHash'))
-        return `It is \`${textAt(status, 'phase')}\`, so its template may not be what serves. Let the release end, or set an aborted one back, and ask again.`;
-    if (numberAt(specOf(rollout), 'replicas') === 0)
-        return 'It has no pods, so no order is needed: put a Deployment in its place.';
-    const plugins = partsOf(at(strategy, 'trafficRouting', 'plugins')).filter((one) => !/gatewayapi|contour|openshift/i.test(keyOf(one)));
-    const unknown = [at(strategy, 'pingPong'), at(strategy, 'trafficRouting', 'appMesh'), ...plugins].find(isGiven);
-    if (unknown !== undefined)
-        return `No order is known for \`${keyOf(unknown)}\`.`;
-    const exists = named(sources, rollout, objects/* DEPLOYMENT */.uH, deployment.name) !== null;
-    if (exists !== refers(rollout))
-        return `The Deployment \`${deployment.name}\` ${exists ? 'exists already, beside the Rollout. Remove it if it is left over' : 'does not exist. Apply it'}, and ask again.`;
-    const loose = services.find((one) => isPinned(one) && (!own.includes(one) || partsOf(at(specOf(one), 'selector')).length === 1));
-    if (loose !== undefined)
-        return `Only Argo's hash keeps \`${titleOf(loose)}\` to these pods. Give it a selector for them alone, and ask again.`;
-    return refers(rollout) && Object.keys(roleOf(rollout)).length > 0
-        ? "Argo gives the pods labels that the Deployment's would lack. Move them from the strategy into its template, and ask again when that is released."
-        : null;
-};
-const sceneOf = (rollout, world) => {
-    const { sources } = world;
-    const isMine = (pod) => isPodOf(pod, rollout);
-    // One with another hash is another Rollout's.
-    const hashes = ['', textAt(wholeOf(rollout), 'status', 'stableRS')];
-    const services = sources.filter((one) => isA(one, objects/* SERVICE */.YV) &&
-        hashes.includes(textAt(specOf(one), 'selector', HASH)) &&
-        podsBehind(one, sources).some(isMine));
-    const rule = named(sources, rollout, DESTINATION_RULE, textAt(subsetsOf(rollout), 'name'));
-    const stable = rule === null ? '' : (textAt(specOf(rule), 'host').split('.')[0] ?? '');
-    const canary = textAt(strategyIn(rollout), 'canaryService');
-    // The second Ingress for ingress-nginx goes with the Rollout.
-    const routes = routesIn(world).filter((one) => !(isOwnedBy(one, rollout) && one.type.startsWith('Ingress.')));
-    const rerouted = reroute(routes, {
-        from: stable,
-        to: stable,
-        canary,
-        canarySubset: textAt(subsetsOf(rollout), 'canarySubsetName'),
-    });
-    // A route that was not seen, as one of another namespace, may still name the Service.
-    const isSeen = written(rerouted).length > 0 || routes.length < routesIn(world).length;
-    const isSpare = (one) => isA(one, objects/* SERVICE */.YV) && one.name === canary && stillNamed(rerouted, canary) === null;
-    return {
-        rollout,
-        deployment: { type: typeOf(objects/* DEPLOYMENT */.uH), name: deploymentNameOf(specOf(rollout)), namespace: rollout.namespace },
-        sources,
-        services,
-        own: services.filter((one) => podsBehind(one, sources).every(isMine)),
-        rule,
-        rerouted,
-        spare: isSeen || !isGiven(at(strategyIn(rollout), 'trafficRouting')) ? sources.filter(isSpare) : [],
-    };
-};
-
 ;// CONCATENATED MODULE: ./lib/migrate/leave/argo.js
+
+
 
 
 
@@ -2951,7 +2991,7 @@ const created = ({ rollout, deployment }) => {
     return [manifest.join('\n'), ...(Object.keys(more).length > 0 ? [patch(deployment, { spec: more })] : [])];
 };
 /** Until the controller has seen a change, it would undo what follows. */
-const told = (rollout, operation) => [
+const patchAndWait = (rollout, operation) => [
     patch(rollout, [operation]),
     kubectl('wait', rollout, `--for=jsonpath='{.status.observedGeneration}'="${current(rollout, 'metadata.generation')}"`, '--timeout=5m'),
 ];
@@ -2961,7 +3001,7 @@ const startCommands = (scene) => {
     return [
         `replicas=${current(rollout, 'status.replicas')}`,
         ...(refers(rollout) ? [] : created(scene)),
-        ...(isKeptDown ? told(rollout, (0,json_patch/* addAt */.nr)('/spec/workloadRef/scaleDown', 'never')) : []),
+        ...(isKeptDown ? patchAndWait(rollout, (0,json_patch/* addAt */.nr)('/spec/workloadRef/scaleDown', 'never')) : []),
         ...scalersOf(deployment, sources).map(hold),
         ...started(deployment),
     ];
@@ -2974,7 +3014,7 @@ const letGo = ({ rollout, services, rule, rerouted }) => {
         (0,json_patch/* addAt */.nr)(pointerOf(at(one, 'labels')), withoutHash(at(one, 'labels'))),
     ]);
     return [
-        ...told(rollout, (0,json_patch/* addAt */.nr)('/spec/strategy', { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} })),
+        ...patchAndWait(rollout, (0,json_patch/* addAt */.nr)('/spec/strategy', { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} })),
         ...services
             .filter(isPinned)
             .map((one) => patch(one, { metadata: { annotations: { [MANAGED]: null } }, spec: { selector: { [HASH]: null } } })),
@@ -3055,9 +3095,89 @@ const leaveArgo = (rollout, world) => {
         ],
     });
 };
+// What the controller writes and takes back: argo-rollouts 9f8d111, service/service.go and rollout/trafficrouting/istio/controller.go.
+const HASH = 'rollouts-pod-template-hash';
+const MANAGED = 'argo-rollouts.argoproj.io/managed-by-rollouts';
+const strategyIn = (rollout) => strategyOf(specOf(rollout));
+const refers = (rollout) => isGiven(at(specOf(rollout), 'workloadRef'));
+const subsetsOf = (rollout) => at(strategyIn(rollout), 'trafficRouting', 'istio', 'destinationRule');
+const withoutHash = ({ value }) => Object.fromEntries(Object.entries((0,selecting/* texts */.Te)(value)).filter(([key]) => key !== HASH));
+/** Labels that the controller puts on the pods that serve; a Service may select by them. */
+const roleOf = (rollout) => (0,selecting/* texts */.Te)(at(strategyIn(rollout), keyOf(strategyIn(rollout)) === 'canary' ? 'stableMetadata' : 'activeMetadata', 'labels')
+    .value);
+const isPodOf = (pod, rollout) => {
+    const metadata = at(wholeOf(pod), 'metadata');
+    const owner = textAt(metadata, 'ownerReferences', 0, 'name');
+    const ofDeployment = `${deploymentNameOf(specOf(rollout))}-${textAt(metadata, 'labels', 'pod-template-hash')}`;
+    return owner === `${rollout.name}-${textAt(metadata, 'labels', HASH)}` || owner === ofDeployment;
+};
+/** The pods that a Service has once the hash is out of its selector. */
+const podsBehind = (service, sources) => {
+    const selector = at(specOf(service), 'selector');
+    const isSelected = (pod) => (0,selecting/* matches */.cK)({ matchLabels: withoutHash(selector), matchExpressions: [] }, (0,selecting/* texts */.Te)(at(wholeOf(pod), 'metadata', 'labels').value));
+    const isOver = (pod) => ['Succeeded', 'Failed'].includes(textAt(wholeOf(pod), 'status', 'phase'));
+    return partsOf(selector).length === 0
+        ? []
+        : sources.filter((one) => isA(one, objects/* POD */.Sm) && !isOver(one) && isSelected(one));
+};
+const isPinned = (service) => isGiven(at(specOf(service), 'selector', HASH));
+const obstacle = ({ rollout, deployment, sources, services, own }) => {
+    const [status, strategy] = [at(wholeOf(rollout), 'status'), strategyIn(rollout)];
+    if (textAt(status, 'phase') === '')
+        return 'Its status has no `phase`: no controller has it, or one that is too old to tell when it has let go.';
+    if (textAt(status, 'phase') !== 'Healthy' || textAt(status, 'stableRS') !== textAt(status, 'currentPodHash'))
+        return `It is \`${textAt(status, 'phase')}\`, so its template may not be what serves. Let the release end, or set an aborted one back, and ask again.`;
+    if (numberAt(specOf(rollout), 'replicas') === 0)
+        return 'It has no pods, so no order is needed: put a Deployment in its place.';
+    const plugins = partsOf(at(strategy, 'trafficRouting', 'plugins')).filter((one) => !/gatewayapi|contour|openshift/i.test(keyOf(one)));
+    const unknown = [at(strategy, 'pingPong'), at(strategy, 'trafficRouting', 'appMesh'), ...plugins].find(isGiven);
+    if (unknown !== undefined)
+        return `No order is known for \`${keyOf(unknown)}\`.`;
+    const exists = named(sources, rollout, objects/* DEPLOYMENT */.uH, deployment.name) !== null;
+    if (exists !== refers(rollout))
+        return `The Deployment \`${deployment.name}\` ${exists ? 'exists already, beside the Rollout. Remove it if it is left over' : 'does not exist. Apply it'}, and ask again.`;
+    const loose = services.find((one) => isPinned(one) && (!own.includes(one) || partsOf(at(specOf(one), 'selector')).length === 1));
+    if (loose !== undefined)
+        return `Only Argo's hash keeps \`${titleOf(loose)}\` to these pods. Give it a selector for them alone, and ask again.`;
+    return refers(rollout) && Object.keys(roleOf(rollout)).length > 0
+        ? "Argo gives the pods labels that the Deployment's would lack. Move them from the strategy into its template, and ask again when that is released."
+        : null;
+};
+const sceneOf = (rollout, world) => {
+    const { sources } = world;
+    const isMine = (pod) => isPodOf(pod, rollout);
+    // One with another hash is another Rollout's.
+    const hashes = ['', textAt(wholeOf(rollout), 'status', 'stableRS')];
+    const services = sources.filter((one) => isA(one, objects/* SERVICE */.YV) &&
+        hashes.includes(textAt(specOf(one), 'selector', HASH)) &&
+        podsBehind(one, sources).some(isMine));
+    const rule = named(sources, rollout, DESTINATION_RULE, textAt(subsetsOf(rollout), 'name'));
+    const stable = rule === null ? '' : (textAt(specOf(rule), 'host').split('.')[0] ?? '');
+    const canary = textAt(strategyIn(rollout), 'canaryService');
+    // The second Ingress for ingress-nginx goes with the Rollout.
+    const routes = routesIn(world).filter((one) => !(isOwnedBy(one, rollout) && one.type.startsWith('Ingress.')));
+    const rerouted = reroute(routes, {
+        from: stable,
+        to: stable,
+        canary,
+        canarySubset: textAt(subsetsOf(rollout), 'canarySubsetName'),
+    });
+    // A route that was not seen, as one of another namespace, may still name the Service.
+    const isRouteRead = written(rerouted).length > 0 || routes.length < routesIn(world).length;
+    const isSpare = (one) => isA(one, objects/* SERVICE */.YV) && one.name === canary && stillNamed(rerouted, canary) === null;
+    return {
+        rollout,
+        deployment: { type: typeOf(objects/* DEPLOYMENT */.uH), name: deploymentNameOf(specOf(rollout)), namespace: rollout.namespace },
+        sources,
+        services,
+        own: services.filter((one) => podsBehind(one, sources).every(isMine)),
+        rule,
+        rerouted,
+        spare: isRouteRead || !isGiven(at(strategyIn(rollout), 'trafficRouting')) ? sources.filter(isSpare) : [],
+    };
+};
 
 ;// CONCATENATED MODULE: ./lib/migrate/leave/flagger.js
-
 
 
 
@@ -3257,7 +3377,6 @@ const filesOf = (config, inputs, naming) => {
 
 
 
-
 const releasesOf = (source, world) => {
     if (isA(source, CANARY))
         return [fromCanary(source, world)];
@@ -3304,26 +3423,26 @@ const unused = (sources, releases) => {
         return why === null ? [] : [{ place: placeOf(wholeOf(source)), why: `\`${titleOf(source)}\` ${why}` }];
     });
 };
-const nameOf = ({ rows, field }) => String(settle_keysOf(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
-const isAsked = (release, { deployment, namespace }) => {
+const translate_nameOf = ({ rows, field }) => String(settle_keysOf(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
+const isRequested = (release, { deployment, namespace }) => {
     const { source } = release.field;
     const isHere = namespace === null || (source.namespace ?? namespace) === namespace;
-    return isHere && (deployment === null || [nameOf(release), source.name].includes(deployment));
+    return isHere && (deployment === null || [translate_nameOf(release), source.name].includes(deployment));
 };
 /** Each release that was found, as files that our own checks accept. */
-const translate = (found, asked) => {
-    const world = { sources: found.sources, catalogue: asked.catalogue };
+const translate = (found, request) => {
+    const world = { sources: found.sources, catalogue: request.catalogue };
     const all = found.sources.flatMap((source) => releasesOf(source, world));
     const settled = all
-        .filter((one) => isAsked(one, asked))
-        .map((one) => ({ ...one, name: nameOf(one), ...settle(one.rows, asked.catalogue) }));
+        .filter((one) => isRequested(one, request))
+        .map((one) => ({ ...one, name: translate_nameOf(one), ...settle(one.rows, request.catalogue) }));
     const whole = settled.filter(({ keys }) => keys !== null);
     const migrations = settled.map((one) => {
         const { keys, rows, name, ...rest } = one;
         if (keys === null)
             return { ...rest, name, rows: rows.filter(({ fate }) => fate !== 'carried'), files: [], leaving: null };
         const nth = whole.filter((other) => other.name === name).indexOf(one) + 1;
-        const naming = { name: nth === 1 ? name : `${name}_${nth}`, isAlone: whole.length === 1, action: asked.action };
+        const naming = { name: nth === 1 ? name : `${name}_${nth}`, isAlone: whole.length === 1, action: request.action };
         return {
             ...rest,
             name,
@@ -3332,18 +3451,61 @@ const translate = (found, asked) => {
             leaving: leavingOf(one.field.source, world, found),
         };
     });
-    return { migrations, skipped: [...found.skipped, ...(asked.deployment === null ? unused(found.sources, all) : [])] };
+    return {
+        migrations,
+        skipped: [...found.skipped, ...(request.deployment === null ? unused(found.sources, all) : [])],
+    };
 };
 
-// EXTERNAL MODULE: ./lib/report/comment.js + 15 modules
-var comment = __webpack_require__(2362);
+// EXTERNAL MODULE: ./lib/report/comment.js + 11 modules
+var comment = __webpack_require__(96748);
 // EXTERNAL MODULE: ./lib/report/plain-text.js
 var plain_text = __webpack_require__(11984);
-// EXTERNAL MODULE: ./lib/report/result.js + 1 modules
-var result = __webpack_require__(87246);
-// EXTERNAL MODULE: ./lib/routers/index.js + 109 modules
-var routers = __webpack_require__(44694);
-;// CONCATENATED MODULE: ./lib/migrate.js
+// EXTERNAL MODULE: ./lib/report/result.js
+var result = __webpack_require__(7393);
+// EXTERNAL MODULE: ./lib/rollout/model/rejection.js
+var rejection = __webpack_require__(52960);
+// EXTERNAL MODULE: ./lib/routers/index.js + 53 modules
+var routers = __webpack_require__(61053);
+// EXTERNAL MODULE: ./lib/action/compose.js + 156 modules
+var compose = __webpack_require__(25135);
+// EXTERNAL MODULE: ./lib/action/configure.js + 1 modules
+var configure = __webpack_require__(68203);
+// EXTERNAL MODULE: ./lib/action/early-warnings.js
+var early_warnings = __webpack_require__(58783);
+// EXTERNAL MODULE: ./lib/action/runner/annotations.js + 1 modules
+var annotations = __webpack_require__(58365);
+// EXTERNAL MODULE: ./lib/action/runner/log.js
+var runner_log = __webpack_require__(72635);
+// EXTERNAL MODULE: ./lib/action/runner/outputs.js
+var runner_outputs = __webpack_require__(30259);
+// EXTERNAL MODULE: ./lib/action/runner/workspace-file.js
+var workspace_file = __webpack_require__(98263);
+// EXTERNAL MODULE: external "node:fs"
+var external_node_fs_ = __webpack_require__(73024);
+;// CONCATENATED MODULE: ./lib/action/runner/workspace-folder.js
+
+
+const NOT_OURS = ['.git', 'node_modules', 'vendor'];
+/** Links to folders are not followed. */
+const below = (workspace, folder) => (0,external_node_fs_.readdirSync)((0,external_node_path_.join)(workspace, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = external_node_path_.posix.join(folder, entry.name);
+    if (entry.isDirectory())
+        return NOT_OURS.includes(entry.name) ? [] : below(workspace, path);
+    return /\.ya?ml$/i.test(entry.name) ? [path] : [];
+});
+/** The YAML files in and below a folder of the workspace; null: the path is no such folder. */
+const yamlFilesIn = (workspace, folder) => {
+    const full = (0,external_node_path_.join)(workspace, folder);
+    if (!(0,external_node_fs_.existsSync)(full) || !(0,external_node_fs_.statSync)(full).isDirectory())
+        return null;
+    const inside = (0,external_node_path_.relative)((0,external_node_fs_.realpathSync)(workspace), (0,external_node_fs_.realpathSync)(full));
+    return inside.startsWith('..') || (0,external_node_path_.isAbsolute)(inside) ? null : below(workspace, folder).toSorted();
+};
+
+;// CONCATENATED MODULE: ./lib/action/migrate.js
+
+
 
 
 
@@ -3371,7 +3533,7 @@ var routers = __webpack_require__(44694);
 const CLUSTER = 'cluster';
 /** What `helm template` prints of a whole platform. */
 const LARGEST_KIB = 16_384;
-const mistake = (message) => ({ file: 'from', line: null, column: null, path: '', message });
+const mistake = (message) => (0,position/* findingAt */.dz)('migrate-source-not-found', (0,position/* atInput */.Qh)('from'), message);
 const filesAt = (workspace, given) => {
     const written = given === workspace ? '.' : (0,configure/* withinWorkspace */.rG)(given, workspace) || '.';
     if (written === CLUSTER)
@@ -3407,7 +3569,7 @@ const fromFiles = ({ context }, paths) => {
     return (0,units.ok)(together([...new Set(all.flatMap((one) => (one.ok ? one.value : [])))].map(readOne)));
 };
 const fromCluster = async (run, settings, namespace) => {
-    const cluster = (0,compose/* connectTo */.m6)(run, settings, (0,compose/* token */.Sh)());
+    const cluster = (0,compose/* connectTo */.m6)(run, { settings, early: (0,early_warnings/* earlyWarnings */.R)(run) }, (0,compose/* token */.Sh)());
     if (!cluster.ok)
         return (0,units/* problem */.CC)((0,rejection/* unconnected */.l)(cluster.problem));
     const where = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
@@ -3428,7 +3590,7 @@ const migrate_translated = async (run) => {
     // A config file is of a release that has come over already: its `deployment` would hide the others.
     const read = (0,config_read/* readSpec */.O)({ inputs: values, unknownInputs: unknown, file: null }, configure/* CATALOGUE */.yh);
     for (const warning of read.warnings)
-        run.log.warning(warning);
+        run.log.warning((0,position/* renderFinding */.Kj)(warning));
     if (!('control' in read))
         return (0,units/* problem */.CC)((0,rejection/* misconfigured */.o7)('issues' in read ? read.issues : []));
     const { namespace, deployment } = read.control;
@@ -3464,14 +3626,14 @@ const migrate = async (run) => {
             failed: false,
         }
         : made.problem;
-    const summary = (0,github_summary/* createSummaryFile */.v)({ context, warn: log.warning });
+    const summary = (0,reporters/* createSummaryFile */.vx)({ context, warn: log.warning });
     await summary.write(made.ok ? summaryOf(made.value) : (0,comment/* renderSummary */.B)(outcome, { now, journal: [], pods: [], podLines: false }));
     if (made.ok)
         log.block('the way over', (0,plain_text/* plainText */.w)(logOf(made.value)));
     else
-        (0,annotations/* annotate */.f)(outcome, { now, fails: true }, github_log/* printLine */.wi);
+        (0,annotations/* annotate */.f)(outcome, { now, fails: true }, runner_log/* printLine */.wi);
     const outputs = (0,result/* outputsOf */.Yz)(outcome, { commentUrl: null, reportPath: summary.path() });
-    (0,github_log/* attempt */.CD)(log, 'outputs', () => (0,github_outputs/* writeOutputs */.K)(outputs));
+    (0,runner_log/* attempt */.CD)(log, 'outputs', () => (0,runner_outputs/* writeOutputs */.K)(outputs));
     log.headline(outputs.reason);
     return made.ok ? 0 : 1;
 };
