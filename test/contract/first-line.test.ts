@@ -19,5 +19,5 @@ test('the first line waits for no client library and no schema', () => {
   const libraries = [...allLoadedBy('src/action/start.ts')].filter((name) => !/^(src\/|node:)/.test(name));
 
   // Secrets are found in a kubeconfig, and hidden before anything is said.
-  expect(libraries.sort()).toEqual(['fastest-levenshtein', 'yaml']);
+  expect(libraries.sort()).toEqual(['yaml']);
 });
