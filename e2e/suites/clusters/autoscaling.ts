@@ -81,6 +81,9 @@ const follow = async ({ kube, namespace }: CheckContext, seen: Followed, action:
   for (const stop of stops) stop();
 };
 
+/** Stable's pods for its half of the load, and the canary's for the other. */
+const WHOLE_LOAD = RAISED + Math.ceil(START / 2);
+
 /**
  * The load that the stack has no metrics for: somebody who scales stable up once half of the traffic is on the canary. The
  * step lasts until the canary's copy has followed, however long stable's new pods take.
@@ -92,7 +95,7 @@ const raise = async ({ kube, namespace }: CheckContext, { copies }: Followed): P
     return numberAt(listAt(rule, 'backendRefs')[1], 'weight') === 50;
   });
   await kube.merge(`${paths.deployments(namespace)}/checkout`, { spec: { replicas: RAISED } });
-  await kube.until("half of stable's pods on the canary", async () => copies.includes(Math.ceil(RAISED / 2)));
+  await kube.until("half of stable's pods on the canary", async () => copies.includes(Math.ceil(WHOLE_LOAD / 2)));
   await annotate(kube, namespace, 'promote');
 };
 
@@ -128,15 +131,16 @@ const good = async (context: CheckContext): Promise<Outcome> => {
   const copies = [...new Set(seen.copies)];
   context.claims.claim(
     "the canary's own minimum follows the step, stable that grows, and the promotion",
-    copies.join() === '1,2,3,5',
+    // 3 is half of stable on its way from 5 pods to 7, which a poll may or may not see.
+    ['1,2,3,4,7', '1,2,4,7'].includes(copies.join()),
     `minReplicas was ${copies.join(', ')}`,
   );
   const stable = await context.kube.get(`${paths.deployments(context.namespace)}/checkout`);
   const [container] = listAt(stable, 'spec', 'template', 'spec', 'containers');
   const is = `${textAt(container, 'image')} with ${numberAt(stable, 'spec', 'replicas')} pods`;
   context.claims.claim(
-    'stable has the new image and the pods it was given',
-    is.endsWith(`:2.0 with ${RAISED} pods`),
+    'stable has the new image and the pods for the whole load',
+    is.endsWith(`:2.0 with ${WHOLE_LOAD} pods`),
     is,
   );
   return outcome;
