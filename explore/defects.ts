@@ -156,8 +156,9 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'failures are not counted',
     file: 'src/providers/prometheus/sample.ts',
-    find: 'failures: toSeries(failures.value.series, replicaLabels),',
-    put: 'failures: [],',
+    // The statuses of `requests` would still show them.
+    find: 'requests: counted,\n      failures: toSeries(failures.value.series, replicaLabels),',
+    put: 'requests: counted.filter(({ id }) => !/"5[0-9]{2}"/.test(id)),\n      failures: [],',
   },
   {
     name: 'secrets are not masked',
