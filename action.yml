@@ -171,10 +171,10 @@ inputs:
     description: 'How long missing data may hold a step before it is rolled back as "could not be judged". Default: 5m.'
     required: false
   allow:
-    description: "Rule ids of warnings to hide (docs/rules.md), and pre-flight errors to downgrade to warnings, as the error names them: `NetworkPolicy/deny-all`, `drift`; comma or newline."
+    description: "Rule ids of warnings to hide (docs/reference/rules.md), and pre-flight errors to downgrade to warnings, as the error names them: `NetworkPolicy/deny-all`, `drift`; comma or newline."
     required: false
   copy:
-    description: "Kinds of policies of which the canary must get copies, removed at the end, such as `NetworkPolicy` (all of them: docs/policies.md); comma or newline. Default: those that the credentials may copy."
+    description: "Kinds of policies of which the canary must get copies, removed at the end, such as `NetworkPolicy` (all of them: docs/guides/network-policies.md); comma or newline. Default: those that the credentials may copy."
     required: false
   promote-at:
     description: "`100`: all traffic to the canary, then stable is updated; `last-step`: stable is updated in place while the canary has the last weight, without a second full set of pods. Default: 100."

@@ -1,2 +1,2 @@
-/** The one annotation that may outlive a rollout: docs/workflow-runs.md. */
+/** The one annotation that may outlive a rollout: docs/operate/workflow-runs.md. */
 export const LAST_RELEASE = 'canary-rollout.github.io/last-release';

@@ -66,7 +66,7 @@ const slackAnswer = (threads: Map<string, Thread>, { path, headers, body }: Rece
   return { ok: true, channel: CHANNEL.id, ts };
 };
 
-/** The flow of docs/receivers/chat.md that names its message. */
+/** The flow of docs/notifications/chat.md that names its message. */
 const flowAnswer = (threads: Map<string, Thread>, { body }: Received): Answer => {
   const messageId = String(body['messageId'] ?? Date.now() + threads.size);
   if (body['action'] === 'post') threads.set(messageId, { versions: [], replies: [] });

@@ -24,12 +24,12 @@ import { verdictRows } from './verdicts.ts';
 export const WITH_TABLES: readonly string[] = [
   'README.md',
   'docs/architecture.md',
-  'docs/inputs.md',
-  'docs/judgement.md',
+  'docs/reference/inputs.md',
+  'docs/concepts/canary-analysis.md',
   'docs/metrics/README.md',
-  'docs/outputs.md',
-  'docs/rights.md',
-  'docs/rules.md',
+  'docs/reference/outputs.md',
+  'docs/reference/rbac.md',
+  'docs/reference/rules.md',
   ...globSync('docs/routers/*.md', { cwd: join(import.meta.dirname, '..') })
     .map((file) => file.replaceAll('\\', '/'))
     .filter((file) => !REFUSED_ROUTES.some(({ page }) => file === `docs/routers/${page}.md`))
@@ -65,7 +65,7 @@ const reasons = (): string =>
     Object.entries(REASONS).map(([name, meaning]) => [code(name), meaning]),
   );
 
-/** The routers of the Role in docs/rights.md: where most begin. Each other router has its rights on its own page. */
+/** The routers of the Role in docs/reference/rbac.md: where most begin. Each other router has its rights on its own page. */
 const ROUTERS_IN_ROLE: readonly TrafficRouter[] = [gatewayApi, replicas];
 
 const permissions = (): readonly Permission[] =>

@@ -1,4 +1,4 @@
-// The sections of docs/rules.md.
+// The sections of docs/reference/rules.md.
 import { CLUSTER_CATALOG } from '../src/findings/catalog/cluster.ts';
 import { CONFIG_CATALOG } from '../src/findings/catalog/config.ts';
 import { EXTERNAL_CATALOG } from '../src/findings/catalog/external.ts';

@@ -29,7 +29,7 @@ const stories = (): ReadonlyMap<string, readonly string[]> =>
       }),
   );
 
-/** Rows of the table in docs/judgement.md. A story that is not in the golden file throws. */
+/** Rows of the table in docs/concepts/canary-analysis.md. A story that is not in the golden file throws. */
 export const verdictRows = (): readonly (readonly [verdict: string, sentence: string])[] => {
   const all = stories();
   return SHOWN.map(([verdict, story]) => {

@@ -96,7 +96,7 @@ const writeAccount = async (
   for (const [name, text] of Object.entries(files)) fs.writeFileSync(join(folder, name), text, { mode: 0o600 });
 };
 
-/** The programs that docs/watchdog.md asks of the image. */
+/** The programs that docs/operate/watchdog.md asks of the image. */
 const writeImage = (folder: string): void => {
   fs.mkdirSync(folder);
   for (const path of ['/bin/sh', '/bin/sleep', join(BIN, 'kubectl')])

@@ -15,7 +15,7 @@ const inputsOf = ({ images }: Scene): Inputs => ({
   'watchdog-after': `${AFTER_MS / 1000}s`,
 });
 
-/** The steps of docs/watchdog.md. Returns the watchdog's own Role and RoleBinding, not yet applied. */
+/** The steps of docs/operate/watchdog.md. Returns the watchdog's own Role and RoleBinding, not yet applied. */
 const setUp = async (scene: Scene): Promise<string> => {
   await scene.kubectl(['create', 'serviceaccount', 'canary-watchdog']);
   const { summary } = await scene.start('v2', { ...inputsOf(scene), command: 'plan' }).done;

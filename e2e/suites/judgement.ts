@@ -23,7 +23,7 @@ const SIDE_BY_SIDE = 4;
 /** Where the harm is to be quoted: Traefik begins its turns anew with every change of any route, which keeps users from canaries. */
 const ALONE = 1;
 /**
- * One good release in 200 is rolled back by chance, and rightly so (docs/judgement.md). Where a promotion is claimed, pods and
+ * One good release in 200 is rolled back by chance, and rightly so (docs/concepts/canary-analysis.md). Where a promotion is claimed, pods and
  * users follow this seed in every run: of 12 000 releases simulated with it and with timings as they come, one was.
  */
 const FAIR_SEED = '452';

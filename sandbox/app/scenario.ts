@@ -62,7 +62,7 @@ export type Exporter = 'pods' | 'express' | 'traefik' | 'istio';
 /** An application, its users, and what a release changes. */
 export interface Scenario {
   readonly name: string;
-  /** The right outcome. `limit`: request counts cannot decide it (docs/analysis-limits.md). */
+  /** The right outcome. `limit`: request counts cannot decide it (docs/concepts/analysis-limits.md). */
   readonly expect: 'promoted' | 'rolled-back' | 'limit';
   /** Default 50. */
   readonly rps?: number;

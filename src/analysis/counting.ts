@@ -75,7 +75,7 @@ export interface CountingScope {
   readonly now: Ms;
 }
 
-/** Folds one arm's raw points into readings, by the rules of docs/judgement.md: what a pod counted, once, and only while it was ours. */
+/** Folds one arm's raw points into readings, by the rules of docs/concepts/canary-analysis.md: what a pod counted, once, and only while it was ours. */
 export const countArm = (metric: MetricState, answer: Answer, options: CountingScope): Counted => {
   const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
   const sides = sidesOf(answer);

@@ -88,7 +88,7 @@ export const nextStepAfter = ({ code, cause }: Reason): string | null =>
   (cause && AFTER_SIGNAL[cause]) ?? nextStep(code);
 
 /** Every report of a rollback leads there. */
-export const ROLLED_BACK_PAGE = 'https://github.com/acme/canary-rollout/blob/v1/docs/rolled-back.md';
+export const ROLLED_BACK_PAGE = 'https://github.com/acme/canary-rollout/blob/v1/docs/operate/rolled-back.md';
 
 export const nextStep = (code: ReasonCode): string | null => NEXT_STEPS[code];
 

@@ -129,7 +129,7 @@ const afterCommit = (rollout: Rollout): readonly Inline[] => {
       return [
         say`Stable pulled an image that is not the one that was judged, though it has the same name; so it ${isShared(rollout) ? 'should get' : 'gets'} no traffic.${analysedIds(rollout)}`,
         say`Finish: let the name lead to the judged image again, restart stable's pods${isShared(rollout) ? '' : ' (they have no traffic)'}, then ${promote}.`,
-        say`If nobody has pushed the name again: two builds can be one image with two digests, which only nodes tell. Let the job list ${code('nodes')} (docs/workloads.md), then ${code('command: promote')}.`,
+        say`If nobody has pushed the name again: two builds can be one image with two digests, which only nodes tell. Let the job list ${code('nodes')} (docs/guides/capacity.md), then ${code('command: promote')}.`,
         undo(rollout, from),
         say`To keep it from happening again, release by digest or by tags that are never reused.`,
       ];

@@ -11,7 +11,7 @@ import { expectStatus } from './steering.ts';
 const root = mkdtempSync(join(tmpdir(), 'canary-page-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-const [EU = {}, US = {}] = inputsIn(documented('page.md', 'page').jobs['page'], {}).map(
+const [EU = {}, US = {}] = inputsIn(documented('guides/status-page.md', 'page').jobs['page'], {}).map(
   (inputs): Inputs => ({ ...inputs, deployment: '' }),
 );
 const aFolder = (): string => mkdtempSync(join(root, 'folder-'));

@@ -17,7 +17,7 @@ const inThreeShops = (body: (shops: Shops) => Promise<void>): (() => Promise<voi
   inShop({ github }, (eu) => inShop({}, (us) => inShop({}, (ap) => body([eu, us, ap]))())());
 
 const play = (name: string, shops: Shops, odd: Readonly<Record<string, Inputs>>): ReturnType<typeof playWorkflow> =>
-  playWorkflow(documented('clusters.md', name), (cluster, inputs, cancel) => {
+  playWorkflow(documented('guides/multiple-clusters.md', name), (cluster, inputs, cancel) => {
     const quick = { ...REPORTS, image: GOOD, weights: '20', metrics: '', prometheus: '', ...odd[cluster] };
     const shop = shops[NAMES.indexOf(cluster)] ?? expect.fail(cluster);
     return shop.release({ ...inputs, ...quick }, { event, github: shops[0].github, cancel });

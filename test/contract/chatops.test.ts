@@ -145,7 +145,7 @@ describe('workflows and examples', () => {
 });
 
 describe('the page about comments', () => {
-  const page = textOf('docs/chatops.md');
+  const page = textOf('docs/guides/chatops.md');
   const sources = files('src/github/*.ts').map(textOf).join('\n').replaceAll('\\`', '`');
 
   test('quotes refusals that the code has', () => {

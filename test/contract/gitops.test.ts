@@ -6,7 +6,7 @@ import { routers } from '../../src/routers/index.ts';
 import { snippetFor } from '../../src/rules/gitops/gitops.ts';
 import { aPlan } from '../rollout/plan.ts';
 
-const PAGE = 'docs/gitops.md';
+const PAGE = 'docs/guides/gitops.md';
 const ROUTE = objectRef(
   { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' },
   'shop',
@@ -48,9 +48,14 @@ describe(PAGE, () => {
   });
 
   test('is found from the README and from the pages that send here', () => {
-    const linking = ['README.md', 'docs/checks.md', 'docs/commands.md', 'docs/routers/gateway-api.md'];
+    const linking = [
+      'README.md',
+      'docs/reference/preflight.md',
+      'docs/operate/commands.md',
+      'docs/routers/gateway-api.md',
+    ];
 
-    expect(linking.filter((file) => !/\]\((?:\.\.\/|docs\/)?gitops\.md/.test(textOf(file)))).toEqual([]);
+    expect(linking.filter((file) => !/\]\([\w./]*gitops\.md/.test(textOf(file)))).toEqual([]);
   });
 
   test('is written for fields as the routers name them', () => {

@@ -71,7 +71,7 @@ describe('the README', () => {
   test('quotes only figures that stand on the page of what was measured', () => {
     const [, rows = ''] = /^\| Measured \| \|\n.*\n((?:\|.*\n)+)/m.exec(readme) ?? [];
     const figures = rows.match(/\d[\d. ]*(?: %| ms)?/g) ?? [];
-    const measured = `${textOf('docs/reliability.md')}${textOf('docs/judgement.md')}`;
+    const measured = `${textOf('docs/concepts/failure-modes.md')}${textOf('docs/concepts/canary-analysis.md')}`;
 
     expect(figures.length).toBeGreaterThan(3);
     expect(figures.filter((figure) => !measured.includes(figure.trim()))).toEqual([]);

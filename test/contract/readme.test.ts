@@ -11,8 +11,8 @@ import { routers } from '../../src/routers/index.ts';
 import { REFUSED_ROUTES } from '../../src/routers/refused.ts';
 
 const documents = files('*.md', 'docs/**/*.md');
-const troubleshooting = textOf('docs/troubleshooting.md');
-const outputsPage = textOf('docs/outputs.md');
+const troubleshooting = textOf('docs/operate/troubleshooting.md');
+const outputsPage = textOf('docs/reference/outputs.md');
 
 describe('the tables of README and docs', () => {
   test.each(WITH_TABLES)('are those that the code makes: %s', (file) => {
@@ -70,7 +70,7 @@ describe('action.yml and the documentation', () => {
   };
 
   test('name the same inputs, in the same order', () => {
-    expect(rowsOf(textOf('docs/inputs.md'), 'inputs')).toEqual(Object.keys(action.inputs));
+    expect(rowsOf(textOf('docs/reference/inputs.md'), 'inputs')).toEqual(Object.keys(action.inputs));
   });
 
   test('name the same outputs, in the same order', () => {
@@ -107,7 +107,7 @@ describe('documents', () => {
         METRIC_KEYS.map((key) => `\`${key}`),
       ),
       ...missing(
-        'docs/presets.md',
+        'docs/reference/presets.md',
         PRESET_NAMES.map((name) => `| \`${name}\` |`),
       ),
       ...missing('docs/metrics/scrape.md', ['`scrape`', '`scrape-router`']),

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { files, root, textOf } from '../../scripts/sources.ts';
 
-const page = textOf('docs/reliability.md');
+const page = textOf('docs/concepts/failure-modes.md');
 
 /** The names of the suites in the list, by the files that the list imports. */
 const suites = (): readonly string[] => {
@@ -58,10 +58,10 @@ describe('what is promised when things go wrong', () => {
   });
 
   test('is found from the README and from the other pages', () => {
-    const linking = ['README.md', ...files('docs/*.md')].filter((file) =>
-      /\]\((?:docs\/)?reliability\.md/.test(textOf(file)),
+    const linking = ['README.md', ...files('docs/**/*.md')].filter((file) =>
+      /\]\([\w./]*failure-modes\.md/.test(textOf(file)),
     );
 
-    expect(linking).toEqual(expect.arrayContaining(['README.md', 'docs/how-it-works.md']));
+    expect(linking).toEqual(expect.arrayContaining(['README.md', 'docs/concepts/how-it-works.md']));
   });
 });

@@ -116,7 +116,7 @@ describe('every router', () => {
   test('is counted in the comparison, and so are those that no data plane tried', () => {
     const untried = routers.filter(({ name }) => ROWS.every((row) => row.router !== name || row.plane === null));
 
-    const [row = ''] = /^\| Routers \|.*$/m.exec(textOf('docs/comparison.md')) ?? [];
+    const [row = ''] = /^\| Routers \|.*$/m.exec(textOf('docs/concepts/comparison.md')) ?? [];
 
     expect(row).toContain(`| ${routers.length}, [${untried.length} of them checked`);
   });

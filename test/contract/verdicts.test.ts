@@ -10,7 +10,7 @@ const shapeOf = (text: string): string =>
     .trim();
 
 const section = (name: string): string => {
-  const page = textOf('docs/judgement.md');
+  const page = textOf('docs/concepts/canary-analysis.md');
   const from = page.indexOf(`## ${name}`);
   const to = page.indexOf('\n## ', from);
   return page.slice(from, to < 0 ? undefined : to);
@@ -18,7 +18,7 @@ const section = (name: string): string => {
 
 const explained = [...section('What the sentences mean').matchAll(/^\| \*([^*]+)\*/gm)].map(([, text = '']) => text);
 
-describe('the sentences that docs/judgement.md explains', () => {
+describe('the sentences that docs/concepts/canary-analysis.md explains', () => {
   test('are there', () => {
     expect(explained.length).toBeGreaterThan(8);
   });

@@ -79,7 +79,10 @@ const playOne = async (context: Context, regions: readonly Region[], github: Git
   const claim = (what: string, is: unknown, wanted: unknown): void =>
     context.claims.claim(`${play.title}: ${what}`, isDeepStrictEqual(is, wanted), is);
   const [before, asked] = [await factsOf(regions), github.requests.length];
-  const jobs = await playWorkflow(documented('clusters.md', play.workflow), stepOf(context, regions, github, play));
+  const jobs = await playWorkflow(
+    documented('guides/multiple-clusters.md', play.workflow),
+    stepOf(context, regions, github, play),
+  );
   const after = await factsOf(regions);
   const { number, headSha } = pullOf(play);
   const comments = github.comments.filter(({ issue }) => issue === number).map(({ body }) => body);
@@ -125,7 +128,8 @@ const run = async (context: Context): Promise<void> => {
 
 export const waves: Suite = {
   name: 'waves',
-  title: 'the workflows of docs/clusters.md on three stacks: one comment, and a bad region stops those behind it',
+  title:
+    'the workflows of docs/guides/multiple-clusters.md on three stacks: one comment, and a bad region stops those behind it',
   alone: true,
   run,
 };

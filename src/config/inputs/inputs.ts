@@ -314,13 +314,13 @@ export const INPUTS: readonly InputDefinition[] = [
   input({
     name: 'allow',
     meaning:
-      'rule ids of warnings to hide (docs/rules.md), and pre-flight errors to downgrade to warnings, as the error names them: `NetworkPolicy/deny-all`, `drift`; comma or newline',
+      'rule ids of warnings to hide (docs/reference/rules.md), and pre-flight errors to downgrade to warnings, as the error names them: `NetworkPolicy/deny-all`, `drift`; comma or newline',
   }),
   input({
     name: 'copy',
     default: 'those that the credentials may copy',
     meaning:
-      'kinds of policies of which the canary must get copies, removed at the end, such as `NetworkPolicy` (all of them: docs/policies.md); comma or newline',
+      'kinds of policies of which the canary must get copies, removed at the end, such as `NetworkPolicy` (all of them: docs/guides/network-policies.md); comma or newline',
   }),
   input({
     name: 'promote-at',

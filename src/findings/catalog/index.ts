@@ -1,4 +1,4 @@
-// Every rule, by id. docs/rules.md is generated from it.
+// Every rule, by id. docs/reference/rules.md is generated from it.
 import { CLUSTER_CATALOG } from './cluster.ts';
 import { CONFIG_CATALOG } from './config.ts';
 import { EXTERNAL_CATALOG } from './external.ts';

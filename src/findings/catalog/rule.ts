@@ -6,7 +6,7 @@ export interface Rule {
   readonly severity: 'error' | 'warning';
   /** The `reason-code` of a release that it rejects. */
   readonly code: ReasonCode;
-  /** For docs/rules.md: what it finds and why that matters, then the fix. One to three sentences of Markdown. */
+  /** For docs/reference/rules.md: what it finds and why that matters, then the fix. One to three sentences of Markdown. */
   readonly summary: string;
 }
 

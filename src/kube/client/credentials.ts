@@ -158,7 +158,7 @@ const outputOf = (exec: Exec, env: NodeJS.ProcessEnv): Promise<string> =>
     });
   });
 
-/** The steps are those of docs/rights.md, "EKS, GKE and AKS". */
+/** The steps are those of docs/reference/rbac.md, "EKS, GKE and AKS". */
 const BROUGHT_BY: ReadonlyMap<string, string> = new Map([
   [
     'kubelogin',

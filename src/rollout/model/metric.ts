@@ -44,7 +44,7 @@ export const evidenceSchema = z.object({
 /**
  * Evidence that one arm, the subject, fails more than the other, the reference, allows: a mixture of likelihood ratios on
  * how failures split between the arms, given the requests that each had. Valid at every poll, under any weights and
- * whatever shared trouble comes and goes. Method and numbers: docs/judgement.md.
+ * whatever shared trouble comes and goes. Method and numbers: docs/concepts/canary-analysis.md.
  */
 export type Evidence = Infer<typeof evidenceSchema>;
 

@@ -261,7 +261,7 @@ const firstFlux = (cache: ObjectCache, ref: ObjectRef): readonly Finding[] => {
   const mark = OF_FIRST_FLUX.find((key) => annotations[key] !== undefined);
   if (mark === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
   const text = 'Flux 1 has applied it: if that still runs, its next sync brings the old version back';
-  const advice = `set \`until: promotion\`, and commit the version to git once the canary has passed (docs/gitops.md); if Flux 1 is gone, remove the annotation ${mark}`;
+  const advice = `set \`until: promotion\`, and commit the version to git once the canary has passed (docs/guides/gitops.md); if Flux 1 is gone, remove the annotation ${mark}`;
   return [finding('flux-v1-managed', refText(ref), `${refText(ref)}: ${text}`, advice)];
 };
 
@@ -293,7 +293,7 @@ const findOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): r
   const [own] = kindOf(target).updatesStable ? [] : target.routes;
   const advice =
     own === undefined
-      ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/gitops.md).'
+      ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/guides/gitops.md).'
       : 'Release through its owner.';
   const stable =
     spec.conduct.until?.kind === 'promotion'
@@ -325,7 +325,7 @@ const stableFindings = ({ spec, target, plan }: Situation, cache: ObjectCache): 
   const canLeave =
     own === undefined && (plan === null || (plan.abilities.allTraffic && plan.promoteAt === 'all-traffic'));
   const leave =
-    '`until: promotion` ends the job with all traffic on the canary: commit the new version to git, and `command: resume` finishes (docs/gitops.md)';
+    '`until: promotion` ends the job with all traffic on the canary: commit the new version to git, and `command: resume` finishes (docs/guides/gitops.md)';
   const first = 'release through git instead of this step, and let the owner update stable';
   return [
     finding('gitops-owns-stable', refText(ref), `${refText(ref)}: ${text}`, canLeave ? leave : first, {
@@ -343,7 +343,7 @@ const helmText = (owner: Owner): string =>
 
 /** The warning is shown after a rollback too, so it does not name the new tag. */
 const HELM_ADVICE =
-  'Update the values of the chart (often `image.tag`) in a step that runs only if the release was promoted (docs/gitops.md).';
+  'Update the values of the chart (often `image.tag`) in a step that runs only if the release was promoted (docs/guides/gitops.md).';
 
 // --- what else is written ---------------------------------------------------------
 
@@ -354,9 +354,15 @@ const canaryFindings = ({ target }: Situation, cache: ObjectCache): readonly Fin
   if (owner === null || owner.tool === 'helm') return [];
   const text = `${ownerText(owner)} owns the canary, whose image and replicas the rollout sets: it may put them back while it has traffic`;
   return [
-    finding('gitops-owns-canary', refText(ref), `${refText(ref)}: ${text}`, 'let it ignore both (docs/gitops.md)', {
-      allow: 'drift',
-    }),
+    finding(
+      'gitops-owns-canary',
+      refText(ref),
+      `${refText(ref)}: ${text}`,
+      'let it ignore both (docs/guides/gitops.md)',
+      {
+        allow: 'drift',
+      },
+    ),
   ];
 };
 

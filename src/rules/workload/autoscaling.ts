@@ -32,7 +32,7 @@ const sharedSignals = ({ target }: Situation): readonly Finding[] =>
       const foreign = [...new Set(types.filter((type) => FOREIGN_SIGNALS.includes(type)))].sort();
       if (foreign.length === 0) return [];
       const message = `${refText(ref)}, the canary's copy, scales by ${foreign.join(' and ')} metrics too: they count the load of both versions, so the canary may grow to as many pods as stable`;
-      return [finding('hpa-shared-metrics', refText(ref), message, 'see docs/autoscaling.md')];
+      return [finding('hpa-shared-metrics', refText(ref), message, 'see docs/guides/autoscaling.md')];
     });
 
 /** What scales stable while the rollout counts on its pods. It is found and held by `src/workloads`. */

@@ -1,5 +1,5 @@
 scenario: a Deployment that Flux applies from git is refused with the way that goes with it
-source: docs/gitops.md
+source: docs/guides/gitops.md
 base: [deployment, service, httproute]
 users: httproute/web
 ends: rejected owned-by-controller

@@ -1,5 +1,5 @@
 scenario: an image for a container that the Deployment has not
-source: docs/inputs.md
+source: docs/reference/inputs.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   image: wbe=registry.example/web:2

@@ -1,5 +1,5 @@
 scenario: a typo in the name of the Service
-source: docs/inputs.md
+source: docs/reference/inputs.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   service: wbe

@@ -1,5 +1,5 @@
 scenario: weights with their percent signs are weights
-source: docs/inputs.md, "share of the traffic in percent", typed into a form of workflow_dispatch
+source: docs/reference/inputs.md, "share of the traffic in percent", typed into a form of workflow_dispatch
 base: [deployment, service, httproute]
 with:
   weights: 20%, 50%

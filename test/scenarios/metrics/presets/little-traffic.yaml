@@ -1,5 +1,5 @@
 scenario: a shop with hardly any users cannot be judged, which is no failure of the version
-source: docs/judgement.md
+source: docs/concepts/canary-analysis.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:
   weights: 5, 50

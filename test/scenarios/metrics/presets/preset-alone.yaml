@@ -1,5 +1,5 @@
 scenario: the name of a preset in place of the list is that preset
-source: docs/presets.md, read in a hurry
+source: docs/reference/presets.md, read in a hurry
 base: [deployment, service, httproute]
 with:
   metrics: auto

@@ -1,5 +1,5 @@
 scenario: nobody calls the new shop yet
-source: docs/recipes.md
+source: docs/guides/recipes.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
   prometheus: service://monitoring/prometheus:9090

@@ -1,5 +1,5 @@
 scenario: a version that fails half of its requests goes back, and the report leads on
-source: docs/judgement.md
+source: docs/concepts/canary-analysis.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
   image: registry.example/web:2-bad50

@@ -1,5 +1,5 @@
 scenario: a name for the canary that the action should make is told that it makes one by itself
-source: docs/inputs.md, read in a hurry
+source: docs/reference/inputs.md, read in a hurry
 base: [deployment, service, httproute]
 with:
   canary-deployment: web-canary

@@ -1,5 +1,5 @@
 scenario: a version that is slow is called slow
-source: docs/judgement.md
+source: docs/concepts/canary-analysis.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
   image: registry.example/web:2-slow900

@@ -1,5 +1,5 @@
 scenario: the usual shop is released
-source: docs/recipes.md
+source: docs/guides/recipes.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed

@@ -1,5 +1,5 @@
 scenario: a StatefulSet is no Deployment
-source: docs/troubleshooting.md
+source: docs/operate/troubleshooting.md
 with:
   image: registry.example/web:2
   deployment: web
