@@ -1,5 +1,5 @@
 # Steers a rollout from its pull request (`/canary abort` as a comment) or by hand ("Run workflow"). In your repository,
-# write `uses: acme/canary-rollout@v1` instead of `uses: ./`, and your own names.
+# write `uses: OWNER/canary-rollout@v1` instead of `uses: ./`, and your own names.
 #
 # The conditions below only save runs. The action itself proves who wrote the comment, what, where and when.
 name: chatops

@@ -1,5 +1,5 @@
 # What a user's workflow looks like, in one job: it is also run by .ci/run. In your repository, write
-# `uses: acme/canary-rollout@v1` instead of `uses: ./`; the checkout is then needed only for a config file.
+# `uses: OWNER/canary-rollout@v1` instead of `uses: ./`; the checkout is then needed only for a config file.
 name: example release
 on:
   workflow_dispatch:

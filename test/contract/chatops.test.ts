@@ -160,8 +160,8 @@ describe('the page about comments', () => {
     const ours = usesIn({ where: FILE, document: workflow }).filter(({ uses }) => isOurs(uses));
 
     expect([...new Set(ours.map(({ uses }) => uses))]).toEqual(['./']);
-    expect(page).toContain(`](../${FILE})`);
-    expect(page).toContain('Replace `uses: ./` by `uses: acme/canary-rollout@v1`');
+    expect(page).toContain(`](../../${FILE})`);
+    expect(page).toContain('Replace `uses: ./` by `uses: OWNER/canary-rollout@v1`');
   });
 
   test('lists the commands that a comment can give', () => {

@@ -33,7 +33,7 @@ describe('the reader of examples', () => {
   test('finds a control command that would queue behind its release', () => {
     const release = parse('concurrency: a\njobs: { x: { steps: [{ uses: ./ }] } }');
     const control = parse(
-      'jobs: { y: { concurrency: { group: a }, steps: [{ uses: acme/canary-rollout@v1, with: { command: abort } }] } }',
+      'jobs: { y: { concurrency: { group: a }, steps: [{ uses: OWNER/canary-rollout@v1, with: { command: abort } }] } }',
     );
 
     expect(queued([release, control].flatMap((document) => usesIn({ where: 'here', document })))).toEqual([
