@@ -2,18 +2,18 @@ import { formatDuration, formatNumber } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { cut } from './escape.ts';
 
-/** `0.6 s` where whole seconds would hide the number, else as durations are written everywhere. */
+/** `0.6s` where whole seconds would hide the number, else as durations are written everywhere. */
 export const exactDuration = (ms: Ms): string =>
-  ms >= 0 && ms < 9_950 ? `${Number((ms / 1000).toFixed(1))} s` : formatDuration(ms);
+  ms >= 0 && ms < 9_950 ? `${Number((ms / 1000).toFixed(1))}s` : formatDuration(ms);
 
-/** `24 of 60 s` when both read well in seconds, else `45 s of 5 min`. */
+/** `24s of 60s` when both read well in seconds, else `45s of 5m`. */
 export const progress = (done: Ms, whole: Ms): string =>
   whole <= 120_000 && whole % 1000 === 0
-    ? `${Math.floor(Math.max(0, done) / 1000)} of ${whole / 1000} s`
+    ? `${Math.floor(Math.max(0, done) / 1000)}s of ${whole / 1000}s`
     : `${formatDuration(done)} of ${formatDuration(whole)}`;
 
 /** How long a weight was held: seconds up to two minutes, as intervals are written. */
-export const heldTime = (ms: Ms): string => (ms < 120_500 ? `${Math.round(ms / 1000)} s` : formatDuration(ms));
+export const heldTime = (ms: Ms): string => (ms < 120_500 ? `${Math.round(ms / 1000)}s` : formatDuration(ms));
 
 const iso = (at: Ms): string => {
   const date = new Date(at);

@@ -1,38 +1,39 @@
 import type { BasisPoints, Ms } from './units.ts';
 
-const NARROW_SPACE = ' ';
-
-/** `12 345`: groups of three, from four digits on. */
+/** `12,345` */
 export const formatCount = (count: number): string =>
   Math.round(count)
     .toString()
-    .replace(/\B(?=(\d{3})+(?!\d))/g, NARROW_SPACE);
+    .replace(/\B(?=(\d{3})+(?!\d))/g, ',');
 
-/** A weight or share: `5 %`, `4.9 %`. */
-export const formatWeight = (points: BasisPoints): string => `${Number((points / 100).toFixed(1))} %`;
+/** A weight or share: `5%`, `4.9%`. */
+export const formatWeight = (points: BasisPoints): string => `${Number((points / 100).toFixed(1))}%`;
 
-/** A ratio of 0 to 1 with as many digits as carry information: `0.08 %`, `2.6 %`, `12 %`. */
+/** A ratio of 0 to 1 with as many digits as carry information: `0.08%`, `2.6%`, `12%`. */
 export const formatRatio = (ratio: number): string => {
   const percent = ratio * 100;
-  if (percent === 0) return '0 %';
-  if (percent < 1) return `${Number(percent.toPrecision(2))} %`;
-  return `${Number(percent.toFixed(percent < 10 ? 1 : 0))} %`;
+  if (percent < 1) return `${Number(percent.toPrecision(2))}%`;
+  return `${Number(percent.toFixed(percent < 10 ? 1 : 0))}%`;
 };
+
+/** The rate first, then its counts: `2.7% (4/150)`. */
+export const formatRate = (part: number, whole: number): string =>
+  `${formatRatio(whole > 0 && part >= 0.5 ? Math.min(1, part / whole) : 0)} (${formatCount(part)}/${formatCount(whole)})`;
 
 /** A measured value with its unit; seconds below one are shown as milliseconds. */
 export const formatNumber = (value: number, unit: string): string => {
   if (unit === 's' && Math.abs(value) < 1) return `${Number((value * 1000).toPrecision(3))} ms`;
   const text = Math.abs(value) >= 1000 ? formatCount(value) : String(Number(value.toPrecision(3)));
-  return unit === '' ? text : `${text} ${unit}`;
+  return unit === '' || unit === '%' ? `${text}${unit}` : `${text} ${unit}`;
 };
 
-/** `45 s`, `2 min 25 s`, `1 h 5 min`. */
+/** As kubectl and our inputs write durations: `45s`, `2m25s`, `1h5m`. */
 export const formatDuration = (duration: Ms): string => {
   const seconds = Math.max(0, Math.round(duration / 1000));
-  if (seconds < 60) return `${seconds} s`;
+  if (seconds < 60) return `${seconds}s`;
   const minutes = Math.floor(seconds / 60);
-  if (minutes < 60) return seconds % 60 === 0 ? `${minutes} min` : `${minutes} min ${seconds % 60} s`;
-  return minutes % 60 === 0 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+  if (minutes < 60) return seconds % 60 === 0 ? `${minutes}m` : `${minutes}m${seconds % 60}s`;
+  return minutes % 60 === 0 ? `${Math.floor(minutes / 60)}h` : `${Math.floor(minutes / 60)}h${minutes % 60}m`;
 };
 
 /** `10:04:25 UTC` */
