@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** What the judge says of many counts, story by story: a golden file of the tests. */
+/** The golden file of the analysis: one verdict for each case. */
 const GOLDEN = join(import.meta.dirname, '../test/analysis/verdicts.txt');
 
 /** Verdict as a reader calls it, and the story whose sentence shows it. */
@@ -25,7 +25,7 @@ const stories = (): ReadonlyMap<string, readonly string[]> =>
       .split(/\n\n+/)
       .map((block) => {
         const [story = '', ...lines] = block.split('\n');
-        return [story, lines.map((line) => line.replace(/^ +[a-z]+ +(?:(?:over a million|[\d.\s]+): )?/, ''))];
+        return [story, lines.map((line) => line.replace(/^ +[a-z]+ +(?:(?:over a million|[\d.,]+): )?/, ''))];
       }),
   );
 

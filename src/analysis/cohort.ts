@@ -1,7 +1,7 @@
 import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
-import { formatCount, formatRatio } from '../util/format.ts';
 import { failureRatio } from './evidence.ts';
+import { rates } from './verdict-text.ts';
 
 /**
  * Requests are looked at in blocks of so many, so that a failure in the last minute of an hour is not thinned out by the rest.
@@ -12,13 +12,10 @@ const BLOCK = 50;
 const isTotalFailure = (cohort: Tally, others: Tally): boolean =>
   cohort.failures >= BLOCK / 2 && failureRatio(cohort) >= 0.5 && failureRatio(others) < failureRatio(cohort) / 2;
 
-const tallyText = (tally: Tally): string =>
-  `${formatCount(tally.failures)} of ${formatCount(tally.requests)} requests (${formatRatio(failureRatio(tally))})`;
-
 const SHOWN: MetricVerdict = {
   kind: 'ignored',
   odds: null,
-  explanation: 'not judged: chosen users are no random sample',
+  explanation: 'not analysed, because a cohort is not a random sample of users',
 };
 
 const nextBlock = (stream: Stream): Stream => ({ ...stream, pending: { stable: null, canary: null } });
@@ -33,6 +30,6 @@ export const analyseCohort = (spec: MetricSpec | undefined, metric: MetricState)
       verdict: SHOWN,
       streams: canary.requests < BLOCK ? metric.streams : metric.streams.map(nextBlock),
     };
-  const explanation = `the canary failed ${tallyText(canary)} of the cohort, stable ${tallyText(stable)} of all others: a total failure`;
+  const explanation = `${rates({ canary, stable })}. The canary fails for most of the cohort`;
   return { ...metric, verdict: { kind: 'failed', odds: null, explanation } };
 };

@@ -163,7 +163,7 @@ const fallingCounters = (
   const key = isOpen ? notCounted(sample) : null;
   return key === null
     ? null
-    : `\`${key}\` selects no counters: ${arm === 'stable' ? "stable's" : "the canary's"} fall again and again`;
+    : `\`${key}\` does not select counters. ${arm === 'stable' ? "Stable's" : "The canary's"} values keep decreasing`;
 };
 
 /** A histogram without the user's bound says nothing about it. Other bounds may differ between the versions. */
@@ -171,11 +171,12 @@ const missingCounters = (spec: EvidenceSpec, arm: Arm, sample: Sample | undefine
   const isCounted = spec.kind === 'counted';
   if (isCounted && sample?.kind === 'counters') return sample.requests.length === 0 ? `no data from the ${arm}` : null;
   if (isCounted || sample?.kind !== 'buckets')
-    return `no ${isCounted ? 'counters' : 'buckets of a histogram'} from the ${arm}`;
+    return `no ${isCounted ? 'counters' : 'histogram buckets'} from the ${arm}`;
   const has = (bound: number): boolean => sample.buckets.some((one) => one.bound === bound);
   const missing = [Number.POSITIVE_INFINITY, ...(spec.bound === null ? [] : [spec.bound])].find((bound) => !has(bound));
-  if (missing !== undefined) return `no bucket of ${Number.isFinite(missing) ? missing : '+Inf'} from the ${arm}`;
-  return sample.buckets.some(({ bound }) => Number.isFinite(bound)) ? null : `no bucket but +Inf from the ${arm}`;
+  if (missing !== undefined)
+    return `no bucket with le="${Number.isFinite(missing) ? missing : '+Inf'}" from the ${arm}`;
+  return sample.buckets.some(({ bound }) => Number.isFinite(bound)) ? null : `only the +Inf bucket from the ${arm}`;
 };
 
 const added = (metric: MetricState, arm: Arm, counted: Counted): MetricState => ({

@@ -118,14 +118,14 @@ export const noData = (rollout: Rollout, metric: MetricState, why: string, now: 
 
 /** Why an answer cannot be used, in words; null when it can. */
 export const unusable = (sample: Sample | undefined, arm: Arm): string | null => {
-  if (sample === undefined) return `no answer for the ${arm}`;
+  if (sample === undefined) return `no query result for the ${arm}`;
   if (sample.kind === 'error') return sample.message;
   if (sample.kind !== 'no-data') return null;
   const words = {
     empty: 'no data',
-    nan: 'not a number',
-    stale: 'only old data',
-    several: 'several series where one is needed',
+    nan: 'NaN',
+    stale: 'only stale data',
+    several: 'several series instead of one',
   };
   return `${words[sample.why]} from the ${arm}`;
 };

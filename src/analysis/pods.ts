@@ -80,12 +80,12 @@ const times = (count: number): string => (count === 1 ? 'once' : `${formatCount(
 const troublesText = ({ restarts, unready, end }: Troubles): string =>
   [
     ...(restarts === 0 ? [] : [`restarted ${times(restarts)}${end === '' ? '' : ` (last: ${end})`}`]),
-    ...(unready === 0 ? [] : [`stopped being ready ${times(unready)}`]),
+    ...(unready === 0 ? [] : [`became unready ${times(unready)}`]),
   ].join(' and ') || 'stayed up';
 
-/** `the canary's pods restarted 3 times (last: OOMKilled), stable's stayed up`; null: nothing happened to the canary's. */
+/** `canary pods restarted 3 times (last: OOMKilled), stable pods stayed up`; null: nothing happened to the canary's. */
 export const podsText = ({ canary, stable }: PodsState): string | null =>
-  countOf(canary) === 0 ? null : `the canary's pods ${troublesText(canary)}, stable's ${troublesText(stable)}`;
+  countOf(canary) === 0 ? null : `canary pods ${troublesText(canary)}, stable pods ${troublesText(stable)}`;
 
 /** Why the canary's pods speak against it; null while they do not. */
 export const podsVerdict = (
@@ -95,9 +95,9 @@ export const podsVerdict = (
   if (countOf(state.canary) < minFailures) return null;
   const looping =
     state.stable.restarts === 0 ? state.canary.pods.find(({ restarted }) => restarted >= LOOP) : undefined;
-  if (looping !== undefined) return `${podsText(state)}: ${looping.name} is in a crash loop`;
+  if (looping !== undefined) return `${podsText(state)}. Pod ${looping.name} is in a crash loop`;
   const odds = oddsOf(state.evidence, SETTINGS);
   return odds < rollbackOdds
     ? null
-    : `${podsText(state)}: ${formatOdds(odds)} times likelier if the new version is worse (limit ${rollbackOdds})`;
+    : `${podsText(state)}. Evidence score ${formatOdds(odds)}; rollback threshold ${rollbackOdds}`;
 };

@@ -20,7 +20,7 @@ import { baselineOf, DEGRADED_MS } from './overload.ts';
 import { type Comparison, compareResponses } from './responses.ts';
 import { answeredAndDue, silenceOf, unansweredOf } from './unanswered.ts';
 import { calibrationOf, type EvidenceSpec } from './verdict.ts';
-import { formatOdds, quotedRoute } from './verdict-text.ts';
+import { formatOdds, quotedRoute, rates } from './verdict-text.ts';
 
 interface Subject {
   readonly rollout: Rollout;
@@ -43,13 +43,6 @@ const failed = (cause: Cause, odds: number | null, explanation: string): MetricV
   explanation,
   cause,
 });
-
-/** `2.7 % (4/150)` */
-const rateOf = ({ requests, failures }: Tally): string =>
-  `${formatRatio(requests > 0 ? Math.min(1, failures / requests) : 0)} (${formatCount(failures)}/${formatCount(requests)})`;
-
-export const rates = ({ canary, stable }: Pick<Comparison, 'canary' | 'stable'>): string =>
-  `canary ${rateOf(canary)}, stable ${rateOf(stable)}`;
 
 const failuresOn =
   (route: string) =>
@@ -89,7 +82,7 @@ const refusing: Test = ({ rollout, signals, metric, phi }) => {
   const found = clientErrors(metric.responses ?? [], { odds, phi, byRoute: isOn(signals, 'per-route') });
   if (found === null) return null;
   const where = found.route === null ? '' : ` on ${quotedRoute(found.route)}`;
-  const text = `the canary answers ${found.status}${where} where stable succeeds. Share of all requests: ${rates(found)}`;
+  const text = `the canary returns ${found.status}${where} where stable succeeds. Share of all requests: ${rates(found)}`;
   return failed('client-errors', found.odds, text);
 };
 
@@ -118,8 +111,9 @@ const silent: Test = ({ rollout: { plan }, signals, metric: { traffic, isPartial
   const applies = traffic !== undefined && isPartial !== true && isOn(signals, 'unanswered');
   const silence = applies ? silenceOf(traffic, plan, signals) : null;
   if (silence === null) return null;
-  const state = `the canary answered no user for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} requests were due`;
-  if (silence.hasAnswered) return failed('unanswered', null, `${state}. It answered before, so it has begun to hang`);
+  const state = `the canary served no user requests for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} were expected`;
+  if (silence.hasAnswered)
+    return failed('unanswered', null, `${state}. It served requests earlier, so it has started to hang`);
   const elsewhere =
     plan.abilities.unit === 'pods'
       ? 'keep-alive connections stay on stable'
@@ -134,7 +128,7 @@ const partlyAnswering: Test = ({ rollout, signals, metric: { traffic, isPartial 
   const found = traffic !== undefined && isWhole && isOn(signals, 'unanswered') ? unansweredOf(traffic, plan) : null;
   if (traffic === undefined || found === null || found.odds < plan.judgement.holdOdds) return null;
   const { answered, due } = answeredAndDue(traffic, plan);
-  const explanation = `about ${formatRatio(1 - found.answers)} of the canary's requests get no answer. It answered ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatOdds(found.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
+  const explanation = `about ${formatRatio(1 - found.answers)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatOdds(found.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
   if (found.odds >= plan.judgement.rollbackOdds) return failed('unanswered', found.odds, explanation);
   return suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds: found.odds, explanation } : null;
 };
@@ -144,15 +138,15 @@ const overloading: Test = ({ rollout, spec, metric: { degraded, streams } }) => 
   const { index, ratio, since, at } = degraded;
   const bound = streams[index]?.bound ?? null;
   const what =
-    bound === null || spec.kind === 'counted' ? 'fail' : `take more than ${formatNumber(bound, spec.unit ?? '')} for`;
-  const state = `both versions ${what} ${formatRatio(ratio)} of their requests, up from ${formatRatio(baselineOf(rollout, spec, index) ?? 0)} before the rollout`;
+    bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
+  const state = `${formatRatio(ratio)} of requests ${what} on both versions, up from ${formatRatio(baselineOf(rollout, spec, index) ?? 0)} before the rollout`;
   if (at - since < DEGRADED_MS)
     return {
       kind: 'held',
       odds: null,
       explanation: `${state}. The weight is held until they recover, for up to ${formatDuration(DEGRADED_MS)}`,
     };
-  const cause = 'The new version may overload something that both share, or an outside incident prevents the analysis';
+  const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
   return failed('overload', null, `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}`);
 };
 

@@ -2,7 +2,7 @@ import { type Finding, finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
 import type { Tally } from '../rollout/model/metric.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
-import { formatCount, formatRatio } from '../util/format.ts';
+import { formatCount, formatRate } from '../util/format.ts';
 
 /** With fewer, a short trouble of stable looks like a wrong selector. */
 const FEWEST = 50;
@@ -18,15 +18,15 @@ export const failingStable = (where: string, counted: Sample | null): Finding | 
   if (Math.max(requests, failures) < FEWEST || failures < NEARLY_ALL * requests) return null;
   const isMore = failures > requests / NEARLY_ALL;
   const numbers = isMore
-    ? `${formatCount(failures)} failures of ${formatCount(requests)} requests`
-    : `${formatCount(failures)} of ${formatCount(requests)} requests as failed (${formatRatio(Math.min(1, failures / requests))})`;
+    ? `more failures (${formatCount(failures)}) than requests (${formatCount(requests)})`
+    : `an error rate of ${formatRate(failures, requests)}`;
   return finding(
     'counter-all-failures',
     where,
-    `By these selectors stable counted ${numbers} lately: a new version could not be worse, whatever it does.`,
+    `With these selectors, stable has ${numbers}. No canary could do worse, so the metric would never fail.`,
     isMore
-      ? 'See that `requests` and `failures` are not mixed up, and that both count the same requests'
-      : 'See that `failures` selects failures, such as `code=~"5.."`, and not what went well',
+      ? 'Check that `requests` and `failures` are not swapped, and that both count the same requests'
+      : 'Check that `failures` selects only failed requests, such as `code=~"5.."`',
     { allow: METRIC_ALLOWANCES.failing },
   );
 };

@@ -24,13 +24,13 @@ export const measure = (
   if (spec.max !== null && canary > spec.max) {
     return {
       kind: 'failed',
-      why: `${formatNumber(canary, unit)} is above the limit of ${formatNumber(spec.max, unit)}`,
+      why: `${formatNumber(canary, unit)} exceeds the threshold of ${formatNumber(spec.max, unit)}`,
     };
   }
   if (spec.min !== null && canary < spec.min) {
     return {
       kind: 'failed',
-      why: `${formatNumber(canary, unit)} is below the limit of ${formatNumber(spec.min, unit)}`,
+      why: `${formatNumber(canary, unit)} is below the minimum of ${formatNumber(spec.min, unit)}`,
     };
   }
   if (spec.maxIncrease === null) return { kind: 'fine' };
@@ -40,8 +40,8 @@ export const measure = (
   const limit = stable * (1 + spec.maxIncrease);
   if (canary <= limit) return { kind: 'fine' };
   const reference = subject === 'canary' ? 'stable' : 'the canary';
-  const allowed = `${formatNumber(stable, unit)} of ${reference} and ${formatNumber(spec.maxIncrease * 100, '%')}`;
-  return { kind: 'failed', why: `${formatNumber(canary, unit)} is above ${allowed}, ${formatNumber(limit, unit)}` };
+  const allowed = `${reference}'s ${formatNumber(stable, unit)} plus ${formatNumber(spec.maxIncrease * 100, '%')}`;
+  return { kind: 'failed', why: `${formatNumber(canary, unit)} exceeds ${formatNumber(limit, unit)} (${allowed})` };
 };
 
 export interface Measurements {
@@ -55,10 +55,10 @@ export interface Measurements {
   readonly subject: Arm;
 }
 
-const whose = (subject: Arm): string => (subject === 'canary' ? "the canary's" : "stable's");
+const whose = (subject: Arm): string => `${subject} value`;
 
 /**
- * Flagger's rule: failed checks are counted over the whole rollout, and the weight stands while one fails. Unlike there,
+ * Flagger's rule: failed checks are counted over the whole rollout, and the weight is held while one fails. Unlike there,
  * the last one rolls back at once and not an interval later, and missing data is no failed check.
  */
 const checked = (limit: number, { measurements, failedInAll, why, subject }: Measurements): MetricVerdict => {
@@ -71,7 +71,9 @@ const checked = (limit: number, { measurements, failedInAll, why, subject }: Mea
     };
   if (measurements === 0) return { kind: 'pending', odds: null, explanation: 'not measured yet' };
   const note =
-    failedInAll === 0 ? 'within its limits' : `within its limits again; ${failedInAll} of ${limit} failed checks`;
+    failedInAll === 0
+      ? 'within its thresholds'
+      : `within its thresholds again (${failedInAll} of ${limit} failed checks)`;
   return { kind: 'pass', odds: null, explanation: note };
 };
 
@@ -81,11 +83,12 @@ export const analyseMeasured = (spec: MeasuredSpec, seen: Measurements): MetricV
   if (seen.failed > spec.failureLimit) {
     const tolerated =
       spec.failureLimit === 0 ? '' : ` (${seen.failed} failed measurements, ${spec.failureLimit} tolerated)`;
-    const why = seen.why ?? `value was out of its limits before`;
+    const why = seen.why ?? 'was outside its thresholds earlier';
     return { kind: 'failed', odds: null, explanation: `${whose(seen.subject)} ${why}${tolerated}` };
   }
   if (seen.measurements === 0) return { kind: 'pending', odds: null, explanation: 'not measured yet' };
-  const note = seen.failed === 0 ? 'within its limits' : `${seen.failed} of ${spec.failureLimit} tolerated failures`;
+  const note =
+    seen.failed === 0 ? 'within its thresholds' : `${seen.failed} of ${spec.failureLimit} tolerated failures`;
   return { kind: 'pass', odds: null, explanation: note };
 };
 
@@ -106,10 +109,10 @@ const holdsOldVersion = (
   const reach = reachOf(query);
   const isRecorded = selectorsOf(parseQuery(query)).some(({ metric }) => RECORDED_RANGE.test(metric ?? ''));
   if (reach === 'range' || isRecorded)
-    return 'the range of the query still holds the old version, which was beyond the limit; `[{{window}}]` would not';
+    return 'the query range still includes the old version, which was outside the thresholds. Use `[{{window}}]` as the range to avoid this wait';
   const areEnding = stage.name === 'return-some' && now - stage.since < ENDING_MS + shortestWindow(plan);
   return reach === 'nothing' && areEnding
-    ? 'the store may still have pods of the old version, which was beyond the limit'
+    ? 'the metrics provider may still report pods of the old version, which was outside the thresholds'
     : null;
 };
 

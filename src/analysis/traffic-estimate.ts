@@ -60,7 +60,7 @@ const thinStep = (rate: number, { steps, judgement: { minRequests }, noDataTimeo
   const whole = formatDuration(thin.intervalMs + noDataTimeoutMs);
   const traffic = `Stable gets ${rate === 0 ? 'no requests' : `${formatCount(rate * MINUTE)} requests a minute`}`;
   return {
-    message: `${traffic}: at ${formatWeight(thin.weight)} that makes ${due} of the ${minRequests} requests that a step needs, in its interval and \`no-data-timeout\` together (${whole}). The canary would be rolled back as not judged.`,
+    message: `${traffic}. At ${formatWeight(thin.weight)} the canary can expect ${due} in ${whole} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
     advice: adviceFor(rate, thin, { minRequests, noDataTimeoutMs, due }),
   };
 };
@@ -90,11 +90,11 @@ const adviceFor = (
   const enough = Math.ceil((minRequests * 100) / (rate * (intervalMs + noDataTimeoutMs))) * 100;
   const interval = Math.ceil((minRequests * 10_000) / (rate * weight) / MINUTE) * MINUTE;
   const ways = [
-    ...(rate > 0 && enough <= MOST_FIRST ? [`begin with the weight ${enough / 100}`] : []),
-    ...(rate > 0 && interval <= LONGEST_MS ? [`hold it for ${interval / MINUTE}m (\`interval\`)`] : []),
+    ...(rate > 0 && enough <= MOST_FIRST ? [`start at ${enough / 100}%`] : []),
+    ...(rate > 0 && interval <= LONGEST_MS ? [`set \`interval: ${interval / MINUTE}m\``] : []),
     due > 0
-      ? `set \`min-requests: ${due}\`, which shows large faults only`
-      : 'set `on-no-data: ignore` for this metric: then readiness alone decides while nobody calls',
+      ? `set \`min-requests: ${due}\`, which detects only large regressions`
+      : 'set `on-no-data: ignore` for this metric, so that pod readiness alone decides while there is no traffic',
   ];
   return `Release when there is more traffic, or ${ways.join(', or ')}`;
 };

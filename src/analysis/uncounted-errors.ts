@@ -10,9 +10,9 @@ import type { CountedSpec, MetricSpec } from '../rollout/model/spec.ts';
 import type { Arm, Ms } from '../util/units.ts';
 import { addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from './evidence.ts';
 import { type Answers, subjectOf } from './metric-state.ts';
-import { rates, STRICTER } from './preset-verdicts.ts';
+import { STRICTER } from './preset-verdicts.ts';
 import { calibrationOf } from './verdict.ts';
-import { formatOdds } from './verdict-text.ts';
+import { formatOdds, rates } from './verdict-text.ts';
 
 /** The canary must return twice as many as stable: that adds next to no false positives. */
 const TOLERANCE = 2;

@@ -2,7 +2,7 @@ import type { Evidence, Start } from '../rollout/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../rollout/model/spec.ts';
-import { formatCount, formatDuration, formatNumber, formatRatio } from '../util/format.ts';
+import { formatCount, formatDuration, formatNumber, formatRate, formatRatio } from '../util/format.ts';
 import type { Arm } from '../util/units.ts';
 import { type EvidenceSettings, failuresBelow, loudestStart, oddsOf, upperBound } from './evidence.ts';
 import { inForce } from './learning.ts';
@@ -11,9 +11,11 @@ import { MATTERS, msPerUnit, type SlowdownState } from './slowdown.ts';
 
 const other = (arm: Arm): Arm => (arm === 'stable' ? 'canary' : 'stable');
 
+const NAMES: Readonly<Record<Arm, string>> = { canary: 'The canary', stable: 'Stable' };
+
 export type EvidenceSpec = CountedSpec | LatencySpec;
 
-/** One metric as the judge sees it. */
+/** One metric as the analysis sees it. */
 export interface Case {
   readonly spec: EvidenceSpec;
   readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency'>;
@@ -21,7 +23,7 @@ export interface Case {
   readonly isQuiet?: boolean;
 }
 
-/** What is the same for all metrics of one look. */
+/** What is the same for all metrics of one poll. */
 export interface Bench {
   readonly judgement: PlannedAnalysis;
   readonly subject: Arm;
@@ -29,7 +31,7 @@ export interface Bench {
   readonly steps: number;
   /** Index of the current one; none: the one that was counted last. */
   readonly step?: number;
-  /** Steps stood for evidence as long as they may. */
+  /** Steps were held for evidence for the longest time allowed. */
   readonly isHeldLongEnough: boolean;
   /** The last step: what `require-evidence` asks for is needed now. */
   readonly isLast: boolean;
@@ -43,12 +45,12 @@ export interface Weighed extends Case {
   /** Of the loudest stream. */
   readonly settings: EvidenceSettings;
   readonly streams: readonly Stream[];
-  /** The stream that accuses most, and the one that most is known from. */
+  /** The stream with the most evidence of a regression, and the one with the most data. */
   readonly loudest: Stream;
   readonly telling: Stream;
   readonly odds: number;
   readonly sure: number;
-  /** The odds without the guess at clumps, as far as that guess excuses a large part of the requests. */
+  /** The odds without the assumed overdispersion, where that assumption would excuse a large share of the requests. */
   readonly gross: number;
   /** Where both arms are above the ceiling, or may be: no reason to roll one of them back. */
   readonly shared: Stream | null;
@@ -58,7 +60,7 @@ export interface Weighed extends Case {
 
 // --- words ------------------------------------------------------------------------
 
-/** `5.5`, `31`, `1 200`, `over a million` */
+/** `5.5`, `31`, `1,200`, `over a million` */
 export const formatOdds = (odds: number): string => {
   if (odds >= 1e6) return 'over a million';
   return odds >= 10 ? formatCount(odds) : String(Number(odds.toPrecision(2)));
@@ -67,41 +69,43 @@ export const formatOdds = (odds: number): string => {
 /** What a metric counts against a version. */
 const faults = ({ spec }: Weighed): string => (spec.kind === 'latency' ? 'slow requests' : 'failures');
 
-const someOf = ({ requests, failures }: Tally, unit: string): string =>
-  `${failures < 0.5 ? 'none' : formatCount(failures)} of ${formatCount(requests)}${unit}`;
+const rateOf = ({ requests, failures }: Tally): string =>
+  requests === 0 ? 'without requests' : formatRate(failures, requests);
 
-const ratioOf = ({ requests, failures }: Tally): string =>
-  failures < 0.5 || requests === 0 ? '' : ` (${formatRatio(failures / requests)})`;
+/** `canary 2.7% (4/150), stable 0% (0/3,238)` */
+export const rates = ({ canary, stable }: Readonly<Record<Arm, Tally>>): string =>
+  `canary ${rateOf(canary)}, stable ${rateOf(stable)}`;
 
-/** `the canary failed 3 of 125 requests (2.4 %), stable 2 of 2 375 (0.08 %)` */
+/** `canary 2.4% (3/125), stable 0.08% (2/2,375)`; for a latency with `slower than 250 ms`. */
 const comparison = ({ spec }: Weighed, { bound }: Stream, counts: Start | Evidence, { subject }: Bench): string => {
+  const [canary, stable] =
+    subject === 'canary' ? [counts.subject, counts.reference] : [counts.reference, counts.subject];
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
-  const slower = bound === null ? '' : ` slower than ${formatNumber(bound, unit)}`;
-  const verb = bound === null ? 'failed' : 'answered';
-  const mine = `${someOf(counts.subject, ' requests')}${ratioOf(counts.subject)}${slower}`;
-  const theirs = `${someOf(counts.reference, '')}${ratioOf(counts.reference)}`;
-  const reference = counts.reference.requests === 0 ? 'had no requests' : theirs;
-  return `${called(subject)} ${verb} ${mine}, ${called(other(subject))} ${reference}`;
+  return `${rates({ canary, stable })}${bound === null ? '' : ` slower than ${formatNumber(bound, unit)}`}`;
 };
 
-/** What speaks against the subject, with the counts that it comes from: those since a later step where it began there. */
+/** The rates behind the evidence. If the regression began in a later step, they are counted from that step. */
 const accusation = (one: Weighed, bench: Bench): string => {
   const { loudest } = one;
   const start = loudestStart(loudest.evidence, bench.steps, isCeilingAlone(one) ? 'ceiling' : 'reference');
   if (start === null || start === loudest.evidence.starts[0]) return comparison(one, loudest, loudest.evidence, bench);
-  const since = bench.subject === 'canary' ? `since step ${start.step + 1}` : 'with all traffic';
+  const since = bench.subject === 'canary' ? `since step ${start.step + 1}` : 'since stable took all traffic';
   const known = start.reference.requests > 0 ? start : { ...start, reference: loudest.evidence.reference };
-  const before = known === start ? '' : ' before';
-  return `${since} ${comparison(one, loudest, known, bench)}${before}`;
+  const before = known === start ? '' : ` (${other(bench.subject)} measured earlier)`;
+  return `${comparison(one, loudest, known, bench)} ${since}${before}`;
 };
 
 const accused = ({ subject }: Bench): string => (subject === 'canary' ? 'the new version' : 'the updated stable');
 
-const likelier = (one: Weighed, odds: number, bench: Bench): string => {
+/** `Evidence score 385; rollback threshold 30`. The score is a likelihood ratio: docs/concepts/canary-analysis.md. */
+const score = (one: Weighed, odds: number, others: number, bench: Bench): string => {
   const { tolerance } = one.calibration;
-  const worse = tolerance < 1.15 ? 'is worse' : `is more than ${Number(tolerance.toPrecision(2))} times worse`;
-  const what = isCeilingAlone(one) ? `is above the ceiling of ${ceilingText(one)}` : worse;
-  return `${formatOdds(odds)} times likelier if ${accused(bench)} ${what}`;
+  const tolerated =
+    tolerance < 1.15
+      ? ''
+      : ` for more than ${Number(tolerance.toPrecision(2))}x ${called(other(bench.subject))}'s rate`;
+  const of = isCeilingAlone(one) ? ` for exceeding the ceiling of ${ceilingText(one)}` : tolerated;
+  return `Evidence score ${formatOdds(odds)}${of}${others === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${bench.judgement.rollbackOdds}`;
 };
 
 /** Without the ceiling it would not have been enough. */
@@ -112,8 +116,8 @@ const isCeilingAlone = ({ settings, loudest }: Weighed): boolean =>
 const ceilingText = ({ spec }: Weighed): string => {
   const ceiling = formatRatio(spec.ceiling ?? 1);
   if (spec.slo === null) return ceiling;
-  const objective = `${Number((spec.slo.objective * 100).toPrecision(6))} %`;
-  return `${ceiling}, ${spec.slo.burnRate} times what ${objective} allows`;
+  const objective = `${Number((spec.slo.objective * 100).toPrecision(6))}%`;
+  return `${ceiling} (${spec.slo.burnRate}x burn rate of the ${objective} SLO)`;
 };
 
 const clumps = (one: Weighed): string => {
@@ -122,18 +126,14 @@ const clumps = (one: Weighed): string => {
   const size = Number(phi.toPrecision(2));
   if (phi < 1.05) return '';
   return loudest.clumps !== undefined && shownBy(loudest.clumps, calibration).phi < phi
-    ? `; ${faults(one)} may come in clumps of ${size}, which is allowed for`
-    : `; ${faults(one)} come in clumps of about ${size}, which is allowed for`;
+    ? `. The score allows for possible bursts of ${size} ${faults(one)}`
+    : `. The score allows for bursts of about ${size} ${faults(one)}`;
 };
-
-/** `others`: how many more metrics decide with it. */
-const withOthers = (others: number): string =>
-  others === 0 ? '' : `together with the other ${others === 1 ? 'metric' : 'metrics'} `;
 
 const onlyReports = ({ spec }: Weighed, { judgement }: Bench): boolean => spec.dryRun || judgement.mode === 'dry-run';
 
 const stands = (one: Weighed, bench: Bench): string =>
-  onlyReports(one, bench) ? 'the weight would stand' : 'the weight stands';
+  onlyReports(one, bench) ? 'The weight would be held' : 'The weight is held';
 
 /** A route is untrusted text from a label. */
 export const quotedRoute = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;
@@ -146,7 +146,8 @@ const meanLatency = ({ spec, slowdown }: Weighed, { subject }: Bench): string =>
   const time = (value: number): string =>
     ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
   const where = found.route === '' ? '' : ` on ${quotedRoute(found.route)}`;
-  return `. Mean latency${where}: ${subject} ${time(found.subject)}, ${other(subject)} ${time(found.reference)}`;
+  const [canary, stable] = subject === 'canary' ? [found.subject, found.reference] : [found.reference, found.subject];
+  return `. Mean latency${where}: canary ${time(canary)}, stable ${time(stable)}`;
 };
 
 // --- verdicts ---------------------------------------------------------------------
@@ -154,37 +155,37 @@ const meanLatency = ({ spec, slowdown }: Weighed, { subject }: Bench): string =>
 export const failed = (one: Weighed, odds: number, others: number, bench: Bench): MetricVerdict => ({
   kind: 'failed',
   odds,
-  explanation: `${accusation(one, bench)}: ${withOthers(others)}${likelier(one, odds, bench)} (limit ${bench.judgement.rollbackOdds})${onePod(one, bench)}${clumps(one)}${meanLatency(one, bench)}`,
+  explanation: `${accusation(one, bench)}. ${score(one, odds, others, bench)}${onePod(one, bench)}${clumps(one)}${meanLatency(one, bench)}`,
 });
 
-/** A label of a metric says which pod it was, and anybody can write one: only what can be a name is reported. */
+/** The pod comes from a metric label, which is untrusted: only a valid pod name is reported. */
 export const POD_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
-/** All failures on one of several pods may be that pod's own trouble: who reads it looks there first. */
+/** Failures on only one of several pods may be a problem of that pod or its node. */
 const onePod = (one: Weighed, { subject, canaryPods }: Bench): string => {
   const pods = Object.keys(one.state.failuresByPod);
   const [only] = pods;
   return subject === 'canary' && pods.length === 1 && only !== undefined && POD_NAME.test(only) && canaryPods > 1
-    ? `; all ${faults(one)} were on ${only}, one of ${canaryPods} pods`
+    ? `. All ${faults(one)} were on ${only}, one of ${canaryPods} pods`
     : '';
 };
 
 export const held = (one: Weighed, odds: number, others: number, bench: Bench): MetricVerdict => {
   if (one.slowdown?.kind === 'warming') {
-    const wait = `The pods may still be cold, so ${stands(one, bench)} until they are faster or have warmed up`;
+    const wait = `The pods may still be warming up. ${stands(one, bench)} until they get faster or the warm-up ends`;
     return { kind: 'held', odds, explanation: `${accusation(one, bench)}${meanLatency(one, bench)}. ${wait}` };
   }
   const { rollbackOdds, minFailures } = bench.judgement;
   const until =
     odds < rollbackOdds
-      ? `; ${stands(one, bench)} until it is ${rollbackOdds} times, or fades`
-      : `, but a rollback needs ${minFailures} ${faults(one)}; ${stands(one, bench)} until there are so many, or it fades`;
-  const explanation = `${accusation(one, bench)}: ${withOthers(others)}${likelier(one, odds, bench)}${until}${clumps(one)}`;
+      ? `${stands(one, bench)} while the evidence is inconclusive`
+      : `${stands(one, bench)}, because a rollback needs at least ${minFailures} ${faults(one)}`;
+  const explanation = `${accusation(one, bench)}. ${score(one, odds, others, bench)}${clumps(one)}. ${until}`;
   return { kind: 'held', odds, explanation };
 };
 
 export const bothUnhealthy = (one: Weighed, shared: Stream, bench: Bench): MetricVerdict => {
-  const explanation = `${ceilingComparison(one, shared, bench)}; ${stands(one, bench)}`;
+  const explanation = `${ceilingComparison(one, shared, bench)}. ${stands(one, bench)}`;
   return { kind: 'held', odds: one.odds, explanation };
 };
 
@@ -193,31 +194,31 @@ const ceilingComparison = (one: Weighed, shared: Stream, bench: Bench): string =
   const { requests, failures } = start.reference;
   const said =
     failures > (one.spec.ceiling ?? 1) * requests
-      ? `both are above the ceiling of ${ceilingText(one)}, which does not speak against ${accused(bench)}`
-      : `above the ceiling of ${ceilingText(one)}, but hardly worse than ${called(other(bench.subject))}`;
-  return `${comparison(one, shared, start, bench)}: ${said}`;
+      ? `Both exceed the ceiling of ${ceilingText(one)}, so ${accused(bench)} is not the likely cause`
+      : `The rate exceeds the ceiling of ${ceilingText(one)}, but is not significantly worse than ${called(other(bench.subject))}`;
+  return `${comparison(one, shared, start, bench)}. ${said}`;
 };
 
-/** Nothing speaks for a rollback or a hold: it passes, or there is too little to say so. */
+/** No reason to roll back or hold: the metric passes, or is pending for lack of data. */
 export const going = (one: Weighed, others: number, bench: Bench): MetricVerdict => {
   const lack = lackOfRequests({ ...one, evidence: one.telling.evidence }, bench);
   if (lack !== null) return lack;
   const isSuspect = one.odds >= bench.judgement.holdOdds;
   const told = isSuspect ? accusation(one, bench) : comparison(one, one.telling, one.telling.evidence, bench);
   const lacks = bench.isLast ? lacking(one, bench) : null;
-  if (lacks !== null) return { kind: 'pending', odds: null, explanation: `${told}; ${lacks}` };
+  if (lacks !== null) return { kind: 'pending', odds: null, explanation: `${told}. ${lacks}` };
   if (one.shared !== null && !isSuspect)
     return { kind: 'pass', odds: one.odds, explanation: ceilingComparison(one, one.shared, bench) };
   const rest = isSuspect
-    ? `: ${likelier(one, one.odds, bench)}, ${isolated(others, bench)}`
-    : `; ${assurance(one, bench)}`;
+    ? `. ${score(one, one.odds, 0, bench)}. ${isolated(others, bench)}`
+    : `. ${assurance(one, bench)}`;
   return { kind: 'pass', odds: one.odds, explanation: `${told}${rest}` };
 };
 
 /** Why a metric that is suspicious does not hold the weight by itself. */
 const isolated = (others: number, { isHeldLongEnough }: Bench): string => {
-  if (isHeldLongEnough) return 'but the weight has stood for it as long as it may';
-  return `counted together with the other ${others === 1 ? 'metric' : 'metrics'}`;
+  if (isHeldLongEnough) return 'The maximum hold time has elapsed';
+  return `Combined with the other ${others === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
 };
 
 /** What `require-evidence` still asks for; null when it is there. */
@@ -232,15 +233,15 @@ const lacking = (one: Weighed, { judgement, subject }: Bench): string | null => 
   // How many times worse "none" is cannot be known, but that it stays below what matters can.
   if (hasNone && floor !== null && failuresBelow(evidence, inForce(one.calibration, one.telling).phi) <= floor)
     return null;
-  const known = bound === null ? tooFew(one) : lessThan(one, bound);
-  const hint = bound === null && hasNone && floor === null ? '; a `floor` says what does not matter' : '';
-  return `${known}, but \`require-evidence\` asks for ${requireEvidence} times${hint}`;
+  const known = bound === null ? tooFew(one) : lessThan(bound, subject);
+  const hint = bound === null && hasNone && floor === null ? '. Set `floor` to the rate that you can ignore' : '';
+  return `${known}, but \`require-evidence\` needs less than ${requireEvidence}x${hint}`;
 };
 
-const tooFew = (one: Weighed): string => `too few ${faults(one)} to tell how much worse it could be`;
+const tooFew = (one: Weighed): string => `Too few ${faults(one)} for a confidence bound`;
 
-const lessThan = ({ spec }: Weighed, bound: number): string =>
-  `95 % sure that it ${spec.kind === 'counted' ? 'fails' : 'is that slow'} less than ${bound} times as often`;
+const lessThan = (bound: number, subject: Arm): string =>
+  `Less than ${bound}x ${called(other(subject))}'s rate (95% confidence)`;
 
 /** How sure it is that nothing is wrong, or that too little was seen to tell. */
 const assurance = (one: Weighed, bench: Bench): string => {
@@ -249,17 +250,17 @@ const assurance = (one: Weighed, bench: Bench): string => {
   const { evidence } = telling;
   if (one.slowdown?.kind === 'none' && oddsOf(loudest.evidence, settings) >= judgement.holdOdds)
     return spec.kind === 'latency' && spec.bound !== null
-      ? 'it no longer exceeds the bound more often'
-      : `no lasting slowdown of at least ${formatRatio(MATTERS.factor - 1)} and ${MATTERS.ms} ms`;
+      ? 'Requests no longer exceed `bound` more often'
+      : `No lasting slowdown of at least ${formatRatio(MATTERS.factor - 1)} and ${MATTERS.ms} ms`;
   const isGated =
     settings.floor !== null && oddsOf(loudest.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
   if (isGated)
-    return `worse than ${called(other(subject))}, but not surely above the floor of ${formatRatio(spec.floor ?? 0)}`;
+    return `Worse than ${called(other(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
   if (evidence.subject.failures === 0)
-    return `95 % sure that fewer than ${formatRatio(failuresBelow(evidence, inForce(calibration, telling).phi))} ${spec.kind === 'counted' ? 'fail' : 'are slower'}`;
-  if (isBetter(evidence)) return `${called(other(subject))} is the worse one`;
+    return `${NAMES[subject]} is below ${formatRatio(failuresBelow(evidence, inForce(calibration, telling).phi))} (95% confidence)`;
+  if (isBetter(evidence)) return `${NAMES[subject]} does better than ${called(other(subject))}`;
   const bound = upperBound(evidence);
-  return bound === null ? tooFew(one) : lessThan(one, bound);
+  return bound === null ? tooFew(one) : lessThan(bound, subject);
 };
 
 /** The reference fails twice as often, and not by two or three failures. */
@@ -315,10 +316,10 @@ const lackInRollout = ({ spec, state, evidence }: Counted, { judgement: { minReq
   if (subject.requests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
     return 'neither version had a user request';
   if (subject.requests < minRequests || reference.requests === 0)
-    return `only ${formatCount(subject.requests)} user requests of the canary could be compared with stable in the whole rollout, of the ${formatCount(minRequests)} that it needs`;
+    return `only ${formatCount(subject.requests)} canary requests could be compared with stable in the whole rollout, and the analysis needs ${formatCount(minRequests)}`;
   const failsAll = subject.failures >= FAILS_ALL * subject.requests && 2 * reference.failures < reference.requests;
   return spec.kind === 'counted' && failsAll
-    ? `the canary failed ${formatCount(subject.failures)} of ${formatCount(subject.requests)} requests, and stable had too few to compare with`
+    ? `canary ${rateOf(subject)}, but stable had too few requests for a comparison`
     : null;
 };
 
@@ -332,6 +333,6 @@ const lackOfRequests = (counted: Counted, step: Step): MetricVerdict | null => {
     return total === null ? null : pending(total);
   }
   const had = formatCount(counted.state.step.canary.requests);
-  const explanation = `too little traffic for this step: the canary had ${had} requests. The rollout as a whole needs ${formatCount(step.judgement.minRequests)}`;
+  const explanation = `too little traffic to analyse this step (${had} canary requests). The whole rollout needs ${formatCount(step.judgement.minRequests)}`;
   return { kind: 'ignored', odds: null, explanation };
 };

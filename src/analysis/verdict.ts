@@ -81,7 +81,8 @@ export const judge = (cases: readonly Case[], bench: Bench): readonly MetricVerd
 const NOT_ANALYSED: MetricVerdict = {
   kind: 'ignored',
   odds: null,
-  explanation: "not judged: in stable's history no bound of the histogram tells fast from slow; set `bound`",
+  explanation:
+    "not analysed, because no histogram bucket separates fast from slow requests in stable's history. Set `bound`",
 };
 
 const weigh = (one: Case, bench: Bench): Weighed => {

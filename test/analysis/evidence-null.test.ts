@@ -177,7 +177,7 @@ describe('evidence against a good release', () => {
     expect(least).toBeLessThan(0);
   });
 
-  test('at 100 % is a martingale where it fails at the tolerated limit, and not expected to grow below', () => {
+  test('at 100% is a martingale where it fails at the tolerated limit, and not expected to grow below', () => {
     const alone = { step: 2, n: 9, rest: 0 };
     const rounds = (ratio: number): readonly Round[] => [
       ...ramp(1.1).slice(2, 4),

@@ -282,7 +282,7 @@ describe('odds', () => {
     expect(odds([tick(tally(1e6, 1e6), tally(1e6, 0))], { ...PLAIN, ceiling: 0.01, floor: 0.001 })).toBe(1e12);
   });
 
-  test('at 100 % grow by the limit that the past of the reference allows', () => {
+  test('at 100% grow by the limit that the past of the reference allows', () => {
     const before = [tick(tally(2_000, 2), tally(8_000, 8), 0)];
     const failing = tick(tally(5_000, 60), tally(0, 0), 1, 0.003);
 
@@ -290,7 +290,7 @@ describe('odds', () => {
     expect(odds([...before, { ...failing, frozen: 0.012 }])).toBeLessThan(1);
   });
 
-  test('at 100 % stay where nothing is known of the reference', () => {
+  test('at 100% stay where nothing is known of the reference', () => {
     expect(odds([tick(tally(5_000, 5_000), tally(0, 0), 0, 1)])).toBe(1);
   });
 

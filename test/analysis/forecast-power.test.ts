@@ -94,7 +94,7 @@ const CASES: readonly (readonly [number, number, number, Worse])[] = [
 
 describe('what a plan can see', () => {
   for (const [rate, ratio, phi, worse] of CASES)
-    test(`${rate}/s, ${100 * ratio} %, clumps of ${phi}, ${worse}x: foretold within 25 % of the simulated median`, () => {
+    test(`${rate}/s, ${100 * ratio} %, clumps of ${phi}, ${worse}x: foretold within 25% of the simulated median`, () => {
       const { ms, isSure } = sightOf(detectionsIn(outlook(rate, ratio, phi), scene, 0, 4), worse);
       const { median, seen } = simulate(outlook(rate, ratio, phi), worse, 0, 4);
       if (ms === null || median === null) throw new Error('not seen');
@@ -174,7 +174,7 @@ describe('what a plan can see', () => {
     expect(detectionsIn(outlook(100, 0.4), scene, 0, 4).map(({ worse }) => worse)).toEqual([1.3, 1.5, 2, 'all']);
   });
 
-  test('a rare scrape delays what is seen by half of it, and a step at 100 % is judged against the past', () => {
+  test('a rare scrape delays what is seen by half of it, and a step at 100% is judged against the past', () => {
     const late = detectionsIn(outlook(100, 0.01), { ...scene, sampleMs: 15_000, scrapeMs: 15_000 }, 0, 4);
     const full = { ...scene, steps: [...scene.steps.slice(0, 4), { share: 1, ms: 60_000 }] };
 

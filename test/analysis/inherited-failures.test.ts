@@ -33,13 +33,13 @@ describe('an updated stable that is beyond a limit', () => {
     const { verdict, noDataWhy } = afterReturn({ query: BY_NAME, ...change }, before);
 
     expect(verdict.kind).toBe('pending');
-    expect(noDataWhy).toContain('still holds the old version');
+    expect(noDataWhy).toContain('still includes the old version');
   });
 
   test('is said to be above the canary, which it is compared with', () => {
     const { verdict } = afterReturn({ max: null, maxIncrease: 0.2 }, [0.1]);
 
-    expect(verdict.explanation).toContain("stable's 900 ms is above 100 ms of the canary and 20 %");
+    expect(verdict.explanation).toContain("stable value 900 ms exceeds 120 ms (the canary's 100 ms plus 20%)");
   });
 
   test('is not judged by a gauge while the old pods may still show theirs, and fails by it afterwards', () => {
@@ -50,7 +50,7 @@ describe('an updated stable that is beyond a limit', () => {
   test('is not judged by a recorded rate, which has a range of its own', () => {
     const { noDataWhy } = afterReturn({ query: 'workload:errors:ratio_rate5m{workload="{{deployment}}"}' }, [0.9], 90);
 
-    expect(noDataWhy).toContain('still holds the old version');
+    expect(noDataWhy).toContain('still includes the old version');
   });
 
   test.each([

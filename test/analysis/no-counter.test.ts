@@ -111,7 +111,7 @@ describe('a rollout that reads gauges as counters', () => {
   test('sums nothing up and has no data, so that the step waits', () => {
     const held = metricOf(answer(baking(), rate));
 
-    expect(held.noDataWhy).toBe("`requests` selects no counters: stable's fall again and again");
+    expect(held.noDataWhy).toBe("`requests` does not select counters. Stable's values keep decreasing");
     expect(held.total.stable).toEqual({ requests: 0, failures: 0 });
   });
 

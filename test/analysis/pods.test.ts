@@ -51,13 +51,13 @@ describe("the canary's pods", () => {
       pod({ restartCount: 1, since: 't2' }),
     ]);
 
-    expect(podsText(state)).toBe("the canary's pods restarted once (last: OOMKilled), stable's stayed up");
+    expect(podsText(state)).toBe('canary pods restarted once (last: OOMKilled), stable pods stayed up');
     expect(podsVerdict(state, LIMITS)).toBeNull();
   });
 
   test('fail on evidence when their probes fail again and again, also between two looks', () => {
     expect(podsVerdict(seenAs(FLAPPING), LIMITS)).toMatch(
-      /stopped being ready 3 times, stable's stayed up: \d+ times likelier/,
+      /became unready 3 times, stable pods stayed up: \d+ times likelier/,
     );
   });
 

@@ -43,14 +43,14 @@ const seen = (change: Partial<Measurements>): Measurements => ({
   ...change,
 });
 
-const BAD = '800 ms is above the limit of 500 ms';
+const BAD = '800 ms exceeds the threshold of 500 ms';
 
 describe('what a threshold says', () => {
   const tolerant = { ...LATENCY, failureLimit: 2 };
 
   test.each<[string, typeof LATENCY, Partial<Measurements>, string]>([
     ['before the first measurement', LATENCY, { measurements: 0 }, 'not measured yet'],
-    ['when all is well', LATENCY, {}, 'within its limits'],
+    ['when all is well', LATENCY, {}, 'within its thresholds'],
     ['when it failed', LATENCY, { failed: 1, why: BAD }, `the canary's ${BAD}`],
     ['of the updated stable', LATENCY, { failed: 1, why: BAD, subject: 'stable' }, `stable's ${BAD}`],
     ['while it is tolerated', tolerant, { failed: 2, why: BAD }, '2 of 2 tolerated failures'],
@@ -64,7 +64,7 @@ describe('what a threshold says', () => {
       'after it was too often, where nobody acted on it',
       tolerant,
       { failed: 3 },
-      "the canary's value was out of its limits before (3 failed measurements, 2 tolerated)",
+      'canary value was outside its thresholds earlier (3 failed measurements, 2 tolerated)',
     ],
   ])('%s', (_, spec, change, sentence) => {
     expect(analyseMeasured(spec, seen(change)).explanation).toBe(sentence);
@@ -85,16 +85,21 @@ describe('checks that may fail so many times in a whole rollout', () => {
       'let it go on when the next is fine',
       { failed: 1, failedInAll: 1 },
       'pass',
-      'within its limits again; 1 of 3 failed checks',
+      'within its thresholds again (1 of 3 failed checks)',
     ],
-    ['count over all steps', { failed: 0, failedInAll: 2 }, 'pass', 'within its limits again; 2 of 3 failed checks'],
+    [
+      'count over all steps',
+      { failed: 0, failedInAll: 2 },
+      'pass',
+      'within its thresholds again (2 of 3 failed checks)',
+    ],
     [
       'roll back with the last one, at once',
       { failed: 1, failedInAll: 3, why: BAD },
       'failed',
       `the canary's ${BAD} (failed check 3 of 3)`,
     ],
-    ['are fine when none failed', {}, 'pass', 'within its limits'],
+    ['are fine when none failed', {}, 'pass', 'within its thresholds'],
     ['say nothing before the first', { measurements: 0 }, 'pending', 'not measured yet'],
     [
       'wait for the first of a step, whatever failed before',

@@ -50,14 +50,14 @@ describe('traffic that cannot fill a step', () => {
     const found = thinTraffic('metric "errors"', past(12), plan());
 
     expect(found).toMatchObject({ rule: 'metrics-low-traffic', severity: 'warning', code: 'metric-no-data' });
-    expect(found?.message).toEqual(naming('12', '5 %', '3', '20'));
+    expect(found?.message).toEqual(naming('12', '5%', '3', '20'));
     expect(found?.advice).toEqual(naming('28', '34m', '`min-requests: 3`'));
   });
 
   test('is told where there is none at all', () => {
     const found = thinTraffic('metric "errors"', past(0), plan());
 
-    expect(found?.message).toEqual(naming('5 %', ' 0 ', '20'));
+    expect(found?.message).toEqual(naming('5%', ' 0 ', '20'));
     expect(found?.advice).toContain('`on-no-data: ignore`');
   });
 

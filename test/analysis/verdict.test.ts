@@ -189,7 +189,7 @@ test('a stable that fails everything does not excuse a canary that does so too, 
   const both = (failures: number): Told => saw([failures, 200], [3_800, 3_800], { spec: CEILING });
 
   expect([one(both(200)).kind, one(both(200), long).kind]).toEqual(['held', 'failed']);
-  expect(one(both(200), long).explanation).toContain('above the ceiling of 2 %');
+  expect(one(both(200), long).explanation).toContain('exceeding the ceiling of 2%');
   expect(one(both(20), long).kind).toBe('pass');
 });
 
@@ -320,7 +320,7 @@ describe('a verdict', () => {
   test('names no pod by a label that is no name of one', () => {
     const told = (pod: string): string => one({ ...BAD, failuresByPod: { [pod]: 50 } }, { canaryPods: 3 }).explanation;
 
-    expect(told('checkout-canary-1')).toContain('all failures were on checkout-canary-1, one of 3 pods');
+    expect(told('checkout-canary-1')).toContain('All failures were on checkout-canary-1, one of 3 pods');
     for (const label of ['', 'a\n::error::b', '<b>', 'p'.repeat(300)])
       expect(told(label)).not.toContain('all failures');
   });

@@ -33,7 +33,7 @@ export const isSameProvider = (one: Named, other: Named | undefined): boolean =>
 export const missingProvider = ({ metrics }: Plan, given: Named | undefined): string | null =>
   metrics.every(({ store }) => store === undefined || isSameProvider(store, given))
     ? null
-    : '`store` and the inputs that go with it, with the `bucket` and `delay` of its release';
+    : '`store` and its related inputs, with the same `bucket` and `delay` as the release';
 
 /** The store by which harm is counted, which has not told the last of it when a rollout turns back; null: none. */
 export const lateCounter = ({ metrics }: Plan): PlannedProvider | null => {
