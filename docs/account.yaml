@@ -1,9 +1,9 @@
-# An account for releases in the namespace shop, judged by a Prometheus in monitoring: put your namespaces in their place.
+# ServiceAccount and RBAC for releases in namespace shop, with Prometheus in monitoring. Replace both namespaces with your own.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: canary-rollout, namespace: shop }
 ---
-# Its token does not expire: delete this Secret to revoke it.
+# This token does not expire. Delete this Secret to revoke it.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/service-account-token
@@ -23,6 +23,7 @@ rules:
   - { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: [list] }
   - { apiGroups: ["autoscaling"], resources: ["horizontalpodautoscalers"], verbs: [list] }
   - { apiGroups: ["keda.sh"], resources: ["scaledobjects"], verbs: [list] }
+  - { apiGroups: ["networking.k8s.io"], resources: ["networkpolicies"], verbs: [list] }
   - { apiGroups: ["gateway.networking.k8s.io"], resources: ["httproutes"], verbs: [get, list, patch] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,22 +1,27 @@
-// Writes docs/account.yaml, what the quick start applies, from the rights that the adapters name: `npm run docs`.
+// Writes docs/account.yaml, what the quick start applies, from the permissions that the adapters declare: `npm run docs`.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Permission } from '../src/kube/objects/objects.ts';
 import { mergePermissions, OWN_PERMISSIONS, roleYaml, serviceProxyPermission } from '../src/kube/objects/rbac.ts';
 import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
+import { networkPolicies } from '../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
 
 const NAME = 'canary-rollout';
 const SHOP = 'shop';
 const MONITORING = 'monitoring';
 
-const STORE = serviceProxyPermission({ name: 'prometheus', port: '9090' }, 'query Prometheus');
+const PROMETHEUS = serviceProxyPermission({ name: 'prometheus', port: '9090' }, 'query Prometheus');
 
-/** Of a release by an HTTPRoute. To watch instead of asking again and again is worth its line. */
+/** Without `list`, the canary could run outside stable's NetworkPolicies unchecked. */
+const NETWORK_POLICIES = networkPolicies.permissions.map((permission) => ({ ...permission, verbs: ['list'] }));
+
+/** The permissions for a release through an HTTPRoute. The optional `watch` is included, because it replaces polling. */
 const permissions = (): readonly Permission[] =>
   mergePermissions([
     ...OWN_PERMISSIONS,
     ...deploymentWorkload.permissions,
+    ...NETWORK_POLICIES,
     ...gatewayApi.permissions.filter(
       ({ group, resource }) => group === 'gateway.networking.k8s.io' && resource === 'httproutes',
     ),
@@ -37,12 +42,12 @@ subjects: [{ kind: ServiceAccount, name: ${NAME}, namespace: ${SHOP} }]
 
 export const accountYaml = (): string =>
   [
-    `# An account for releases in the namespace ${SHOP}, judged by a Prometheus in ${MONITORING}: put your namespaces in their place.
+    `# ServiceAccount and RBAC for releases in namespace ${SHOP}, with Prometheus in ${MONITORING}. Replace both namespaces with your own.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: ${NAME}, namespace: ${SHOP} }
 `,
-    `# Its token does not expire: delete this Secret to revoke it.
+    `# This token does not expire. Delete this Secret to revoke it.
 apiVersion: v1
 kind: Secret
 type: kubernetes.io/service-account-token
@@ -50,7 +55,7 @@ metadata: { name: ${NAME}, namespace: ${SHOP}, annotations: { kubernetes.io/serv
 `,
     roleYaml(permissions(), SHOP),
     binding(SHOP),
-    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING}/${STORE.name}\`.\n${roleYaml([STORE], MONITORING)}`,
+    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING}/${PROMETHEUS.name}\`.\n${roleYaml([PROMETHEUS], MONITORING)}`,
     binding(MONITORING),
   ].join('---\n');
 

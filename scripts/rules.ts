@@ -24,7 +24,7 @@ export const CATALOGS: Readonly<Record<string, Readonly<Record<string, Rule>>>> 
 
 /** GitHub makes the anchor `#id` of the heading. */
 const ruleSection = ([id, rule]: readonly [string, Rule]): string =>
-  `### ${id}\n\n${rule.severity === 'error' ? `Error, reason code ${code(rule.code)}` : 'Warning'}. ${rule.summary}`;
+  `### ${id}\n\n${{ error: `Error, ${code(rule.code)}`, warning: 'Warning', note: 'Note' }[rule.severity]}. ${rule.summary}`;
 
 export const ruleSections = (): string =>
   Object.entries(CATALOGS)

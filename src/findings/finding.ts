@@ -1,7 +1,7 @@
 import type { ReasonCode } from '../rollout/model/reason.ts';
 import { adviceParts } from '../util/advice.ts';
 import { RULES, type RuleId } from './catalog/index.ts';
-import type { Rule } from './catalog/rule.ts';
+import type { Rule, Severity } from './catalog/rule.ts';
 
 /** A place in the user's configuration. Line and column start at 1; null where the text has no lines (a single input). */
 export interface Position {
@@ -29,10 +29,10 @@ export interface RollbackRisk {
   readonly isCertain: boolean;
 }
 
-/** What a rule found before the first write. An error refuses the rollout; a warning is reported. */
+/** What a rule found before the first write. */
 export interface Finding {
   readonly rule: RuleId;
-  readonly severity: 'error' | 'warning';
+  readonly severity: Severity;
   readonly code: ReasonCode;
   readonly message: string;
   /** The object or input it is about: `Deployment shop/checkout`, `metrics[1]`. */

@@ -1,5 +1,13 @@
 import type { Finding } from './finding.ts';
 
-/** What a rollout saves of its pre-flight warnings, for `result`. */
-export const savedFindings = (warnings: readonly Finding[]): readonly Record<'rule' | 'where' | 'message', string>[] =>
-  warnings.map(({ rule = '', where, message }) => ({ rule, where, message }));
+/** A finding without `severity` is a warning. */
+type SavedFinding = Record<'rule' | 'where' | 'message', string> & { readonly severity?: 'note' };
+
+/** The pre-flight warnings and notes that a rollout saves, for `result` and the report. */
+export const savedFindings = (findings: readonly Finding[]): readonly SavedFinding[] =>
+  findings.map(({ rule = '', where, message, severity }) => ({
+    rule,
+    where,
+    message,
+    ...(severity === 'note' && { severity }),
+  }));

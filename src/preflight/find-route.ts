@@ -276,11 +276,7 @@ const noRoute = async (
   ]);
   const waysOut = [...new Set(othersOf(passedOver).map(({ wayOut }) => wayOut))];
   const elsewhere = `one in another namespace has to move to ${service.namespace}, and its Gateway may stay`;
-  // A way out says what to name, and some say `replicas` too.
-  const base = [
-    ...(waysOut.length === 0 ? ['name it with `route: KIND/NAME`', elsewhere] : []),
-    ...(waysOut.some((way) => way.includes('`route: replicas`')) ? [] : [BY_PODS]),
-  ];
+  const base = [...(waysOut.length === 0 ? ['name it with `route: KIND/NAME`', elsewhere] : []), BY_PODS];
   const clauses = [
     `no route leads to the Service ${service.name}`,
     ...(unlisted === null ? [] : [unlisted]),

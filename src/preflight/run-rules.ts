@@ -55,17 +55,22 @@ const listServed = async (cluster: Cluster, ref: ListRef, signal: AbortSignal): 
 const listIn = (answer: Listed): readonly KubeObject[] | null =>
   answer.kind === 'ok' ? answer.value : answer.kind === 'missing' ? [] : null;
 
-/** One warning for all of them. */
+/**
+ * One finding for all unreadable kinds. Leaving an optional permission out of the Role is a choice, so it is a note. It is a
+ * warning if a read failed for another reason, or if the canary could run outside stable's network policies.
+ */
 const notChecked = (unread: readonly { readonly ref: ListRef; readonly answer: Listed }[]): readonly Finding[] => {
   if (unread.length === 0) return [];
   const kinds = [...new Set(unread.map(({ ref }) => ref.kind))].sort().join(', ');
   const reasons = [...new Set(unread.map(({ answer }) => answer.kind))].sort().join(', ');
+  const isNote = unread.every(({ ref, answer }) => answer.kind === 'forbidden' && !ref.kind.endsWith('NetworkPolicy'));
   return [
     finding(
       'rbac-unreadable',
       'cluster',
       `not checked, because they cannot be read (${reasons}): ${kinds}`,
       'give the runner the right to list them, as the Role of `command: plan` has it',
+      isNote ? { severity: 'note' } : {},
     ),
   ];
 };

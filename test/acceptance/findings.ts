@@ -8,7 +8,7 @@ export const rulesIn = ({ result }: Release): string[] => result.findings.map(({
 export const expectFinding = (
   { result }: Release,
   rule: string,
-  severity: 'error' | 'warning',
+  severity: 'error' | 'warning' | 'note',
   ...data: readonly (string | RegExp)[]
 ): void => {
   const matching = result.findings.filter((one) => {

@@ -237,7 +237,7 @@ describe('`auto`', () => {
 
     expect(resolved.metrics.map(textOf)[0]).toMatch(TRAEFIK);
     expect(messageOf(resolved)).toEqual(
-      naming('warning preset-auto-selected', '`traefik_service_requests_total`', '`traefik`'),
+      naming('note preset-auto-selected', '`traefik_service_requests_total`', '`traefik`'),
     );
   });
 

@@ -1,4 +1,4 @@
-import { error, type Rule, warning } from './rule.ts';
+import { error, note, type Rule, warning } from './rule.ts';
 
 export const METRICS_CATALOG = {
   'metrics-provider-unreachable': error(
@@ -146,7 +146,7 @@ export const METRICS_CATALOG = {
     'metric-not-found',
     '`preset: auto` found counters with a status, but cannot tell served requests from sent ones. Name the counter in `requests` and `failures`.',
   ),
-  'preset-auto-selected': warning(
+  'preset-auto-selected': note(
     'metric-not-found',
     '`preset: auto` chose a preset or a counter, and may choose another next time. Write the choice into `metrics` to pin it.',
   ),

@@ -1,4 +1,4 @@
-import { error, type Rule, warning } from './rule.ts';
+import { error, note, type Rule, warning } from './rule.ts';
 
 export const WORKLOAD_CATALOG = {
   // Stable
@@ -221,7 +221,7 @@ export const WORKLOAD_CATALOG = {
     'policy-mismatch',
     "The nodes have no room for the rollout's peak. Add nodes, unless an autoscaler does.",
   ),
-  'node-capacity-unchecked': warning(
+  'node-capacity-unchecked': note(
     'policy-mismatch',
     'Node capacity was not checked. Grant `list` on nodes and pods in a ClusterRole.',
   ),
