@@ -39,7 +39,7 @@ const neverCrashes: Promised = {
   says: 'no run ends with an internal error',
   brokenBy: (story) =>
     first(everyRun(story), ({ name, everything }) => {
-      const line = everything.split('\n').find((one) => /internal error|UnhandledPromise/.test(one));
+      const line = everything.split('\n').find((one) => /internal error|UnhandledPromise/i.test(one));
       return line === undefined ? null : `${name}: ${line}`;
     }),
 };

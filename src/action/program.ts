@@ -145,7 +145,7 @@ const conclude = async (
   await reporting.waits.during(() => reporting.reports.conclude(outcome, reporting.journal.entries(), pods));
   const waitedMs = reporting.waits.silentMs();
   if (waitedMs >= WORTH_TELLING_MS)
-    run.log.headline(`waited ${(waitedMs / 1000).toFixed(1)} s for GitHub, without an answer`);
+    run.log.headline(`Waited ${(waitedMs / 1000).toFixed(1)}s for GitHub without a response`);
   const { commentUrl, reportPath } = reporting.reporters;
   const places = {
     ...reporting.named,
@@ -167,7 +167,7 @@ const conclude = async (
 const showText = ({ log }: Process, outcome: Outcome, { named }: Reporting): void => {
   if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasPosition))) return;
   log.block(
-    outcome.kind === 'planned' ? 'the plan' : 'what was found',
+    outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
     plainText(renderSummary(outcome, { ...named, now: systemClock.now(), journal: [], pods: [], podLines: false })),
   );
 };
@@ -195,7 +195,7 @@ const retryReports = async (run: Process, unsent: () => Unsent | null): Promise<
     const token = reports === null ? null : configureAgain(run).settings.githubToken;
     if (reports !== null && token !== null) await resend(reports, { ...run, token });
   } catch (error) {
-    run.log.warning(`The final report was not sent: ${errorText(error)}`);
+    run.log.warning(`Could not send the final report: ${errorText(error)}`);
   }
 };
 
@@ -209,7 +209,7 @@ const runPost = async (run: Process): Promise<number> => {
 const finishRollout = async (run: Process): Promise<number> => {
   const saved = loadRun();
   if (saved === null || saved.finished) return 0;
-  run.log.headline('canary-rollout: main did not finish this rollout; finishing it now');
+  run.log.headline('canary-rollout: The main step did not finish this rollout. Finishing it now');
   const read = configureAgain(run);
   const asked = askedIn(read);
   if (asked === null) return 1;
@@ -228,17 +228,17 @@ const finishRollout = async (run: Process): Promise<number> => {
   ]);
   if (ended === 'late') {
     run.log.error(
-      'the rollout could not be finished in 4 minutes; its state is kept in the cluster, and the next run of this Deployment finishes it',
+      'Could not finish the rollout within 4 minutes. Its state is saved in the cluster, and the next run for this Deployment finishes it',
     );
     return 1;
   }
   if ('outcome' in ended) return conclude(run, reporting, ended, asked);
-  if (ended.kind === 'failed') run.log.error(`${ended.why}; the next run of this Deployment tries again`);
+  if (ended.kind === 'failed') run.log.error(`${ended.why}. The next run for this Deployment tries again`);
   return ended.kind === 'failed' ? 1 : 0;
 };
 
 const crashed = (run: Process, error: unknown): number => {
-  run.log.error(`internal error: ${errorText(error)}; please report it`);
+  run.log.error(`Internal error: ${errorText(error)}. Please report this bug`);
   run.log.debug(error instanceof Error ? (error.stack ?? '') : '');
   return 1;
 };

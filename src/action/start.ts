@@ -27,8 +27,8 @@ const isPost = (script: string): boolean => basename(script) === 'post.js';
 
 const onCancelText = ({ values }: Inputs): string =>
   /keep/i.test(values['on-cancel'] ?? '')
-    ? 'the rollout is left as it is, if it still can be'
-    : 'all traffic goes back to stable at once, if it still can';
+    ? 'The rollout stays at its current weight, if that is still possible'
+    : 'Shifting all traffic back to stable, if that is still possible';
 
 /** Hides the secrets, hears signals, and says that it begins: all that has to be before the rest is loaded. */
 export const start = (): Process => {
@@ -44,10 +44,10 @@ export const start = (): Process => {
   const cancel = new AbortController();
   const log = createLog(printLine, pieceRedactor(inPieces(secrets)));
   onCancel((signal) => {
-    if (!cancel.signal.aborted) log.warning(`${signal}: the run is being cancelled; ${onCancelText(inputs)}`);
+    if (!cancel.signal.aborted) log.warning(`The run is being cancelled (${signal}). ${onCancelText(inputs)}`);
     cancel.abort();
   });
   const isAgain = isPost(process.argv[1] ?? '');
-  if (!isAgain) log.headline('canary-rollout: reading the configuration');
+  if (!isAgain) log.headline('canary-rollout: Reading the configuration');
   return { environment, context: readContext(environment), inputs, log, cancelled: cancel.signal, isPost: isAgain };
 };

@@ -47,7 +47,7 @@ export const olderRunWarning = (input: Arriving, newer: RunAttempt): Finding | n
 /** A second rollback would return to the version that the first one left. */
 export const repeatedRollback = ({ spec, run }: Arriving, last: LastRelease, subject: Subject): Outcome | null => {
   if (spec.command !== 'rollback' || last.isRollback !== true || !repeats(run, last)) return null;
-  const text = 'an earlier attempt of this job has already rolled stable back; to roll back again, start a new run';
+  const text = 'An earlier attempt of this job already rolled stable back. To roll back again, start a new run';
   return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
 };
 
@@ -90,8 +90,8 @@ export const recoverOpenRollout = async (input: Recovery, subject: Subject): Pro
 /** Ending it and then going back too would go back by two versions. The advice is a command that the rollout accepts. */
 const openText = (rollout: Rollout): string =>
   rollout.committedAt === null || (rollout.phase === 'halted' && canBeUndone(rollout)) || isAtGate(rollout)
-    ? 'a rollout is open; `command: abort` returns to the version before it'
-    : 'a promotion is not finished. Wait for its job, or finish it with `command: promote`. Then roll back';
+    ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
+    : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
 
 const ended = (outcome: Outcome): Settled => ({ kind: 'ended', released: released(outcome) });
 
@@ -109,7 +109,7 @@ const settleOnce = async (
       refused([problemFinding(found.problem, 'the state of an earlier rollout', input.cluster.server)], subject),
     );
   if (found.kind === 'open' && input.spec.command === 'plan') {
-    const text = 'an earlier rollout was not finished; `command: run` resumes or ends it first';
+    const text = 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
     return ended(found.lock === null ? rejection('lock-held', text, subject) : lockHeld(found.lock, subject));
   }
   const refusal = found.kind === 'open' ? refusalBy(input, found.saved, subject) : null;
@@ -138,7 +138,7 @@ const refusalBy = (input: Recovery, saved: SavedRollout, subject: Subject): Outc
 /** The same release goes on, unless `on-expired` says otherwise; any other is ended for the one that is to come. */
 const openingFor = (input: Recovery, saved: Rollout): Opening => {
   if (!isSame(input.spec, saved)) {
-    const text = `a release of ${requestedImages(input.spec).join(', ') || 'an earlier version'} takes its place`;
+    const text = `Superseded by a release of ${requestedImages(input.spec).join(', ') || 'an earlier version'}`;
     return { why: { code: 'superseded', text, metric: null } };
   }
   const { until } = input.spec.conduct;
@@ -156,7 +156,7 @@ const isLaterJob = (run: Run, first: Run): boolean =>
 
 export const LOST: Reason = {
   code: 'cancelled',
-  text: 'the run that began this rollout ended without finishing it',
+  text: 'The run that started this rollout ended without finishing it',
   metric: null,
 };
 
@@ -198,18 +198,18 @@ const isOver = (input: Recovery, taken: Rollout, { outcome }: Released): boolean
 };
 
 const say = ({ clock, log }: Recovery, text: string): void =>
-  log({ at: clock.now(), group: 'lock', level: 'info', text });
+  log({ at: clock.now(), group: 'Lock', level: 'info', text });
 
 const sayWatching = (input: Recovery, { runUrl, by }: Held): void =>
   say(
     input,
-    `another rollout holds the lock (${runUrl ?? by}); if it gives no sign of life for half a minute, it is taken over`,
+    `Another rollout holds the lock (${runUrl ?? by}). This run takes over if the Lease is not renewed for 30s`,
   );
 
 const sayWaiting = (input: Recovery, { runUrl, by, step }: Held, until: Ms): void =>
   say(
     input,
-    `waiting for another rollout (${runUrl ?? by}${step === null ? '' : `, ${step}`}), ${Math.max(0, Math.round((until - input.clock.now()) / 1000))} s at most`,
+    `Waiting up to ${Math.max(0, Math.round((until - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? by}${step === null ? '' : `, ${step}`})`,
   );
 
 /** Names the other run, where it is, and since when. */
@@ -217,5 +217,5 @@ export const lockHeld = (held: Omit<Held, 'kind'>, subject: Subject): Outcome =>
   const run = held.runUrl ?? held.by;
   const since = held.since === null ? '' : ` since ${held.since}`;
   const step = held.step === null ? '' : `, ${held.step}`;
-  return rejection('lock-held', `another rollout has held the lock${since} (${run}${step})`, subject);
+  return rejection('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
 };

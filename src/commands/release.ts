@@ -63,8 +63,8 @@ const patiently = async <Value extends Released | Settled>(
     const ended = await work(until === null);
     const trouble = spec.command === 'plan' || !('outcome' in ended) ? null : passingTrouble(ended);
     if (trouble === null || cancelled.aborted || clock.now() >= (until ?? Number.POSITIVE_INFINITY)) return ended;
-    const text = `${trouble.message}; asking again, for at most ${PATIENCE_MS / 1000} s`;
-    if (until === null) input.log({ at: clock.now(), group: 'prepare', level: 'info', text });
+    const text = `${trouble.message}. Retrying for up to ${PATIENCE_MS / 1000}s`;
+    if (until === null) input.log({ at: clock.now(), group: 'Prepare', level: 'info', text });
     until ??= clock.now() + PATIENCE_MS;
     await clock.sleepUntil(clock.now() + AGAIN_MS, cancelled).catch(() => undefined);
   }
@@ -105,14 +105,14 @@ const attempt = async (input: Release, known?: Settled): Promise<Released> => {
   const checked = await withJobs(input, found);
   // First: checks that were given up would look like a cluster that cannot be reached.
   if (signal.aborted)
-    return released(rejection('cancelled', 'the workflow run was cancelled before anything was written', subject));
+    return released(rejection('cancelled', 'The workflow run was cancelled before anything was changed', subject));
   // What another run has made since is no reason to refuse this one: that run is.
   if (checked.kind !== 'ready' && checked.kind !== 'first' && (await hasBegun(input))) return attempt(input);
   if (checked.kind === 'rejected') return released(refused(checked.findings, subject));
   if (checked.kind === 'unchanged') return released(unchanged(input.spec, subject, checked.left));
   if (checked.kind === 'first') return createFirst(input, checked, namespace);
   if (input.spec.command === 'plan') {
-    const reason: Reason = { code: 'planned', text: 'the plan was made and nothing was written', metric: null };
+    const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
     const details = await planDetails(checked, { ...input, now: input.clock.now(), signal });
     return released({ kind: 'planned', reason, details });
   }
@@ -152,7 +152,7 @@ const lock = async (
   if (acquired.rollout !== null) {
     // Another run began one and died or halted while this one was checking: its plan and marks are not this run's.
     await input.store.release(true, AbortSignal.timeout(20_000));
-    const text = 'another rollout began meanwhile and was not finished; run again to finish it first';
+    const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
     return { ended: released(rejection('lock-held', text, subjectOf(input, namespace))) };
   }
   input.locked({ namespace, deployment: input.spec.deployment });
@@ -165,9 +165,11 @@ const roll = async (input: Release, ready: Ready, namespace: string, warning: Fi
   const now = input.clock.now();
   const start = startRollout(ready.plan, now);
   const all = withoutAcknowledged([warning ?? [], ready.findings].flat(), input.spec.surroundings.allow);
-  const found = all.filter(({ severity }) => severity === 'warning');
-  const warnings = found.map(warningText);
-  for (const text of warnings) input.log({ at: now, group: 'prepare', level: 'warning', text });
+  const found = all.filter(({ severity }) => severity !== 'error');
+  const warnings = found.filter(({ severity }) => severity === 'warning').map(warningText);
+  for (const { severity, message } of found)
+    if (severity === 'note') input.log({ at: now, group: 'Prepare', level: 'info', text: message });
+  for (const text of warnings) input.log({ at: now, group: 'Prepare', level: 'warning', text });
   const context = contextOf(input, input.store, ready.plan, ready.router, locked.token);
   return reconcileToEnd(input, context, { ...start, warnings, findings: savedFindings(found) });
 };
@@ -209,8 +211,8 @@ const isKept = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.conduct.onCancel === 'keep' && committedAt === null && phase !== 'rolling-back';
 
 const openingOfPost = (saved: Rollout): Opening | Declined => {
-  if (isTerminal(saved.phase)) return { declined: 'main left it on purpose, or called for a person' };
-  const why: Reason = { code: 'cancelled', text: 'the workflow run ended before the rollout did', metric: null };
+  if (isTerminal(saved.phase)) return { declined: 'The main step left the rollout paused or halted' };
+  const why: Reason = { code: 'cancelled', text: 'The workflow run ended before the rollout finished', metric: null };
   return { why: isKept(saved) ? null : why };
 };
 

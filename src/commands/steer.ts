@@ -35,7 +35,7 @@ export const status = async (input: Control): Promise<Released> => {
   const entries = await Promise.all(listed.targets.map((target) => entryOf(input, target)));
   const rollouts = entries.filter((entry) => entry !== null);
   const some = rollouts.length === 1 ? '1 rollout is' : `${rollouts.length} rollouts are`;
-  const text = rollouts.length === 0 ? 'no rollout is open' : `${some} open`;
+  const text = rollouts.length === 0 ? 'No rollout is in progress' : `${some} in progress`;
   return released({ kind: 'accepted', reason: { code: 'listed', text, metric: null }, rollouts, failed: false });
 };
 
@@ -46,7 +46,7 @@ export const targetsOf = async (input: Control): Promise<{ readonly targets: rea
   if (deployment !== null) return { targets: [{ namespace, deployment }] };
   const found = await input.listOpen(namespace === '*' ? null : namespace, AbortSignal.timeout(LOAD_MS));
   if (found.kind === 'ok') return { targets: found.value };
-  const where = namespace === '*' ? 'ConfigMaps of all namespaces' : `ConfigMaps in ${namespace}`;
+  const where = namespace === '*' ? 'ConfigMaps in all namespaces' : `ConfigMaps in ${namespace}`;
   return released(refusedBy([problemFinding(found, where, input.cluster.server)], subjectOf(input)));
 };
 
@@ -60,7 +60,7 @@ export const entryOf = async (input: Control, target: OpenRollout): Promise<Roll
   const seen = { ...entry, lock: lock === null ? 'free' : 'held', runUrl: lock?.runUrl ?? null } as const;
   return saved.kind === 'rollout'
     ? { ...seen, rollout: saved.rollout, runUrl: seen.runUrl ?? saved.rollout.plan.run.url }
-    : { ...seen, note: `its state cannot be used: ${saved.why}`, failed: true };
+    : { ...seen, note: `Its state is unusable: ${saved.why}`, failed: true };
 };
 
 const subjectOf = ({ spec, cluster }: Control): Subject => ({
@@ -109,7 +109,7 @@ export const steer = async (
   if (found.kind === 'none') return (await external()) ?? rejectedWith(input, 'no-rollout', noRollout(target));
   if (rollout !== null && found.lock !== null && wasGiven(rollout, name, run)) return reconcileHere(steering);
   const wrong = whyNot(steering, found.saved, found.lock !== null);
-  if (wrong !== null) return rejectedWith(input, 'command-refused', wrong);
+  if (wrong !== null) return rejectedWith(input, 'command-refused', refusedText(wrong));
   return found.lock === null ? reconcileHere(steering) : hand(steering);
 };
 
@@ -124,7 +124,7 @@ const wasPromoted = async ({ input, name, run, target }: Steer): Promise<boolean
 const promotedBefore = ({ input }: Steer): Released => {
   const reason = {
     code: 'already-running',
-    text: 'the release of this run was promoted already',
+    text: "This run's release is already promoted",
     metric: null,
   } as const;
   return released({ kind: 'unchanged', reason, subject: subjectOf(input), findings: [] });
@@ -139,18 +139,20 @@ const foreignText = (steering: Steer, rollout: Rollout): string | null =>
     ? `this job belongs to ${runText(steering.run)}, and the open rollout to ${runText(rollout.plan.run)}. To ${steering.name} that rollout, use its own run, a manual dispatch or a comment`
     : null;
 
+const refusedText = (why: string): string => `Command rejected: ${why}`;
+
 const rejectedWith = (input: Control, code: 'no-rollout' | 'command-refused' | 'lock-held', text: string): Released =>
   released(rejection(code, text, subjectOf(input)));
 
 const noRollout = ({ namespace, deployment }: OpenRollout): string =>
-  `no rollout of ${namespace}/${deployment} is open; a version that was promoted is taken back by \`command: rollback\``;
+  `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
 
 /** What can be told before anything is written. A live holder knows better than the saved state how things are. */
 const whyNot = (steering: Steer, saved: SavedRollout, isHeld: boolean): string | null => {
-  if (saved.kind === 'unreadable') return `the state of the rollout cannot be used: ${saved.why}`;
+  if (saved.kind === 'unreadable') return `the rollout state is unusable: ${saved.why}`;
   if (!isHeld) return whyNotReconcile(steering, saved.rollout);
   const { mayNotSteer, spec } = steering.input;
-  const isForDriver = 'another run drives the rollout, and `until` is only for a job that drives it itself';
+  const isForDriver = 'another run controls the rollout, and `until` applies only to the job that controls it';
   return (
     foreignText(steering, saved.rollout) ?? mayNotSteer(saved.rollout) ?? (spec.until === null ? null : isForDriver)
   );
@@ -167,9 +169,10 @@ const whyNotReconcile = (steering: Steer, rollout: Rollout): string | null => {
   if (mayNot !== null) return mayNot;
   const goesOn = name === 'resume' || name === 'promote';
   const store = goesOn ? missingProvider(rollout.plan, input.spec.sources.store) : null;
-  if (store !== null) return `nobody drives this rollout, so this job has to, and its metrics need ${store}`;
+  if (store !== null) return `no run controls this rollout, so this job must take over, and its metrics need ${store}`;
   const lacking = goesOn ? lackingInputs(input.source, rollout.plan.metrics) : null;
-  if (lacking !== null) return `nobody drives this rollout, so this job has to, and its metrics need ${lacking}`;
+  if (lacking !== null)
+    return `no run controls this rollout, so this job must take over, and its metrics need ${lacking}`;
   // What halted on its way back is brought back by asking for it once more.
   if (isRepeat || endsHalt(rollout, name)) return null;
   return (
@@ -214,7 +217,11 @@ const hand = async (steering: Steer): Promise<Released> => {
     const taken = await reconcileHere(steering, true);
     if (taken.outcome.kind !== 'rejected' || taken.outcome.reason.code !== 'lock-held') return taken;
   }
-  return accepted(steering, null, 'the command was left for the run that holds the lock; it has not acted on it yet');
+  return accepted(
+    steering,
+    null,
+    'The command was passed to the run that holds the lock, which has not applied it yet',
+  );
 };
 
 /** What the holder made of it: its state says so. null: nothing yet. */
@@ -224,13 +231,13 @@ const answered = async (steering: Steer, until: Ms): Promise<Released | null> =>
     const found = await store.load(AbortSignal.timeout(LOAD_MS));
     // It ended, and its state went with it: a rollback is quick.
     if (found.kind === 'none')
-      return accepted(steering, null, `the rollout of ${target.namespace}/${target.deployment} has ended meanwhile`);
+      return accepted(steering, null, `The rollout of ${target.namespace}/${target.deployment} has already ended`);
     const rollout = found.kind === 'open' && found.saved.kind === 'rollout' ? found.saved.rollout : null;
     const asked = rollout?.asked.find(({ id }) => id === input.commandId);
     if (asked !== undefined && rollout !== null)
       return asked.refused === null
-        ? accepted(steering, rollout, 'the run that drives the rollout has acted on the command')
-        : rejectedWith(input, 'command-refused', asked.refused);
+        ? accepted(steering, rollout, 'The run that controls the rollout has applied the command')
+        : rejectedWith(input, 'command-refused', refusedText(asked.refused));
     await input.clock.sleepUntil(input.clock.now() + ANSWER_PAUSE_MS, input.cancelled).catch(() => undefined);
   }
   return null;
@@ -254,7 +261,7 @@ const reconcileHere = async (steering: Steer, isPending = false): Promise<Releas
   const taken = await takeOver(deps, (saved) => openingOf(steering, saved, isPending), reconnect);
   if (taken.kind === 'none') return rejectedWith(input, 'no-rollout', noRollout(target));
   if (taken.kind === 'held')
-    return rejectedWith(input, 'lock-held', `another run drives the rollout (${taken.runUrl ?? taken.by})`);
+    return rejectedWith(input, 'lock-held', `Another run controls the rollout (${taken.runUrl ?? taken.by})`);
   if (taken.kind !== 'taken') return rejectedWith(input, 'command-refused', taken.why);
   input.locked(target);
   return reconcileToEnd(deps, taken.context, taken.rollout, taken.first);
@@ -264,7 +271,7 @@ const reconcileHere = async (steering: Steer, isPending = false): Promise<Releas
 const openingOf = (steering: Steer, saved: Rollout, isPending: boolean): Opening | Declined => {
   const { input, name } = steering;
   const declined = whyNotReconcile(steering, saved);
-  if (declined !== null) return { declined };
+  if (declined !== null) return { declined: refusedText(declined) };
   if (isRepeated(steering, saved)) return { why: null, checks: saved.phase === 'left' };
   const command = isPending || endsHalt(saved, name) ? null : commandOf(input, name);
   return { why: null, command, checks: name === 'pause', until: input.spec.until };

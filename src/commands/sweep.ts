@@ -39,18 +39,14 @@ export const sweep = async (input: Control): Promise<Released> => {
       ? ({ code: 'swept', text: sweptText(entries.length), metric: null } as const)
       : ({
           code: 'sweep-failed',
-          text: `${unsafe} of ${entries.length} could not be made safe`,
+          text: `${unsafe} of ${entries.length} rollouts could not be recovered`,
           metric: null,
         } as const);
   return released({ kind: 'accepted', reason, rollouts: entries, failed: unsafe > 0 });
 };
 
 const sweptText = (count: number): string =>
-  count === 0
-    ? 'no rollout is open'
-    : count === 1
-      ? '1 open rollout was looked at'
-      : `${count} open rollouts were looked at`;
+  count === 0 ? 'No rollout is in progress' : count === 1 ? 'Checked 1 rollout' : `Checked ${count} rollouts`;
 
 const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
   if (target.lockOnly === true) return sweepLock(input, target);
@@ -66,7 +62,7 @@ const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEnt
     reconnect,
   );
   if (taken.kind === 'none') return null;
-  if (taken.kind === 'held') return { ...before, lock: 'held', runUrl: taken.runUrl, note: 'a run drives it' };
+  if (taken.kind === 'held') return { ...before, lock: 'held', runUrl: taken.runUrl, note: 'A run controls it' };
   if (taken.kind !== 'taken') return { ...before, lock: 'free', note: taken.why, failed: true };
   const { outcome } = await reconcileToEnd(deps, taken.context, taken.rollout, taken.first);
   const after = outcome.kind === 'finished' ? outcome.rollout : taken.rollout;
@@ -76,31 +72,31 @@ const sweepOne = async (input: Control, target: OpenRollout): Promise<RolloutEnt
 /** A lock without a state: taken when it stands still, and removed. */
 const sweepLock = async (input: Control, { namespace, deployment }: OpenRollout): Promise<RolloutEntry> => {
   const deps = { ...input, store: input.storeOf({ namespace, deployment }) };
-  const taken = await takeOver(deps, () => ({ declined: 'a run has just begun' }), reconnect);
+  const taken = await takeOver(deps, () => ({ declined: 'A run has just started' }), reconnect);
   const entry = { namespace, deployment, rollout: null, runUrl: null, failed: false } as const;
-  if (taken.kind === 'held') return { ...entry, lock: 'held', runUrl: taken.runUrl, note: 'a run has just begun' };
+  if (taken.kind === 'held') return { ...entry, lock: 'held', runUrl: taken.runUrl, note: 'A run has just started' };
   if (taken.kind === 'failed') return { ...entry, lock: 'free', note: taken.why, failed: true };
-  if (taken.kind !== 'none') return { ...entry, lock: 'free', note: 'a rollout began meanwhile: sweep again' };
-  return { ...entry, lock: 'free', note: 'the lock of a run that died before it began was removed' };
+  if (taken.kind !== 'none') return { ...entry, lock: 'free', note: 'A rollout has just started. Run the sweep again' };
+  return { ...entry, lock: 'free', note: 'Removed the stale lock of a run that ended before its rollout started' };
 };
 
 /** Several are driven side by side: each line says which one it is about. */
 const naming =
   ({ log }: Control, { namespace, deployment }: OpenRollout): Control['log'] =>
   (entry) =>
-    log({ ...entry, group: 'sweep', text: `${namespace}/${deployment}: ${entry.text}` });
+    log({ ...entry, group: 'Sweep', text: `${namespace}/${deployment}: ${entry.text}` });
 
 /** Past the point of no return the healthy copy serves; each new attempt would put users on the other one again. */
 const waitsForPerson = ({ phase, committedAt }: Rollout): boolean => phase === 'halted' && committedAt !== null;
 
 /** Told again and again until somebody has come. */
-const CALLS = { note: 'it halted, and waits for a person', failed: true } as const;
+const CALLS = { note: 'Halted. Manual action is required', failed: true } as const;
 
 const READ_MS = 10_000;
 
 const HOTFIX: Reason = {
   code: 'stable-changed',
-  text: 'another version was deployed to stable after the halt',
+  text: 'Another version was deployed to stable after the halt',
   metric: null,
 };
 
@@ -133,16 +129,16 @@ const openingOf = (saved: Rollout): Opening | Declined => {
 const noteOf = ({ phase, reason, metrics, committedAt, traffic }: Rollout): string => {
   switch (phase) {
     case 'promoted':
-      return 'its promotion was finished';
+      return 'Promotion finished';
     case 'rolled-back':
-      return `it was rolled back: ${reason?.text ?? ''}`;
+      return `Rolled back: ${reason?.text ?? ''}`;
     case 'left':
       if (committedAt !== null && traffic.wanted.canary === 0)
-        return 'it waits for the deploy step; the canary had no ready pod, so stable has all traffic';
+        return 'Waiting for the deploy step. The canary had no ready pods, so stable has all traffic';
       return metrics.some(({ noDataSince }) => noDataSince !== null)
-        ? 'it is paused on purpose; there was no data to judge it by'
-        : 'it is paused on purpose, and nothing speaks against it';
+        ? 'Paused. There was no data to analyse'
+        : 'Paused. The canary is healthy';
     default:
-      return `it could not be made safe: ${reason?.text ?? ''}`;
+      return `Could not be recovered: ${reason?.text ?? ''}`;
   }
 };

@@ -4,7 +4,12 @@ import { clockTime } from './numbers.ts';
 
 const LINE_LIMIT = 2_000;
 const LINES = 50;
-const LEVELS: Readonly<Record<Entry['level'], string>> = { info: '', warning: 'warning: ', error: 'error: ' };
+const LEVELS: Readonly<Record<Entry['level'], string>> = {
+  debug: '',
+  info: '',
+  warning: 'Warning: ',
+  error: 'Error: ',
+};
 
 /** Lines of text for one entry, readable without colour: time, level, sentence; further lines are indented below it. */
 export const consoleLines = (entry: Entry): readonly string[] => {

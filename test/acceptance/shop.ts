@@ -136,7 +136,7 @@ const finished = (violations: readonly unknown[], result: RunResult): Release =>
   expect([result.leaks, result.post?.leaks ?? []], 'masked values shown').toEqual([[], []]);
   expect(violations, "GitHub's contract").toEqual([]);
   expect([result.timedOut, result.post?.timedOut ?? false], 'had to be ended').toEqual([false, false]);
-  expect(`${result.stdout}\n${result.post?.stdout ?? ''}`).not.toMatch(/internal error|UnhandledPromise/);
+  expect(`${result.stdout}\n${result.post?.stdout ?? ''}`).not.toMatch(/internal error|UnhandledPromise/i);
   const everything = `${textOf(result)}\n${report}`;
   return { ...result, result: resultOf(result.outputs['result']), report, everything };
 };

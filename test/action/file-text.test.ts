@@ -24,7 +24,7 @@ test('lines that end with a carriage return alone, or before the line feed, are 
 test('a letter that UTF-8 does not have is refused with its line, and not read as another one', () => {
   const read = fileText(Buffer.from(TEXT, 'latin1'));
 
-  expect(read).toMatchObject({ ok: false, problem: expect.stringContaining('is not UTF-8; line 2 ') });
+  expect(read).toMatchObject({ ok: false, problem: expect.stringContaining('is not UTF-8 (line 2 ') });
 });
 
 test('half a letter of UTF-16 is refused too', () => {

@@ -265,7 +265,7 @@ describe('annotations', () => {
 
   test('of a rejection without issues or findings is the reason', () => {
     expect(annotated(STORIES['lock-held']?.situation as Outcome)).toEqual([
-      '::error::another rollout has held the lock since 10:01 UTC (run 811) → Wait for that run, or set `lock-wait`',
+      '::error::another rollout has held the lock since 10:01 UTC (run 811). Wait for that run, or set `lock-wait`',
     ]);
   });
 
@@ -290,7 +290,7 @@ describe('annotations', () => {
 
     expect(annotated(rolledBack)).toEqual([
       expect.stringMatching(
-        /^::error::🔴 checkout: 1\.4\.2 rolled back at 20 %25 .*too many failed requests \(errors\) → Find the cause/,
+        /^::error::🔴 checkout: 1\.4\.2 rolled back at 20%25 .*too many failed requests \(errors\)\. Find the cause/,
       ),
     ]);
     expect(annotated(rolledBack, false)[0]).toMatch(/^::warning::/);

@@ -149,6 +149,6 @@ describe('the lock at the end', () => {
   });
 
   test('that stays behind is told', async () => {
-    expect(await end(99)).toEqual([expect.stringMatching(/lock.*connection refused/)]);
+    expect(await end(99)).toEqual([expect.stringMatching(/Lease.*connection refused/)]);
   });
 });

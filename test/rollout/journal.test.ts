@@ -17,8 +17,8 @@ describe('the journal of a run', () => {
   });
 
   test('keeps the first and the last, and says how many are between them', () => {
-    expect(texts(6)).toEqual(['0', '1', expect.stringMatching(/\b1 entry\b/), '3', '4', '5']);
-    expect(texts(1_000)).toEqual(['0', '1', expect.stringMatching(/\b995 entries\b/), '997', '998', '999']);
+    expect(texts(6)).toEqual(['0', '1', expect.stringMatching(/\b1 line\b/), '3', '4', '5']);
+    expect(texts(1_000)).toEqual(['0', '1', expect.stringMatching(/\b995 lines\b/), '997', '998', '999']);
   });
 
   test('stands at the time and in the group of what was left out last', () => {

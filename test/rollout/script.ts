@@ -53,7 +53,7 @@ export const turnText = (trace: Trace): string => {
     .join('  ')
     .trimEnd();
   const read = sentences(before, event, after).map(({ level, text }) => {
-    const sign = level === 'info' ? '-' : level === 'warning' ? '!' : 'x';
+    const sign = { debug: '.', info: '-', warning: '!', error: 'x' }[level];
     return `${' '.repeat(10)}${sign} ${text}`;
   });
   return [line, ...read].join('\n');
@@ -66,7 +66,8 @@ const isTurn = (trace: Trace): boolean => {
   const isMove = before.stage.name !== after.stage.name || before.phase !== after.phase;
   const isWait = JSON.stringify(before.waits) !== JSON.stringify(after.waits);
   const isWrite = event.kind === 'written' || opened(trace).some((text) => text.startsWith('write'));
-  return isMove || isWait || isWrite || sentences(before, event, after).length > 0 || event.kind === 'cancel-requested';
+  const isLogged = sentences(before, event, after).some(({ level }) => level !== 'debug');
+  return isMove || isWait || isWrite || isLogged || event.kind === 'cancel-requested';
 };
 
 const endText = (rollout: Rollout, world: World): string =>

@@ -31,7 +31,7 @@ export const annotate = (outcome: Outcome, how: Annotated, print: Sink): void =>
 };
 
 const withNext = (message: string, next: string): string =>
-  plain(next === '' ? message : `${message.replace(/\.$/, '')} → ${next}`, TEXT_LIMIT);
+  plain(next === '' ? message : `${message.replace(/\.$/, '')}. ${next}`, TEXT_LIMIT);
 
 const after = (code: ReasonCode): string => nextStep(code) ?? '';
 
@@ -44,8 +44,7 @@ const annotateRejected = (outcome: Outcome & { readonly kind: 'rejected' }, prin
   const configFile = ofConfig.find(({ at }) => at.line !== null)?.at.file;
   const issues = ofConfig.map(({ at, where, message, rule }) => {
     const place = at.file === configFile ? { file: at.file, line: at.line, col: at.column } : {};
-    const isNamed = at.line === null && message.startsWith(`\`${at.file}\``);
-    const text = plain(isNamed ? message : `${where}: ${message}`, TEXT_LIMIT);
+    const text = plain(`${where}: ${message}`, TEXT_LIMIT);
     return command('error', withRuleId(text, rule), { ...place, title: plain(where) });
   });
   const findings = (severity: 'error' | 'warning'): readonly string[] =>
@@ -65,7 +64,9 @@ const annotateRejected = (outcome: Outcome & { readonly kind: 'rejected' }, prin
 
 const annotateEnd = (outcome: Outcome, { now, cluster, fails }: Annotated, print: Sink): void => {
   const next =
-    statusOf(outcome) === 'halted' ? 'What to do stands in the job summary' : (nextStepAfter(reasonOf(outcome)) ?? '');
+    statusOf(outcome) === 'halted'
+      ? 'See the job summary for recovery steps'
+      : (nextStepAfter(reasonOf(outcome)) ?? '');
   const line = toPlain(headline(outcome, now, cluster ?? null));
   print(command(fails ? 'error' : 'warning', withNext(line, next)));
 };
@@ -73,4 +74,4 @@ const annotateEnd = (outcome: Outcome, { now, cluster, fails }: Annotated, print
 const bounded = (lines: readonly string[], level: 'error' | 'warning'): readonly string[] =>
   lines.length <= LIMIT
     ? lines
-    : [...lines.slice(0, LIMIT - 1), command(level, `and ${lines.length - LIMIT + 1} more: see the job summary`)];
+    : [...lines.slice(0, LIMIT - 1), command(level, `${lines.length - LIMIT + 1} more in the job summary`)];

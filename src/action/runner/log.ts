@@ -39,8 +39,10 @@ export const createLog = (print: Sink, hide: (text: string) => string = (text) =
         : command(level, clean(text, 2_000)),
     );
   };
+  const debug = (text: string): void => print(command('debug', clean(text, 4_000)));
   return {
     entry: (entry: Entry) => {
+      if (entry.level === 'debug') return debug(consoleLines(entry).join(' '));
       if (entry.group !== open) {
         endGroup();
         print(command('group', clean(entry.group)));
@@ -48,7 +50,7 @@ export const createLog = (print: Sink, hide: (text: string) => string = (text) =
       }
       for (const line of consoleLines(entry)) print(neutralised(hide(line)));
     },
-    debug: (text) => print(command('debug', clean(text, 4_000))),
+    debug,
     warning: (text) => annotate('warning', text),
     error: (text) => annotate('error', text),
     block: (title, text) => {
@@ -80,6 +82,6 @@ export const attempt = (log: Pick<ActionLog, 'warning'>, what: string, write: ()
   try {
     write();
   } catch (error) {
-    log.warning(`the ${what} could not be written: ${errorText(error)}`);
+    log.warning(`Could not write the ${what}: ${errorText(error)}`);
   }
 };

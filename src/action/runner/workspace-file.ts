@@ -25,12 +25,12 @@ export const readWorkspaceFile = (workspace: string, path: string, limitKib = LI
   if (!existsSync(full)) return { kind: 'missing' };
   const inside = relative(realpathSync(workspace), realpathSync(full));
   if (inside.startsWith('..') || isAbsolute(inside))
-    return { kind: 'refused', why: `\`${path}\` leads out of the workspace` };
+    return { kind: 'refused', why: `\`${path}\` is outside the workspace` };
   const stat = statSync(full);
   if (stat.isDirectory())
     return {
       kind: 'refused',
-      why: `\`${path}\` is a folder; name one file in it, or what \`kustomize build\` makes of it`,
+      why: `\`${path}\` is a directory. Specify one file in it, or a file with the output of \`kustomize build\``,
       inside: yamlNamesIn(full).map((name) => posix.join(path, name)),
     };
   if (!stat.isFile()) return { kind: 'refused', why: `\`${path}\` is not a file` };
@@ -51,7 +51,7 @@ export const fileText = (bytes: Uint8Array): Result<string, string> => {
     // YAML's parser knows no line that ends with a carriage return alone: a comment on the first would hide all others.
     return ok(new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r(?!\n)/g, '\n'));
   } catch {
-    const where = encoding === 'utf-8' ? `; line ${lineOfFirstSlip(bytes)} has a letter in another encoding` : '';
+    const where = encoding === 'utf-8' ? ` (line ${lineOfFirstSlip(bytes)} has a character in another encoding)` : '';
     return problem(`is not UTF-8${where}. Save it as UTF-8, in PowerShell with \`-Encoding utf8\``);
   }
 };

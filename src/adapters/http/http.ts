@@ -49,7 +49,7 @@ export const createHttp = (settings: HttpSettings): Http<string | Buffer> => {
 const proxyOf = (url: URL, { environment }: HttpSettings): string | null => {
   const proxy = proxyFor(url, environment);
   if (proxy !== null && !/^https?:/.test(proxy))
-    throw new Error(`a ${new URL(proxy).protocol}// proxy is not supported`);
+    throw new Error(`${new URL(proxy).protocol}// proxies are not supported`);
   return proxy;
 };
 
@@ -158,13 +158,16 @@ const detailsOf = (error: Error): { code: string; type: string } => ({
 const isCertificateProblem = (code: string): boolean => /CERT|SIGNATURE|ERR_TLS/.test(code);
 
 const reasonOf = (error: unknown, options: HttpOptions, deadline: AbortSignal): readonly [string, HttpFailure?] => {
-  if (options.signal.aborted) return ['the call was given up'];
-  if (deadline.aborted) return [`no answer within ${options.timeoutMs / 1000} s`, 'timeout'];
-  if (!(error instanceof Error)) return ['the call failed'];
+  if (options.signal.aborted) return ['the request was cancelled'];
+  if (deadline.aborted) return [`no response within ${options.timeoutMs / 1000}s`, 'timeout'];
+  if (!(error instanceof Error)) return ['the request failed'];
   const { code, type } = detailsOf(error);
   if (type === 'max-size')
-    return [`the answer is larger than ${(options.largestBytes ?? LARGEST_BODY_BYTES) / 1024 / 1024} MiB`, 'too-large'];
-  if (isCertificateProblem(code)) return [`its certificate is not trusted (${code})`, 'certificate'];
+    return [
+      `the response is larger than ${(options.largestBytes ?? LARGEST_BODY_BYTES) / 1024 / 1024} MiB`,
+      'too-large',
+    ];
+  if (isCertificateProblem(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
   // node-fetch repeats the whole URL, query and all, before the reason.
   return [error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed'];
 };

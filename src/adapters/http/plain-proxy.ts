@@ -31,7 +31,7 @@ export const askProxy = async (proxy: string, request: PlainRequest): Promise<Pl
   for await (const chunk of response) {
     chunks.push(chunk);
     size += chunk.length;
-    if (size > request.largestBytes) throw Object.assign(new Error('the answer is too large'), { type: TOO_LARGE });
+    if (size > request.largestBytes) throw Object.assign(new Error('the response is too large'), { type: TOO_LARGE });
   }
   return {
     status: response.statusCode ?? 0,

@@ -44,7 +44,7 @@ export class RefusedAddressError extends Error {
   /** node-fetch wraps the error and keeps its code. */
   readonly code = REFUSED;
   constructor(host: string) {
-    super(`${host} is a link-local or metadata address, which is never asked`);
+    super(`${host} is a link-local or cloud metadata address, which is blocked`);
     this.name = 'RefusedAddressError';
   }
 }

@@ -101,13 +101,13 @@ export const outsideText = (rollout: Rollout): string | null => {
   const rate = `${formatNumber(Number(outside.perSecond.toPrecision(2)), '')} requests/s`;
   const when =
     outside.at === ALL_TRAFFIC
-      ? 'reached stable past the route while it gave the canary everything'
-      : `reached stable past the route, beside the ${formatWeight(ALL_TRAFFIC - outside.at)} that it gave stable`;
-  return `${rate} ${when}: they were not split, and got the new version only with stable's own update (health checks are among them, where the metric counts these)`;
+      ? 'bypassed the route and reached stable while the canary weight was 100%'
+      : `bypassed the route and reached stable, in addition to its weight of ${formatWeight(ALL_TRAFFIC - outside.at)}`;
+  return `${rate} ${when}. These requests were not split, and got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
 };
 
 const ofRoute = ({ routes }: Target): string =>
-  `all traffic of the ${routes.length === 0 ? 'Service' : routes.length === 1 ? 'route' : 'routes'}`;
+  `all traffic on the ${routes.length === 0 ? 'Service' : routes.length === 1 ? 'route' : 'routes'}`;
 
 /** What a plan can say that the canary gets: not everything, where there is another way to stable's pods. */
 export const allOfPlan = ({ beside, target }: Pick<Plan, 'beside' | 'target'>): string =>

@@ -37,25 +37,24 @@ const isKnown = ({ asked }: Rollout, { id, raw }: Command): boolean =>
 export const refusal = (rollout: Rollout, command: Command): string | null => {
   const { rolloutId } = rollout.plan.target;
   if (command.rolloutId !== null && command.rolloutId !== rolloutId)
-    return `it names the rollout ${command.rolloutId}, and this is ${rolloutId}`;
-  if (rollout.phase === 'rolling-back' || rollout.undoes) return 'the rollout is being rolled back already';
+    return `the command is for rollout ${command.rolloutId}, but the current rollout is ${rolloutId}`;
+  if (rollout.phase === 'rolling-back' || rollout.undoes) return 'the rollout is already rolling back';
   switch (command.name) {
     case 'pause':
-      if (rollout.committedAt !== null)
-        return 'the promotion is past its point of no return: pausing would not make it safer';
-      return rollout.paused === null ? null : `it is paused already (${rollout.paused.by})`;
+      if (rollout.committedAt !== null) return 'stable is already being updated, so pausing would not be safer';
+      return rollout.paused === null ? null : `the rollout is already paused (${rollout.paused.by})`;
     case 'resume':
       if (waitsForApproval(rollout)) return notPermitted(rollout, command.by);
       return rollout.paused === null && !isAtDeploy(rollout)
-        ? 'it is neither paused nor waiting for an approval'
+        ? 'the rollout is neither paused nor waiting for approval'
         : null;
     case 'promote':
-      if (rollout.committedAt !== null && !isStopped(rollout)) return 'it is being promoted already';
+      if (rollout.committedAt !== null && !isStopped(rollout)) return 'the rollout is already being promoted';
       return notPermitted(rollout, command.by);
     case 'abort':
       if (rollout.committedAt === null || isAtDeploy(rollout) || isUndoable(rollout)) return null;
       return rollout.haltedBy === undefined || canBeUndone(rollout)
-        ? 'the promotion is past its point of no return; when it is over, `command: rollback` brings the version before back'
+        ? 'stable is already being updated. When the promotion has finished, run `command: rollback` to restore the previous version'
         : 'the new version serves all traffic, and only the cleanup is left. Finish it with `command: promote`. After that, `command: rollback` releases the previous version';
   }
 };
@@ -80,14 +79,15 @@ const notPermitted = ({ plan }: Rollout, by: string | null): string | null => {
   const { approvers, selfApproval } = plan.conduct.approval;
   const who = by?.toLowerCase() ?? null;
   if (approvers.length > 0 && (who === null || !approvers.includes(who)))
-    return `${by ?? 'a sender without a name'} is not one of the approvers (${approvers.join(', ')})`;
+    return `${by ?? 'an anonymous sender'} is not an approver (${approvers.join(', ')})`;
   if (selfApproval) return null;
-  if (who === null) return 'a sender without a name could be who started the rollout, which may not approve itself';
-  return who === plan.run.actor?.toLowerCase() ? `${by} started the rollout and may not approve it` : null;
+  if (who === null)
+    return 'self-approval is disabled, and an anonymous sender could be the user who started the rollout';
+  return who === plan.run.actor?.toLowerCase() ? `${by} started the rollout, and self-approval is disabled` : null;
 };
 
 const carryOut = (rollout: Rollout, command: Command, now: Ms): Rollout => {
-  const by = command.by ?? 'somebody with access to the cluster';
+  const by = command.by ?? 'a cluster user';
   // A limit that ran out while no job was there ends the rollout, whoever comes next.
   const expired = rollout.committedAt === null ? (holdOver(rollout, now) ?? approvalOver(rollout, now)) : null;
   if (expired !== null && command.name !== 'abort') return fail(rollout, expired, now);
@@ -130,7 +130,7 @@ export const skipRest = (rollout: Rollout, now: Ms): Rollout =>
   enterPhase(onlySent(refreshRecord(rollout, now, 'skipped')), 'promoting', now);
 
 const abort = (rollout: Rollout, by: string, now: Ms): Rollout => {
-  const reason: Reason = { code: 'aborted-by-user', text: `${by} asked for it`, metric: null };
+  const reason: Reason = { code: 'aborted-by-user', text: `Aborted by ${by}`, metric: null };
   // What stable runs decides what can be done about it.
   return rollout.committedAt !== null
     ? enterNamed({ ...onlySent(rollout), reason, paused: null }, 'read-stable', now)

@@ -42,7 +42,7 @@ const isStale = (rollout: Rollout, event: Event): boolean =>
 const decide = (recorded: Rollout, event: Event): Rollout => {
   const { now } = event;
   if (event.kind === 'lock-lost') {
-    const text = `${event.how}; this run writes nothing more`;
+    const text = `Lost the lock: ${event.how}. This run makes no further changes`;
     return end(recorded, 'halted', { code: 'lock-lost', text, metric: null }, now);
   }
   // The time up to now counts by what was so until now: a pause that ends with this event was one.
@@ -148,7 +148,7 @@ const failed = (rollout: Rollout, onFailure: 'roll-back' | 'halt' | 'go-on', rea
 const leftover = ({ stage, plan: { target } }: Rollout, reason: Reason): string => {
   const before =
     stage.name === 'release-autoscaler' ? heldText(target) : stage.name === 'give-back' ? pairText(target) : '';
-  return `${stage.name}: ${reason.text}${before === '' ? '' : `; ${before}`}`;
+  return `Cleanup is incomplete (${stage.name}). ${reason.text}${before === '' ? '' : `. ${before}`}`;
 };
 
 /** Somebody scaled stable up while a weight is held: the canary's share of the work has grown with it. */
@@ -166,7 +166,7 @@ const cameBack = (rollout: Rollout): boolean =>
   !rollout.restoredAgain;
 
 /** Once: whoever writes it again and again must not keep the rollout from ending. */
-const CAME_BACK = 'our entry came back into the route after it was put back; it was removed again';
+const CAME_BACK = 'The canary backend reappeared in the route after cleanup, and was removed again';
 
 const putBackAgain = (rollout: Rollout, now: Ms): Rollout =>
   enterNamed({ ...rollout, restoredAgain: true, warnings: [...rollout.warnings, CAME_BACK] }, 'restore-route', now);
@@ -190,7 +190,11 @@ const stand = (rollout: Rollout, now: Ms): Rollout =>
 const isChecked = (rollout: Rollout, now: Ms): boolean =>
   rollout.checks && rollout.paused !== null && rollout.stage.name === 'bake' && polledSince(rollout, now);
 
-const pausedReason = (by: string): Reason => ({ code: 'paused', text: `it is still paused (${by})`, metric: null });
+const pausedReason = (by: string): Reason => ({
+  code: 'paused',
+  text: `The rollout is still paused (${by})`,
+  metric: null,
+});
 
 const nextStage = (rollout: Rollout, now: Ms): Rollout => {
   if (isKeeping(rollout.stage.name)) return kept(rollout, now);
@@ -222,13 +226,13 @@ const kept = (rollout: Rollout, now: Ms): Rollout => {
 
 const completed = (rollout: Rollout): Reason => ({
   code: 'completed',
-  text: `the new version serves ${allTrafficOf(rollout)}`,
+  text: `The new version serves ${allTrafficOf(rollout)}`,
   metric: null,
 });
 
 /** Ends the job where `until` said; the rollout that is resumed goes past it. */
 const leaveUntil = (rollout: Rollout, until: string, now: Ms): Rollout =>
-  leave({ ...rollout, untilReached: true }, until, { code: 'paused', text: `${until} is reached`, metric: null }, now);
+  leave({ ...rollout, untilReached: true }, until, { code: 'paused', text: `Reached \`${until}\``, metric: null }, now);
 
 /** Traffic that returned to a stable nobody could judge is reported, not hidden; so is what came past the route. */
 const withDoubts = (rollout: Rollout): Rollout => {
@@ -241,7 +245,10 @@ const withDoubts = (rollout: Rollout): Rollout => {
   if (silent === null) return rollout;
   return {
     ...rollout,
-    warnings: [...rollout.warnings, `the updated stable was not judged at ${rollout.stage.name}: ${silent}`],
+    warnings: [
+      ...rollout.warnings,
+      `The updated stable was not analysed ${rollout.stage.name === 'return-all' ? 'with all traffic' : 'with part of the traffic'} (${silent})`,
+    ],
   };
 };
 
@@ -267,7 +274,7 @@ const heldText = ({ autoscaler }: Target): string => {
   if (autoscaler === null) return '';
   const values = autoscaler.fields.map(({ path, was, held }) => {
     const before = was === null ? 'absent' : JSON.stringify(was);
-    return `${nameOf(path)} at ${JSON.stringify(held)}: it was ${before} before the rollout`;
+    return `${nameOf(path)} set to ${JSON.stringify(held)} (${before} before the rollout)`;
   });
   return `${refText(autoscaler.ref)} may still have ${values.join(', and ')}`;
 };
@@ -276,7 +283,7 @@ const heldText = ({ autoscaler }: Target): string => {
 const pairText = ({ pair, namespace, canaryDeployment }: Target): string => {
   if (pair === null) return '';
   const images = pair.images.map(({ container, image }) => `${container}=${image}`).join(', ');
-  return `before the rollout Deployment ${namespace}/${canaryDeployment} had ${pair.replicas} replicas and ${images}`;
+  return `Before the rollout, Deployment ${namespace}/${canaryDeployment} had ${pair.replicas} replicas and ${images}`;
 };
 
 // The stage `read-stable`: past the point of no return, what stable runs decides whether a rollout is finished or undone.
@@ -321,9 +328,9 @@ const afterDeployStep = (rollout: Rollout, observed: Observation, now: Ms): Roll
   if (isOther && (isOldVersion(rollout.plan, stable) || haltedBy !== undefined)) return undo(rollout, why, now);
   if (why.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks) return wait(rollout, now);
   const text = isOther
-    ? 'stable runs neither the old version nor the analysed one, so the traffic stays where it is. To send all traffic to that version, run `command: abort`'
-    : 'stable cannot take the traffic, so it stays where it is. Deploy the old version or a fix to stable, then run `command: abort`';
-  return end(rollout, 'halted', { ...why, code: 'stable-not-updated', text: `${why.text}; ${text}` }, now);
+    ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run `command: abort`'
+    : 'Stable cannot take the traffic, so traffic is unchanged. Deploy the old version or a fix to stable, then run `command: abort`';
+  return end(rollout, 'halted', { ...why, code: 'stable-not-updated', text: `${why.text}. ${text}` }, now);
 };
 
 const finish = (rollout: Rollout, now: Ms): Rollout =>
@@ -335,7 +342,7 @@ const undo = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
 /** The deploy step may still come. A sweep leaves the rollout as it is; a job that was started for it waits for stable. */
 const wait = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.paused !== null) {
-    const text = 'stable is still to be updated by the deploy step that follows `until: promotion`';
+    const text = 'Waiting for the deploy step after `until: promotion` to update stable';
     return leave(rollout, rollout.paused.by, { code: 'paused', text, metric: null }, now);
   }
   return enterNamed({ ...rollout, paused: null, reason: null }, 'await-stable', now);

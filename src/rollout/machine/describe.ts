@@ -1,8 +1,7 @@
-import { subjectOf } from '../../analysis/metric-state.ts';
 import { copiedResourcesOf } from '../../kube/objects/managed.ts';
 import { refText } from '../../kube/objects/objects.ts';
-import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../../util/format.ts';
-import { ALL_TRAFFIC, type Arm, type Ms } from '../../util/units.ts';
+import { formatDuration, formatWeight } from '../../util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { type AskedWorkflow, isJob, testKind } from '../model/checks.ts';
 import { hasMatch } from '../model/cohort.ts';
 import { cohortText } from '../model/cohort-text.ts';
@@ -10,23 +9,27 @@ import type { Command } from '../model/command.ts';
 import type { Entry } from '../model/journal.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Event, MetricState, Rollout, StageName } from '../model/rollout.ts';
+import type { VerificationLevel } from '../model/traffic.ts';
 import { startingText } from '../model/workload-kind.ts';
 import { allTrafficOf } from './bypass-traffic.ts';
+import { metricsText, metricText } from './describe-metrics.ts';
 import { podTroubleOf } from './describe-pods.ts';
 import { drainWasSeen } from './drain.ts';
 import { isCleaning } from './phases/cleaning.ts';
 import { isInPlace, isOldVersion } from './phases/in-place.ts';
 import { isKeeping } from './phases/promoting.ts';
 import { record } from './record.ts';
-import { isTerminal } from './stage.ts';
+import { isTerminal, ruleOf } from './stage.ts';
 import { waitsForApproval } from './waiting.ts';
 
-/** What there is to say about one event, in sentences for console and reports. Pure; usually nothing. */
+/** The log lines for one event. Changes are `info` or above; polls and bookkeeping are `debug`. Pure. */
 export const describe = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => [
   // As recorded, before what follows from it: a new weight begins with empty tallies.
   ...samplesOf(before, event, event.kind === 'sampled' ? record(before, event) : after),
   ...troubleOf(before, event, after),
+  ...waitsBegun(before, event, after),
   ...commandEntries(before, event, after, (rollout, text, level) => entry(rollout, event.now, text, level)),
+  ...stepPassed(before, event, after),
   ...transitionOf(before, event, after),
   ...stageEntered(before, event, after),
   ...ended(before, event, after),
@@ -35,20 +38,20 @@ export const describe = (before: Rollout, event: Event, after: Rollout): readonl
 const groupOf = (rollout: Rollout): string => {
   switch (rollout.phase) {
     case 'preparing':
-      return 'prepare';
+      return 'Prepare';
     case 'progressing': {
       const step = rollout.plan.steps[rollout.step];
-      return `step ${rollout.step + 1} of ${rollout.plan.steps.length}: ${formatWeight(step?.weight ?? 0)}`;
+      return `Step ${rollout.step + 1}/${rollout.plan.steps.length}: ${formatWeight(step?.weight ?? 0)}`;
     }
     case 'promoting':
     case 'promoted':
-      return 'promote';
+      return 'Promote';
     case 'rolling-back':
     case 'rolled-back':
-      return 'roll back';
+      return 'Roll back';
     case 'halted':
     case 'left':
-      return 'end';
+      return 'Result';
   }
 };
 
@@ -59,18 +62,37 @@ const entry = (rollout: Rollout, at: Ms, text: string, level: Entry['level'] = '
   text,
 });
 
-// --- samples: one line each, where it says something new -----------------------
+const sentences = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('. ');
 
-/** The verdict is spoken, and the path that is waited for is reported by one line of its own. */
-const QUIET: readonly StageName[] = ['way-back', 'drain', 'stable-ready'];
+const podsText = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
 
-const isNews = (before: Rollout, state: MetricState): boolean => {
-  if (QUIET.includes(before.stage.name)) return false;
-  const old = before.metrics.find(({ name }) => name === state.name);
-  if (state.noDataSince !== null) return old?.noDataSince == null || old.noDataWhy !== state.noDataWhy;
-  const isCounted = before.plan.metrics.some(({ name, kind }) => name === state.name && kind === 'counted');
-  return !isCounted || before.stage.name === 'bake' || state.step.canary.requests + state.step.stable.requests > 0;
+// --- heartbeat ----------------------------------------------------------------
+
+/** Stages in which the metrics are about the current weight. */
+const ANALYSED: readonly StageName[] = ['bake', 'all-traffic', 'return-some', 'return-all'];
+
+/** Where the rollout is, what it is waiting for, and the current metrics. */
+export const heartbeat = (rollout: Rollout, now: Ms): Entry => {
+  const weight = `Canary at ${formatWeight(rollout.traffic.wanted.canary)}`;
+  const metrics = ANALYSED.includes(rollout.stage.name) ? metricsText(rollout, now) : '';
+  return entry(rollout, now, sentences(`${weight}, ${activityText(rollout, now)}`, metrics));
 };
+
+const activityText = (rollout: Rollout, now: Ms): string => {
+  const { stage, paused, plan, step } = rollout;
+  if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
+  if (waitsForApproval(rollout)) return 'waiting for approval';
+  const intervalMs = plan.steps[step]?.intervalMs ?? 0;
+  if (stage.name === 'bake' && stage.heldMs < intervalMs)
+    return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;
+  if (rollout.waits.length > 0) return 'waiting for more data';
+  return `waiting for ${ruleOf(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
+};
+
+// --- analysis -----------------------------------------------------------------
+
+/** The verdict is already in, so a suspicious metric changes nothing. */
+const QUIET: readonly StageName[] = ['way-back', 'drain', 'stable-ready'];
 
 const samplesOf = (before: Rollout, event: Event, recorded: Rollout): readonly Entry[] => {
   if (event.kind !== 'sampled') return [];
@@ -80,64 +102,48 @@ const samplesOf = (before: Rollout, event: Event, recorded: Rollout): readonly E
   return [
     ...effect.metrics.flatMap((name) => {
       const state = recorded.metrics.find((metric) => metric.name === name);
-      return state === undefined || !isNews(before, state)
-        ? []
-        : [entry(before, event.now, `${name}: ${sampleText(before, state)}${clockText(recorded)}`)];
+      return state === undefined ? [] : [entry(before, event.now, metricText(recorded, state, event.now), 'debug')];
     }),
     ...recorded.metrics.flatMap((state) => suspicionOf(before, state, event.now)),
   ];
 };
 
-/** When suspicion begins, and when a metric that only reports would have ended it: both once, and in full. */
+/** Logged once each: a metric starts to hold the weight, or a dry-run metric would have rolled back. */
 const suspicionOf = (before: Rollout, state: MetricState, now: Ms): readonly Entry[] => {
   const old = before.metrics.find(({ name }) => name === state.name);
   const { verdict, wouldHave, name } = state;
   if (wouldHave !== null && old?.wouldHave === null)
-    return [entry(before, now, `dry run, would have rolled back: ${name}: ${wouldHave.explanation}`, 'warning')];
+    return [entry(before, now, `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`, 'warning')];
   const begins = verdict.kind === 'held' && old?.verdict.kind !== 'held' && !QUIET.includes(before.stage.name);
-  return begins ? [entry(before, now, `${name}: ${verdict.explanation}`, 'warning')] : [];
+  return begins ? [entry(before, now, `Holding the weight. ${name}: ${verdict.explanation}`, 'warning')] : [];
 };
 
-const sampleText = (rollout: Rollout, state: MetricState): string => {
-  // A store finds a new pod with its next scrapes.
-  if (state.noDataSince !== null) return `${state.noDataWhy ?? 'no data'}${rollout.stage.heldMs === 0 ? ' yet' : ''}`;
-  const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
-  const arms: readonly Arm[] = subjectOf(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
-  if (spec?.kind === 'measured') {
-    const value = (arm: Arm): string =>
-      state.value[arm] === null ? 'unknown' : formatNumber(state.value[arm] ?? 0, spec.unit ?? '');
-    return arms.map((arm) => `${arm} ${value(arm)}`).join(', ');
-  }
-  if (spec?.store !== undefined && arms.every((arm) => state.step[arm].requests === 0))
-    return 'the store has nothing of this weight yet';
-  const bad = spec?.kind === 'latency' ? 'too slow' : 'failed';
-  return arms.map((arm) => countedText(state, arm, bad)).join(', ');
+/** Missing data is logged when it starts to hold the step up. Other waits appear in the heartbeat. */
+const waitsBegun = (before: Rollout, event: Event, after: Rollout): readonly Entry[] =>
+  after.waits.flatMap((wait) =>
+    wait.kind === 'no-data' && !before.waits.some((old) => old.kind === 'no-data' && old.metric === wait.metric)
+      ? [entry(after, event.now, `Waiting for metrics (${wait.why})`, 'warning')]
+      : [],
+  );
+
+const stepPassed = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+  const isPassed = ({ steps }: Rollout): boolean => steps[before.step]?.verdict === 'passed';
+  if (before.phase !== 'progressing' || isPassed(before) || !isPassed(after)) return [];
+  // The next weight starts with empty counts, so these come from the state before it.
+  return [entry(before, event.now, sentences('Step passed', metricsText(record(before, event), event.now)))];
 };
 
-const countedText = (state: MetricState, arm: Arm, bad: string): string => {
-  const { requests, failures } = state.step[arm];
-  if (requests === 0) return `${arm} no requests`;
-  return `${arm} ${formatCount(failures)} of ${formatCount(requests)} ${bad} (${formatRatio(failures / requests)})`;
-};
-
-const clockText = (rollout: Rollout): string => {
-  const step = rollout.plan.steps[rollout.step];
-  if (rollout.stage.name !== 'bake' || step === undefined) return '';
-  const waiting = rollout.waits.length > 0 ? ', waiting' : '';
-  return ` · held ${Math.round(rollout.stage.heldMs / 1000)} of ${Math.round(step.intervalMs / 1000)} s${waiting}`;
-};
-
-// --- trouble ------------------------------------------------------------------
+// --- errors -------------------------------------------------------------------
 
 const troubleOf = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
   if (event.kind === 'written' && event.outcome.kind !== 'done') {
-    return [entry(before, event.now, `not written: ${event.outcome.reason}`, 'warning')];
+    return [entry(before, event.now, `Could not apply a change: ${event.outcome.reason}`, 'warning')];
   }
   if (event.kind === 'observe-failed' && before.stage.trouble !== event.reason) {
-    return [entry(before, event.now, `the cluster did not answer: ${event.reason}`, 'warning')];
+    return [entry(before, event.now, `Could not read from the API server: ${event.reason}`, 'warning')];
   }
   if (event.kind === 'save-failed')
-    return [entry(before, event.now, `the state was not saved: ${event.reason}`, 'warning')];
+    return [entry(before, event.now, `Could not save the rollout state: ${event.reason}`, 'warning')];
   const pods = podTroubleOf(before, event, after);
   const news = [...(pods === null ? [] : [pods]), ...after.warnings.slice(before.warnings.length)];
   return news.map((text) => entry(after, event.now, text, 'warning'));
@@ -146,14 +152,14 @@ const troubleOf = (before: Rollout, event: Event, after: Rollout): readonly Entr
 const isLastResort = ({ open }: Rollout, id: number): boolean =>
   open.some((effect) => effect.id === id && effect.kind === 'write' && effect.intent.kind === 'last-resort');
 
-/** Capacity that is made while a weight is held. */
+/** The canary scales up for the next weight during the current step. */
 const podsAhead = ({ stage, open }: Rollout, id: number): number | null => {
   const effect = stage.name === 'bake' ? open.find((one) => one.id === id) : undefined;
   const isScaling = effect?.kind === 'write' && !effect.superseded && effect.intent.kind === 'workload';
   return isScaling && effect.intent.stage.kind === 'canary' ? effect.intent.stage.replicas : null;
 };
 
-// --- turns --------------------------------------------------------------------
+// --- transitions --------------------------------------------------------------
 
 const transitionOf = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
   const isSameStage = before.stage.name === after.stage.name && before.phase === after.phase;
@@ -163,29 +169,35 @@ const transitionOf = (before: Rollout, event: Event, after: Rollout): readonly E
     before.stage.write.kind === 'done' &&
     after.stage.write.kind === 'none'
   )
-    return [entry(after, event.now, 'the last write did not stand; it goes again', 'warning')];
+    return [entry(after, event.now, 'The last change is no longer in effect. Applying it again', 'warning')];
   if (event.kind === 'cancel-requested' && isSameStage && after.phase === 'promoting')
     return [
-      entry(after, event.now, 'the cancel changes nothing: what is under way is the safe end already', 'warning'),
+      entry(
+        after,
+        event.now,
+        'Ignoring the cancellation, because finishing this stage is the safest option',
+        'warning',
+      ),
     ];
   if (event.kind === 'written' && event.outcome.kind === 'done' && isLastResort(before, event.effect)) {
-    const text = `the weights could not be set back; the Service ${after.plan.target.canaryService} leads to the pods of stable now`;
+    const text = `Could not restore the weights. Service ${after.plan.target.canaryService} now selects the stable pods instead`;
     return [entry(after, event.now, text, 'warning')];
   }
   const ahead = event.kind === 'written' && event.outcome.kind === 'done' ? podsAhead(before, event.effect) : null;
-  if (ahead !== null) return [entry(before, event.now, `scaling the canary to ${ahead} pods for what comes next`)];
+  if (ahead !== null)
+    return [entry(before, event.now, `Scaling the canary to ${podsText(ahead)} ahead of the next weight`)];
   if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
-    return [entry(after, event.now, `rolling back: ${after.reason?.text ?? ''}`, 'error')];
+    return [entry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
   }
   if (!isKeeping(before.stage.name) && after.stage.name === 'keep-canary') {
     return [
       entry(
         after,
         event.now,
-        `promotion stops: ${after.reason?.text ?? ''}; ${
+        `Promotion stopped. ${after.reason?.text ?? ''}. ${
           after.traffic.wanted.canary === before.traffic.wanted.canary
-            ? 'the traffic stays as it is'
-            : 'the traffic goes to the canary, the copy known to be good'
+            ? 'Traffic is unchanged'
+            : 'Shifting traffic to the canary, which passed the analysis'
         }`,
         'error',
       ),
@@ -201,15 +213,24 @@ const stageEntered = (before: Rollout, event: Event, after: Rollout): readonly E
   if (drainEnded(before, after)) {
     const stage = before.stage.name === 'drain' ? before.stage : { ...before.stage, since: event.now };
     const wasSeen = [before, after].some((rollout) => drainWasSeen({ ...rollout, stage }, event.now));
-    lines.push(
-      entry(before, event.now, `the old path was ${wasSeen ? 'seen to be empty (V4)' : 'left alone long enough'}`),
-    );
+    lines.push(entry(before, event.now, wasSeen ? 'Canary drained' : 'Drain period ended'));
   }
   const text = isSame && event.kind !== 'started' ? null : stageText(after);
-  return text === null || isTerminal(after.phase) ? lines : [...lines, entry(after, event.now, text)];
+  return text === null || isTerminal(after.phase)
+    ? lines
+    : [...lines, entry(after, event.now, text, isRoutine(after) ? 'debug' : 'info')];
 };
 
-/** Also when it was empty before anybody had to wait for it. */
+/** Bookkeeping, and stages whose result is logged a moment later. A slow one shows in the heartbeat. */
+const ROUTINE: readonly StageName[] = ['claim', 'canary-service', 'settle', 'remove-service', 'unclaim'];
+
+const isRoutine = (rollout: Rollout): boolean =>
+  ROUTINE.includes(rollout.stage.name) || (rollout.stage.name === 'scale' && !scalesUp(rollout));
+
+const scalesUp = ({ plan, step, observation }: Rollout): boolean =>
+  (observation?.canary?.replicas ?? 0) < (plan.steps[step]?.canaryReplicas ?? 0);
+
+/** Also when the canary was already drained, so that the stage was skipped. */
 const drainEnded = (before: Rollout, after: Rollout): boolean => {
   if (before.stage.name === 'drain') return after.stage.name !== 'drain';
   const isReturned = before.stage.name === 'way-back' || before.stage.name === 'return-all';
@@ -222,24 +243,24 @@ const ended = (before: Rollout, event: Event, after: Rollout): readonly Entry[] 
   const reason = after.reason?.text ?? '';
   switch (after.phase) {
     case 'promoted':
-      return [entry(after, event.now, `promoted after ${took}`)];
+      return [entry(after, event.now, `Promoted after ${took}`)];
     case 'rolled-back':
-      return [entry(after, event.now, `rolled back after ${took}: ${reason}`, 'error')];
+      return [entry(after, event.now, `Rolled back after ${took}. ${reason}`, 'error')];
     case 'left':
       return [entry(after, event.now, leftText(after, event.now), 'warning')];
     default:
-      return [entry(after, event.now, `halted after ${took}: ${reason}`, 'error')];
+      return [entry(after, event.now, `Halted after ${took}. ${reason}`, 'error')];
   }
 };
 
 const leftText = ({ plan, traffic, reason, paused }: Rollout, now: Ms): string => {
   const left = Math.max(0, (paused?.since ?? now) + plan.conduct.holdMs - now);
-  return `left with ${formatWeight(traffic.wanted.canary)} on the canary: ${reason?.text ?? ''}; nobody judges it now, and it may stay so for ${formatDuration(left)}`;
+  return `Paused with the canary at ${formatWeight(traffic.wanted.canary)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(left)}`;
 };
 
 type Say = (rollout: Rollout, text: string, level?: Entry['level']) => Entry;
 
-/** What commands, pauses, approvals and workflows have to say, in sentences. Pure. */
+/** Log lines for commands, approvals and checks. */
 const commandEntries = (before: Rollout, event: Event, after: Rollout, say: Say): readonly Entry[] => [
   ...(event.kind === 'commanded' ? answered(before, event.command, after, say) : []),
   ...approvalOf(before, after, say),
@@ -249,21 +270,21 @@ const commandEntries = (before: Rollout, event: Event, after: Rollout, say: Say)
 const answered = (before: Rollout, command: Command, after: Rollout, say: Say): readonly Entry[] => {
   const asked = after.asked.at(-1);
   if (after.asked.length === before.asked.length || asked === undefined) return [];
-  const who = command.by ?? 'somebody with access to the cluster';
+  const who = command.by ?? 'a cluster user';
   if (asked.refused !== null)
-    return [say(before, `${who} asked to ${command.name}; refused: ${asked.refused}`, 'warning')];
-  return [say(before, `${who} asked to ${command.name}${consequence(before, command, after)}`)];
+    return [say(before, `Rejected \`${command.name}\` from ${who}: ${asked.refused}`, 'warning')];
+  return [say(before, `Received \`${command.name}\` from ${who}${consequence(before, command, after)}`)];
 };
 
 const consequence = (before: Rollout, { name }: Command, after: Rollout): string => {
   const weight = formatWeight(after.traffic.wanted.canary);
   switch (name) {
     case 'pause':
-      return `: the weight stands at ${weight} for ${formatDuration(after.plan.conduct.holdMs)} at most, and is judged`;
+      return `. Holding at ${weight} for up to ${formatDuration(after.plan.conduct.holdMs)} while the analysis continues`;
     case 'resume':
-      return waitsForApproval(before) ? ': that approves this step' : '';
+      return waitsForApproval(before) ? '. Step approved' : '';
     case 'promote':
-      return before.phase === 'progressing' ? ': what is left of the steps is skipped' : '';
+      return before.phase === 'progressing' ? '. Skipping the remaining steps' : '';
     case 'abort':
       return '';
   }
@@ -272,135 +293,139 @@ const consequence = (before: Rollout, { name }: Command, after: Rollout): string
 const approvalOf = (before: Rollout, after: Rollout, say: Say): readonly Entry[] => {
   if (!waitsForApproval(after) || waitsForApproval(before)) return [];
   const { approvers, timeoutMs } = after.plan.conduct.approval;
-  const who = approvers.length === 0 ? 'anybody who may send commands' : approvers.join(', ');
-  const comment = after.plan.run.pullRequest === null ? '' : ', or the comment `/canary resume`';
+  const who = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
+  const comment = after.plan.run.pullRequest === null ? '' : ' or comment `/canary resume`';
   return [
     say(
       after,
-      `waiting for approval by ${who}, ${formatDuration(timeoutMs)} at most; the weight is judged meanwhile. To approve: a job with \`command: resume\`${comment}`,
+      `Waiting for approval by ${who}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`,
     ),
   ];
 };
 
 // --- workflows and Jobs -------------------------------------------------------
 
-/** What became of the user's own workflows, in sentences. Why one ends the rollout is told where it does. Pure. */
+/** Status changes of workflow and Job checks. A failure is logged with the rollback that it causes. */
 const workflowsOf = (before: Rollout, after: Rollout, say: Say): readonly Entry[] =>
   before.workflows === after.workflows
     ? []
     : (after.workflows ?? []).flatMap((one, index) => {
         const news = sentence(before.workflows?.[index], one);
-        return news === null ? [] : [say(after, `the ${testKind(one)} ${one.file} ${news.text}`, news.level)];
+        return news === null ? [] : [say(after, `The ${testKind(one)} ${one.file} ${news.text}`, news.level)];
       });
 
 type Sentence = Pick<Entry, 'text'> & Partial<Pick<Entry, 'level'>>;
 
 const sentence = (old: AskedWorkflow | undefined, one: AskedWorkflow): Sentence | null => {
-  if (old === undefined) return { text: 'is being started' };
+  if (old === undefined) return { text: 'is starting' };
   if (one.endedAt !== null && old.endedAt === null) return ending(one);
   if (one.endedAt !== null) return null;
   const [run, why] = [one.run?.url ?? null, one.why];
-  if (run !== null && old.run === null) return { text: `runs: ${run}${why === null ? '' : `; ${why}`}` };
-  if (isJob(one) && one.state === 'started' && old.state === 'asked') return { text: 'runs' };
+  if (run !== null && old.run === null) return { text: `is running: ${run}${why === null ? '' : ` (${why})`}` };
+  if (isJob(one) && one.state === 'started' && old.state === 'asked') return { text: 'is running' };
   if (why === null || why === old.why) return null;
   if (one.rateLimitedMs !== old.rateLimitedMs)
     return {
       text: `is delayed: ${why}. The rollout waits, and this time does not count towards \`within\``,
       level: 'warning',
     };
-  if (isJob(one) && one.state === 'asked') return { text: `does not run yet: ${why}`, level: 'warning' };
+  if (isJob(one) && one.state === 'asked') return { text: `has not started yet: ${why}`, level: 'warning' };
   if (run === null && !isJob(one)) return { text: `has no run yet: ${why}`, level: 'warning' };
   return one.state === 'unheard'
-    ? { text: `is not heard of: ${why}`, level: 'warning' }
-    : { text: `is under way: ${why}` };
+    ? { text: `has an unknown status: ${why}`, level: 'warning' }
+    : { text: `is in progress: ${why}` };
 };
 
 const ending = ({ state, why, askedAt, endedAt }: AskedWorkflow): Sentence | null => {
   if (state === 'passed') return { text: `passed after ${formatDuration((endedAt ?? askedAt) - askedAt)}` };
   if (state !== 'dropped') return null;
   return why === null
-    ? { text: 'was cancelled: nothing waits for it any more' }
+    ? { text: 'was cancelled because its result is no longer needed' }
     : { text: `could not be cancelled: ${why}`, level: 'warning' };
 };
 
+const VERIFIED: Readonly<Record<VerificationLevel, string>> = {
+  V0: 'written to the route',
+  V1: 'accepted by the router',
+  V2: 'programmed in the data plane',
+  V3: 'confirmed by metrics',
+  V4: 'confirmed by metrics',
+};
+
 const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => string>>> = {
-  claim: ({ plan }) =>
-    `marking the objects of ${plan.target.namespace}/${plan.target.deployment} as part of this rollout`,
-  'canary-service': ({ plan }) => `creating the Service ${plan.target.canaryService}`,
-  pin: ({ plan }) => `pinning the traffic to ${plan.target.succeeds?.stable}, whatever is deployed next`,
-  withdraw: ({ plan }) => `deploying the old version again in place of ${plan.target.canaryDeployment}`,
-  preview: () => 'starting a pod of the new version for the preview',
-  'preview-ready': () => 'waiting for the pod of the preview',
+  claim: ({ plan }) => `Annotating the objects of ${plan.target.namespace}/${plan.target.deployment} for this rollout`,
+  'canary-service': ({ plan }) => `Creating Service ${plan.target.canaryService}`,
+  pin: ({ plan }) => `Pinning traffic to ${plan.target.succeeds?.stable}`,
+  withdraw: ({ plan }) => `Redeploying the old version to replace ${plan.target.canaryDeployment}`,
+  preview: () => 'Starting a preview pod with the new version',
+  'preview-ready': () => 'Waiting for the preview pod',
   canary: ({ plan }) => startingText(plan.target),
-  smoke: ({ plan }) => `asking the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
+  smoke: ({ plan }) => `Running HTTP checks against the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
   watchdog: ({ plan }) =>
-    `starting the watchdog: it returns the traffic when this run is silent for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
+    `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
   'hold-autoscaler': ({ plan }) =>
     isPaused(plan)
-      ? `pausing ${autoscalerText(plan)}`
-      : `holding ${autoscalerText(plan)} at ${plan.stableReplicas} pods or more`,
-  companions: ({ plan }) => `copying for the canary: ${copiesText(copiedResourcesOf(plan.target, false))}`,
+      ? `Pausing ${autoscalerText(plan)}`
+      : `Holding ${autoscalerText(plan)} at ${podsText(plan.stableReplicas)} or more`,
+  companions: ({ plan }) => `Copying ${copiesText(copiedResourcesOf(plan.target, false))} for the canary`,
   'scraped-services': ({ plan }) =>
-    `copying for the canary, to have it scraped: ${copiesText(copiedResourcesOf(plan.target, true))}`,
-  'read-stable': ({ plan }) => `looking which version the Deployment ${plan.target.deployment} runs`,
-  'await-stable': ({ plan }) => `waiting for the Deployment ${plan.target.deployment} to run the judged version`,
-  'route-entry': () => 'the canary is ready; adding it to the route with weight 0',
+    `Copying ${copiesText(copiedResourcesOf(plan.target, true))} so that the canary is scraped`,
+  'read-stable': ({ plan }) => `Checking which version Deployment ${plan.target.deployment} runs`,
+  'await-stable': ({ plan }) => `Waiting for Deployment ${plan.target.deployment} to run the analysed version`,
+  'route-entry': () => 'Canary is ready. Adding it to the route with weight 0',
   'open-preview': ({ plan: { target } }) =>
-    target.preview === undefined ? '' : `opening the new version to requests with ${cohortText(target.preview.cohort)}`,
-  settle: ({ plan }) => `watching for ${formatDuration(plan.timings.standMs)} whether the entry stands`,
-  scale: ({ plan, step, observation }) => {
-    const pods = plan.steps[step]?.canaryReplicas ?? 0;
-    return (observation?.canary?.replicas ?? 0) < pods
-      ? `scaling the canary to ${pods} pods`
-      : `seeing that all ${pods} pods of the canary are ready`;
+    target.preview === undefined ? '' : `Routing requests with ${cohortText(target.preview.cohort)} to the preview`,
+  settle: ({ plan }) =>
+    `Waiting ${formatDuration(plan.timings.standMs)} to check that the route change is not reverted`,
+  scale: (rollout) => {
+    const pods = podsText(rollout.plan.steps[rollout.step]?.canaryReplicas ?? 0);
+    return scalesUp(rollout) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
   },
-  'end-cohort': () => "the cohort's time is over; taking its rule out of the route",
+  'end-cohort': () => 'The `match` step is over. Removing its rule from the route',
   shift: ({ traffic, plan }) =>
     hasMatch(plan.target) && traffic.wanted.cohort !== null
-      ? `sending requests with ${cohortText(traffic.wanted.cohort)} to the canary`
+      ? `Routing requests with ${cohortText(traffic.wanted.cohort)} to the canary`
       : traffic.wanted.mirror > 0
-        ? `sending the canary copies of ${formatWeight(traffic.wanted.mirror)} of the requests`
-        : `setting the canary's weight to ${formatWeight(traffic.wanted.canary)}`,
+        ? `Mirroring ${formatWeight(traffic.wanted.mirror)} of requests to the canary`
+        : `Setting canary weight to ${formatWeight(traffic.wanted.canary)}`,
   bake: ({ traffic, plan, step, skipsSteps }) =>
-    `weight ${formatWeight(traffic.wanted.canary)} is in force (${traffic.rung ?? 'not verified'}); ${skipsSteps ? 'judging the canary before the steps are skipped' : `holding it for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
+    `Canary weight is ${formatWeight(traffic.wanted.canary)} (${traffic.rung === null ? 'not verified' : VERIFIED[traffic.rung]}). ${skipsSteps ? 'Analysing the canary once before skipping the remaining steps' : `Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
   capacity: ({ skipsSteps }) =>
-    `${skipsSteps ? 'skipping the steps that are left' : 'all steps passed'}; seeing that the canary has the pods for all traffic`,
-  'all-traffic': (rollout) => `sending ${allTrafficOf(rollout)} to the canary`,
-  commit: () => 'giving up the way back: from here on there is only forward',
+    `${skipsSteps ? 'Skipping the remaining steps' : 'All steps passed'}. Checking that the canary has enough pods for all traffic`,
+  'all-traffic': (rollout) => `Shifting ${allTrafficOf(rollout)} to the canary`,
+  commit: () => 'Promoting. Automatic rollback is no longer available',
   'update-stable': ({ plan, traffic }) =>
-    `updating the Deployment ${plan.target.deployment}${isInPlace(plan) ? ` in place, with ${formatWeight(traffic.wanted.canary)} on the canary` : ''}`,
-  'stable-ready': () => 'waiting for the updated stable',
-  'without-canary': () => 'the canary has no ready pod any more; returning all traffic to stable',
-  'without-stable': () => 'stable has no ready pod; sending all traffic to the canary',
+    `Updating stable Deployment ${plan.target.deployment}${isInPlace(plan) ? ` in place, with the canary at ${formatWeight(traffic.wanted.canary)}` : ''}`,
+  'stable-ready': () => 'Waiting for stable to roll out',
+  'without-canary': () => 'The canary has no ready pods. Shifting all traffic back to stable',
+  'without-stable': () => 'Stable has no ready pods. Shifting all traffic to the canary',
   'revert-stable': ({ observation, plan }) =>
     observation?.stable?.isReleased === true
-      ? `reverting the Deployment ${plan.target.deployment} to the old version`
-      : `waiting for the Deployment ${plan.target.deployment} to be ready`,
+      ? `Reverting Deployment ${plan.target.deployment} to the old version`
+      : `Waiting for Deployment ${plan.target.deployment} to be ready`,
   'return-some': ({ undoes, plan, traffic, observation }) =>
     isInPlace(plan) && !undoes
-      ? `stable is updated; judging it with the ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} it has`
-      : `stable is ready${undoes && isOldVersion(plan, observation?.stable) ? ' and runs the old version' : ''}; returning ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of the traffic to it`,
-  'return-all': () => 'returning all traffic to stable',
+      ? `Stable is updated. Analysing it at ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic`
+      : `Stable is ready${undoes && isOldVersion(plan, observation?.stable) ? ' and runs the old version' : ''}. Shifting ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic back to it`,
+  'return-all': () => 'Shifting all traffic back to stable',
   'keep-canary': ({ traffic }) =>
     traffic.wanted.canary === ALL_TRAFFIC
-      ? 'sending all traffic to the canary'
-      : `the canary gets ${formatWeight(traffic.wanted.canary)}, which it has the pods for`,
-  'keep-capacity': () => 'scaling the canary for all traffic',
+      ? 'Shifting all traffic to the canary'
+      : `Setting canary weight to ${formatWeight(traffic.wanted.canary)}, the most that its pods can serve`,
+  'keep-capacity': () => 'Scaling the canary for all traffic',
   'way-back': ({ plan, traffic }) =>
     plan.abilities.unit === 'pods' && traffic.firstAt !== null
-      ? 'returning all traffic to stable: scaling the canary to 0 and waiting for its pods to terminate'
-      : 'returning all traffic to stable',
-  drain: () => 'waiting until the canary gets no request any more',
-  'restore-route': () => 'putting the route back as it was',
-  'remove-canary': ({ plan }) => `removing the Deployment ${plan.target.canaryDeployment}`,
-  'give-back': ({ plan }) => `giving the Deployment ${plan.target.canaryDeployment} back`,
-  'remove-service': ({ plan }) => `removing the Service ${plan.target.canaryService}`,
-  'remove-companions': ({ plan }) => `removing the canary's copies: ${copiesText(plan.target.companions)}`,
+      ? 'Shifting all traffic back to stable. Scaling the canary to 0 and waiting for its pods to terminate'
+      : 'Shifting all traffic back to stable',
+  drain: () => 'Draining the canary',
+  'restore-route': () => 'Restoring the original route',
+  'remove-canary': ({ plan }) => `Deleting Deployment ${plan.target.canaryDeployment}`,
+  'give-back': ({ plan }) => `Restoring Deployment ${plan.target.canaryDeployment}`,
+  'remove-service': ({ plan }) => `Deleting Service ${plan.target.canaryService}`,
+  'remove-companions': ({ plan }) => `Deleting the canary's copies of ${copiesText(plan.target.companions)}`,
   'release-autoscaler': ({ plan }) =>
-    isPaused(plan)
-      ? `letting ${autoscalerText(plan)} scale again`
-      : `giving ${autoscalerText(plan)} its own bounds back`,
-  unclaim: () => 'removing our marks',
+    isPaused(plan) ? `Resuming ${autoscalerText(plan)}` : `Restoring the replica limits of ${autoscalerText(plan)}`,
+  unclaim: () => "Removing this rollout's annotations",
 };
 
 const isPaused = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';
@@ -411,5 +436,5 @@ const autoscalerText = ({ target }: Plan): string =>
 const copiesText = (companions: Plan['target']['companions']): string =>
   companions.map(({ ref }) => refText(ref)).join(', ');
 
-/** What a stage does, as it begins; null: there is nothing to say. */
+/** Logged when a stage begins. */
 const stageText = (rollout: Rollout): string | null => STAGE_TEXT[rollout.stage.name]?.(rollout) ?? null;

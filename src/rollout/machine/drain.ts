@@ -10,14 +10,14 @@ import { emptyScrapes, readsArrivals } from './arrivals.ts';
 export const isDrained = (rollout: Rollout, now: Ms): string | null => {
   if (now >= drainedAt(rollout)) return null;
   if (rollout.plan.abilities.unit === 'pods')
-    return rollout.observation?.canary?.ready === 0 ? null : 'the canary pods to end';
+    return rollout.observation?.canary?.ready === 0 ? null : 'the canary pods to terminate';
   const { counterMs, minWindowMs } = rollout.plan.timings;
   const arrived = emptyScrapes(minWindowMs / 4);
   if (readsArrivals(rollout) && rollout.metrics.some(({ quietScrapes }) => quietScrapes >= arrived)) return null;
   const seen = rollout.metrics.find((metric) => isCounted(rollout, metric.name) && metric.sampledAt !== null);
   const isQuiet = seen !== undefined && seen.noDataSince === null && seen.quietScrapes >= emptyScrapes(counterMs);
   // Pods that were started for the next weight have users at once, and are found some scrapes later: their failures count too.
-  return isQuiet && knownPart(rollout, seen, 'canary') === 1 ? null : 'the old path to be empty';
+  return isQuiet && knownPart(rollout, seen, 'canary') === 1 ? null : 'the canary to drain';
 };
 
 /** When the path was left alone for long enough, seen or not: the updated stable is judged in that time as well. */

@@ -41,7 +41,7 @@ const tooLong = (rollout: Rollout, now: Ms): Reason | null => {
   // Time in which no job was meant to run is bounded by `hold`.
   return now - rollout.startedAt - rollout.leftMs < timeoutMs
     ? null
-    : reason('timeout', `the rollout took longer than ${formatDuration(timeoutMs)}`);
+    : reason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
 };
 
 /** Its autoscaler could scale stable down until it is held, and brings it back then. */
@@ -56,29 +56,29 @@ const isForeign = ({ plan }: Rollout, canary: ArmStatus): boolean =>
   );
 
 export const routeChanged = (by: string | null, problem: string | null): string =>
-  `${by ?? 'somebody'} changed our entries of the route: ${problem ?? 'its weights are not the ones that were set'}`;
+  `The route was changed by ${by ?? 'another client'} during the rollout: ${problem ?? 'its weights differ from the ones this rollout set'}`;
 
 /** Changes by others that the rollout must not work against. */
 const worldChanged = (rollout: Rollout): Reason | null => {
   const observed = rollout.observation;
   if (observed === null) return null;
   const { target } = rollout.plan;
-  if (observed.stable === null) return reason('stable-changed', `the ${stableText(target)} was deleted`);
+  if (observed.stable === null) return reason('stable-changed', `${stableText(target)} was deleted during the rollout`);
   if (!isOldVersion(rollout.plan, observed.stable)) {
-    return reason('stable-changed', `somebody changed the pod template of the ${stableText(target)}`);
+    return reason('stable-changed', `The pod template of ${stableText(target)} was changed during the rollout`);
   }
   const { stableReplicas } = rollout.plan;
   if (observed.stable.replicas < stableReplicas && !isToBeHeld(rollout)) {
     const scaled = `from ${stableReplicas} to ${observed.stable.replicas} pods`;
-    return reason('stable-changed', `somebody scaled the ${stableText(target)} down ${scaled}`);
+    return reason('stable-changed', `${stableText(target)} was scaled down ${scaled} during the rollout`);
   }
   const hasCanary = rollout.phase !== 'preparing' || ['settle', 'workflows'].includes(rollout.stage.name);
-  if (hasCanary && observed.canary === null) return reason('canary-not-ready', `the ${canaryText(target)} was deleted`);
+  if (hasCanary && observed.canary === null)
+    return reason('canary-not-ready', `${canaryText(target)} was deleted during the rollout`);
   if (hasCanary && observed.canary !== null && isForeign(rollout, observed.canary))
-    return reason('canary-not-ready', `somebody changed the image of the ${canaryText(target)}`);
+    return reason('canary-not-ready', `The image of ${canaryText(target)} was changed during the rollout`);
   const moved = movedCanary(rollout, observed);
-  if (moved !== null)
-    return reason('image-moved', `a canary pod runs ${moved}, which is not the image that was analysed`);
+  if (moved !== null) return reason('image-moved', `A canary pod runs ${moved}, which is not the analysed image`);
   const standing: readonly StageName[] = ['settle', 'bake'];
   if (standing.includes(rollout.stage.name) && freshObservation(rollout)?.asWanted === false) {
     return reason('route-changed', routeChanged(observed.changedBy, observed.trafficProblem));
@@ -88,7 +88,7 @@ const worldChanged = (rollout: Rollout): Reason | null => {
 
 const badAnswer = (rollout: Rollout): Reason | null => {
   const why = answered(rollout)?.why ?? null;
-  return why === null ? null : reason('check-failed', `the canary failed a check: ${why}`);
+  return why === null ? null : reason('check-failed', `Check failed: ${why}`);
 };
 
 const SERVING: readonly StageName[] = ['scale', 'shift', 'smoke', 'bake', 'capacity', 'all-traffic'];
@@ -109,20 +109,20 @@ const badArm = (rollout: Rollout): Reason | null => {
   if (isServing(rollout) && observed.canary?.ready === 0) {
     return reason(
       'canary-not-ready',
-      `no canary pod is ready any more${observed.canary.problem === null ? '' : `: ${observed.canary.problem}`}`,
+      `The canary has no ready pods${observed.canary.problem === null ? '' : `: ${observed.canary.problem}`}`,
     );
   }
   const unreachable = isServing(rollout) ? nobodyReached(rollout, observed) : null;
   if (unreachable !== null) return unreachable;
   if (isReturning(rollout.stage.name) && observed.stable?.ready === 0) {
-    return reason('promote-failed', 'no pod of the updated stable is ready any more');
+    return reason('promote-failed', 'The updated stable has no ready pods');
   }
   if (rollout.stage.name === 'stable-ready') {
     if (isInPlace(rollout.plan) && stableGone(rollout))
-      return reason('promote-failed', 'no pod of stable is ready any more while it is updated');
+      return reason('promote-failed', 'Stable lost all ready pods during its update');
     const moved = movedImage(observed, rollout.analysed);
     if (moved !== null && observed.progress?.kind === 'done') {
-      return reason('image-moved', `stable runs ${moved}, which is not the image that was judged`);
+      return reason('image-moved', `Stable runs ${moved}, which is not the analysed image`);
     }
   }
   return null;
@@ -132,16 +132,15 @@ const badArm = (rollout: Rollout): Reason | null => {
 const nobodyReached = ({ stage, plan }: Rollout, { canary, stable, verification }: Observation): Reason | null => {
   const { canaryService, service } = plan.target;
   if (canaryService === null) return null;
-  if (canary?.endpoints === 0)
-    return reason('canary-not-ready', `the Service ${canaryService} has no endpoints any more`);
+  if (canary?.endpoints === 0) return reason('canary-not-ready', `Service ${canaryService} has no endpoints`);
   if (stage.name !== 'bake' || verification?.kind !== 'pending' || verification.taken !== true) return null;
   // A light look does not tell which Service is missing; a full one follows at once.
   if (canary?.endpoints === null) return null;
   return stable?.endpoints === 0
-    ? reason('stable-changed', `the Service ${service ?? ''} leads to no pod of stable any more`)
+    ? reason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`)
     : reason(
         'weight-not-confirmed',
-        `the router cannot do what the route asks: waiting for ${verification.waitingFor}`,
+        `The router has not applied the route. Still waiting for ${verification.waitingFor}`,
       );
 };
 
@@ -164,7 +163,7 @@ const judged = (rollout: Rollout, now: Ms): Reason | null => {
   return {
     ...verdict,
     code: 'promote-failed',
-    text: `the updated stable is worse than the canary was: ${verdict.text}`,
+    text: `The updated stable is worse than the canary was. ${verdict.text}`,
   };
 };
 
@@ -192,10 +191,12 @@ const startOf = (rollout: Rollout): Ms => {
 const stageFailed = (rollout: Rollout, rule: StageRule, now: Ms): Reason | null => {
   const { stage } = rollout;
   if (stage.retryAt === NEVER)
-    return reason(stage.troubleCode ?? rule.code, stage.trouble ?? `${rule.name} was refused`);
+    return reason(stage.troubleCode ?? rule.code, stage.trouble ?? `Stage ${rule.name} was rejected`);
   const deadline = patience(rollout, rule);
   if (now - startOf(rollout) < deadline) return null;
   const waitingFor = rule.waitingFor(rollout, now);
   const code = stage.troubleCode === 'cluster-unreachable' ? stage.troubleCode : lateCode(rollout, rule);
-  return waitingFor === null ? null : reason(code, `waited ${formatDuration(deadline)} for ${waitingFor}`);
+  return waitingFor === null
+    ? null
+    : reason(code, `Timed out after ${formatDuration(deadline)} waiting for ${waitingFor}`);
 };

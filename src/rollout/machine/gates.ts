@@ -17,18 +17,18 @@ const anded = (names: readonly string[]): string =>
   names.length < 2 ? (names[0] ?? 'nothing') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 
 const noPromotionWait = (plan: Rollout['plan']): string | null => {
-  if (!plan.abilities.allTraffic) return 'where the share is that of pods, there is no `until: promotion`';
-  return isInPlace(plan) ? 'with `promote-at: last-step` there is no `until: promotion`' : null;
+  if (!plan.abilities.allTraffic) return '`until: promotion` is not available when traffic is split by replica count';
+  return isInPlace(plan) ? '`until: promotion` is not available with `promote-at: last-step`' : null;
 };
 
 /** Why a resumed rollout cannot end where a job's `until` says: null when it can, or when nothing was said. */
 export const cannotEndThere = (until: Until | null, { plan, step, committedAt }: Rollout): string | null => {
   if (until === null) return null;
   if (committedAt !== null)
-    return `\`until\` comes too late: ${isInPlace(plan) ? 'stable is being updated' : 'all traffic is on the canary'} already`;
+    return `it is too late for \`until\`, because ${isInPlace(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
   if (until.kind === 'promotion') return noPromotionWait(plan);
   const ahead = plan.steps.slice(step + 1).map(({ asked }) => asked);
   if (ahead.includes(until.weight)) return null;
   const known = [...ahead.map(formatWeight), ...(noPromotionWait(plan) === null ? ['`promotion`'] : [])];
-  return `\`until: ${formatWeight(until.weight)}\` is not ahead of the rollout; what is: ${anded(known)}`;
+  return `\`until: ${formatWeight(until.weight)}\` does not match a remaining step. Remaining: ${anded(known)}`;
 };

@@ -43,10 +43,10 @@ export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricStat
   const { store, name, onNoData } = spec;
   if (store === undefined || reportedOf(rollout, state) >= neededUntil(rollout, store)) return null;
   if (isSettlingStill(rollout, spec, state))
-    return `${name}: the store is ${formatDuration(store.delayMs)} late, and has the end of this step at ${formatTime(settledAt(rollout))}`;
+    return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(settledAt(rollout))}`;
   return onNoData === 'ignore'
     ? null
-    : `${name}: the store has nothing of the ${subjectOf(rollout)} for the end of this step`;
+    : `${name}: the metrics provider has no ${subjectOf(rollout)} data for the end of this step`;
 };
 
 /** Whether anything of this weight can have been judged. */
@@ -113,7 +113,7 @@ export const foldLate = (
     noData(
       rollout,
       { ...metric, noDataSince: before.noDataSince },
-      `the store has nothing newer than ${formatTime(newest)}`,
+      `the metrics provider has no data after ${formatTime(newest)}`,
       now,
     );
   const analysed = isEarly ? { ...metric, ...withData, sampledAt: now } : isStale ? stale() : metric;
@@ -124,6 +124,6 @@ export const foldLate = (
 export const withUnreportedHarm = (rollout: Rollout): Rollout => {
   const store = lateCounter(rollout.plan);
   if (store === null || rollout.phase !== 'rolling-back') return rollout;
-  const text = `the store is ${formatDuration(store.delayMs)} late: the canary's last requests and failures are not in these numbers`;
+  const text = `The metrics provider lags by ${formatDuration(store.delayMs)}, so these numbers do not include the canary's last requests and errors`;
   return rollout.warnings.includes(text) ? rollout : { ...rollout, warnings: [...rollout.warnings, text] };
 };

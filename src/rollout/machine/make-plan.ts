@@ -99,8 +99,8 @@ const tooLate = (plan: Plan): Finding | null => {
   const slack = bucketSlack(plan);
   const needed = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index) + slack, 0);
   if (slack === 0 || needed < plan.timings.timeoutMs) return null;
-  const message = `each step waits for the store, so that they take up to ${formatDuration(needed)}; \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
-  return finding('timeout-too-short-for-provider', 'timeout', message, 'raise `timeout`, or take fewer weights');
+  const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(needed)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
+  return finding('timeout-too-short-for-provider', 'timeout', message, 'Raise `timeout`, or use fewer weights');
 };
 
 /** At 100 % stable gets no traffic: a limit relative to it could never be judged, nor counts that began there. */
@@ -110,15 +110,15 @@ const comparedWithNobody = (steps: readonly Step[], metrics: readonly MetricSpec
   const relative = metrics.find((one) => one.kind === 'measured' && one.maxIncrease !== null && !one.dryRun);
   if (relative !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
     return uncompared(
-      `${relative.name}: \`max-increase\` compares with stable, which gets no traffic at 100 %`,
-      'end the weights below 100, or use `max`',
+      `Metric ${relative.name} uses \`max-increase\` to compare with stable, but stable gets no traffic at 100%`,
+      'Keep the weights below 100, or use `max`',
     );
   }
   const counted = metrics.find((one) => one.kind !== 'measured' && !one.dryRun);
   if (counted !== undefined && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
     return uncompared(
-      `${counted.name}: with 100 % as the first weight there is no stable traffic to compare with`,
-      'begin with a small weight',
+      `The first weight is 100%, so metric ${counted.name} has no stable traffic to compare with`,
+      'Start with a small weight',
     );
   }
   return null;
@@ -176,7 +176,7 @@ const podSteps = (spec: Spec, { stableReplicas }: Facts): Result<PodPlan, Findin
   );
   if (!expressed.ok) {
     const advice =
-      'choose weights that the number of stable pods can express, run more stable pods, or use a route that splits requests';
+      'Choose weights that fit the stable replica count, run more stable pods, or use a router that splits requests';
     return problem(finding('weights-need-more-replicas', 'weights', expressed.problem, advice));
   }
   const steps = expressed.value.map(({ asked: wanted, weight, canaryReplicas, merged }) => {
@@ -189,7 +189,7 @@ const podSteps = (spec: Spec, { stableReplicas }: Facts): Result<PodPlan, Findin
   const joined = expressed.value
     .filter(({ merged }) => merged.length > 0)
     .map((step) => {
-      const message = `${[...step.merged, step.asked].map(formatWeight).join(' and ')} ask for as many pods (${step.canaryReplicas}): they are one step of ${formatWeight(step.weight)}`;
+      const message = `Weights ${[...step.merged, step.asked].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
       return finding('weights-merged', 'weights', message);
     });
   return ok({ steps, findings: joined });
@@ -199,8 +199,8 @@ const slowScrape = ({ scrapeIntervalMs, ahead, metrics }: Facts): readonly Findi
   // Scrapes come a few milliseconds late.
   const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
   if (ahead?.metrics.length === metrics.length || seconds <= USUAL_SCRAPE_MS / 1000) return [];
-  const message = `the metrics store scrapes every ${seconds} s: a bad release is seen that much later`;
-  return [finding('scrape-interval-slow', 'metrics', message, 'scrape at least every 15 s')];
+  const message = `The scrape interval is ${seconds}s, which delays the detection of a bad release by as much`;
+  return [finding('scrape-interval-slow', 'metrics', message, 'Use a scrape interval of 15s or less')];
 };
 
 const analysisOf = (asked: AnalysisSpec, { metrics, calibrations }: Facts): PlannedAnalysis => {

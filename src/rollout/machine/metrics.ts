@@ -56,7 +56,7 @@ export const foldSamples = (
   return { ...counted, metrics: withVerdicts(counted).map((metric) => remembered(counted, metric, now)) };
 };
 
-const CUT = 'its range reaches back to an earlier canary: only the time since this rollout began is read';
+const CUT = 'its range overlaps an earlier canary, so only data since the start of this rollout is used';
 
 const assumedIn = (sample: Sample): readonly string[] => {
   const read = sample.arm === 'canary' ? withoutEarlier(sample) : sample;
@@ -64,7 +64,7 @@ const assumedIn = (sample: Sample): readonly string[] => {
   return [...(read === sample ? [] : [CUT]), ...(read.assumed === undefined ? [] : [read.assumed])];
 };
 
-const PRORATED = 'the canary has had traffic for only a part of the range of `rate`, so `min` applies to that part';
+const PRORATED = 'the canary has had traffic for only part of the `rate` range, so `min` is prorated';
 
 const prorated = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
   const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
@@ -78,7 +78,7 @@ const withAssumed = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rol
   const texts = samples
     .filter(({ arm }) => arm === subjectOf(rollout))
     .flatMap((sample) =>
-      [...assumedIn(sample), ...prorated(rollout, sample, now)].map((text) => `metric "${sample.metric}": ${text}`),
+      [...assumedIn(sample), ...prorated(rollout, sample, now)].map((text) => `Metric "${sample.metric}": ${text}`),
     );
   const fresh = texts.filter((text) => !rollout.warnings.includes(text));
   return fresh.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...fresh] };
@@ -87,8 +87,8 @@ const withAssumed = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rol
 /** Once: the next pods would say the same. */
 const withWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
   if (pod === undefined || rollout.countersFell) return rollout;
-  const whose = POD_NAME.test(pod) ? `those of ${pod}` : 'those without a known pod';
-  const text = `counters went down although no container began anew: ${whose}; several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only what rises above the highest count is analysed, so the counts are too low`;
+  const whose = POD_NAME.test(pod) ? `pod ${pod}` : 'series without a known pod';
+  const text = `Counters decreased without a container restart (${whose}). Several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only increases above the highest value are analysed, so the counts are too low`;
   return { ...rollout, countersFell: true, warnings: [...rollout.warnings, text] };
 };
 
@@ -188,8 +188,7 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
   const referenceValue = reference?.kind === 'value' ? reference.value : null;
   const answer = toAnalyse(spec, of(subject), referenceValue);
   const why = unusable(answer, subject);
-  if (why !== null || answer?.kind !== 'value')
-    return noData(rollout, metric, why ?? `no value from the ${subject}`, now);
+  if (why !== null || answer?.kind !== 'value') return noData(rollout, metric, why ?? `no value for ${subject}`, now);
   const isCut = answer !== of(subject);
   const limits = makesUpMin(rollout, spec, answer.value, isCut, now) ? { ...spec, min: null } : spec;
   const result = measure(limits, answer.value, referenceValue, subject);
@@ -199,7 +198,7 @@ const foldMeasured = (rollout: Rollout, metric: MetricState, spec: MeasuredSpec,
     return noData(
       rollout,
       { ...metric, value },
-      `no value above zero from the ${other(subject)}, which \`max-increase\` needs: add \`max\``,
+      `\`max-increase\` needs a value above zero for ${other(subject)}; add \`max\``,
       now,
     );
   const isFailed = result.kind === 'failed';

@@ -72,7 +72,7 @@ const recordAnswer = (rollout: Rollout, effect: Effect, event: Answer): Rollout 
         savedAt: event.now,
         stage: {
           ...rollout.stage,
-          trouble: `the state was not saved: ${event.reason}`,
+          trouble: `could not save the rollout state: ${event.reason}`,
           troubleCode: event.code ?? null,
           // The way back waits for no save.
           retryAt: rollout.stage.name === 'way-back' ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,

@@ -43,7 +43,7 @@ export const uncountedStable = (rollout: Rollout): string | null => {
       return kind !== 'measured' && onNoData !== 'ignore' && stable.requests === 0 && due >= ENOUGH_REQUESTS;
     },
   );
-  return uncounted === undefined ? null : `${uncounted[0].name}: no request to stable was counted yet`;
+  return uncounted === undefined ? null : `${uncounted[0].name}: no stable requests counted yet`;
 };
 
 type BakeWait = Extract<Wait, { metric: string }>;
@@ -185,7 +185,7 @@ const missingData = (rollout: Rollout, now: Ms): Reason | null => {
 const couldNotAnalyse = (metric: string, why: string, waited: Ms): Reason => ({
   code: 'metric-no-data',
   metric,
-  text: `could not be judged: ${why}, for ${formatDuration(waited)}`,
+  text: `Canary analysis had no usable data for ${formatDuration(waited)} (${why})`,
 });
 
 /** A preset's selectors are known to be right, so a canary without any series has one of few causes. */
@@ -194,10 +194,11 @@ const withCauses = (rollout: Rollout, reason: Reason): Reason => {
   const isPreset = spec !== undefined && spec.kind !== 'measured' && spec.signals !== undefined;
   if (!isPreset || state === undefined || state.total.canary.requests > 0 || state.step.stable.requests === 0)
     return reason;
-  const causes = 'no user reaches the canary, it answers none, it is not scraped, or its metrics were renamed';
+  const causes =
+    'Either the canary receives no traffic, does not respond or is not scraped, or its metrics were renamed';
   return {
     ...reason,
-    text: `${reason.text}. Stable had ${formatCount(state.step.stable.requests)} requests meanwhile, so ${causes}`,
+    text: `${reason.text}. Stable served ${formatCount(state.step.stable.requests)} requests in that time. ${causes}`,
   };
 };
 
@@ -282,13 +283,13 @@ const wrongShare = (rollout: Rollout): Reason | null => {
   const unconfirmed = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
   if (leastShare(rollout, state) > asked + tolerance) {
     return unconfirmed(
-      `${formatWeight(rollout.traffic.wanted.canary)} asked, but ${formatWeight(seen.share)} of ${seen.requests} requests reached the canary`,
+      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(seen.share)} of ${formatCount(seen.requests)} requests`,
     );
   }
   // A preset has a signal of its own for this, which names the other causes.
   if (!isPreset && seen.canary === 0 && asked * seen.requests >= ENOUGH_REQUESTS) {
     return unconfirmed(
-      `${formatWeight(rollout.traffic.wanted.canary)} asked, but none of ${seen.requests} requests reached the canary`,
+      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received none of ${formatCount(seen.requests)} requests`,
     );
   }
   return null;

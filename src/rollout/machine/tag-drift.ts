@@ -98,7 +98,7 @@ const some = (texts: readonly string[]): string =>
 
 const WHY: Readonly<Record<Drift, string>> = {
   platform: 'the canary did not run on this platform',
-  kind: "the canary's nodes tell another kind of digest",
+  kind: "the canary's nodes report a different kind of digest",
 };
 
 /** Images of stable that could not be compared, as a warning for each reason that is reported once. */
@@ -110,7 +110,9 @@ export const withUncompared = (rollout: Rollout): Rollout => {
     const others = all.filter(({ doubt }) => doubt === why);
     return others.length === 0
       ? []
-      : [`not compared, because ${WHY[why]}: ${some(others.map(({ id }) => words(observation, id)))}`];
+      : [
+          `Image digests were not compared because ${WHY[why]}: ${some(others.map(({ id }) => words(observation, id)))}`,
+        ];
   });
   const news = told.filter((text) => !warnings.includes(text));
   return news.length === 0 ? rollout : { ...rollout, warnings: [...warnings, ...news] };

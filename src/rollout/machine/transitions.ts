@@ -43,7 +43,7 @@ export const isStableGone = (
 
 const withNobody = ({ plan }: Rollout, reason: Reason): Reason => ({
   ...reason,
-  text: `${reason.text}; there is nothing to go back to, so the canary ${plan.target.canaryDeployment} keeps its traffic`,
+  text: `${reason.text}. Stable cannot take traffic, so the canary ${plan.target.canaryDeployment} keeps serving`,
 });
 
 /** All traffic goes to the side that has pods. `arms`: what shows that the other has none. */
@@ -72,7 +72,7 @@ const isBadInPlace = (rollout: Rollout): boolean =>
 
 /** Why it turned back or stopped stays the reason; what then kept it from ending well is said too. */
 const withTrouble = (first: Reason | null, trouble: Reason): Reason =>
-  first === null ? trouble : { ...first, text: `${first.text}; then: ${trouble.text}` };
+  first === null ? trouble : { ...first, text: `${first.text}. Then: ${trouble.text}` };
 
 /** What is under way already is what a cancel would ask for, or all that is left is better finished than left. */
 const isBeyondCancel = (rollout: Rollout): boolean => {
@@ -86,7 +86,7 @@ const isBeyondCancel = (rollout: Rollout): boolean => {
 /** The runner asks for an end: all traffic back at once, or, with `on-cancel: keep`, everything left as it is. */
 export const cancel = (rollout: Rollout, now: Ms): Rollout => {
   if (isBeyondCancel(rollout)) return rollout;
-  const reason: Reason = { code: 'cancelled', text: 'the workflow run was cancelled', metric: null };
+  const reason: Reason = { code: 'cancelled', text: 'The workflow run was cancelled', metric: null };
   if (rollout.plan.conduct.onCancel === 'keep' && rollout.committedAt === null)
     return leave(rollout, 'the cancelled run', reason, now);
   return fail(rollout, reason, now);

@@ -11,7 +11,7 @@ export const waitsForApproval = ({ approval, step }: Rollout): boolean =>
 export const holdOver = ({ paused, plan }: Rollout, now: Ms): Reason | null => {
   const { holdMs } = plan.conduct;
   if (paused === null || now - paused.since < holdMs) return null;
-  const text = `nobody resumed it within ${formatDuration(holdMs)} (\`hold\`); it was paused by ${paused.by}`;
+  const text = `The rollout was paused by ${paused.by} and not resumed within ${formatDuration(holdMs)} (\`hold\`)`;
   return { code: 'hold-expired', text, metric: null };
 };
 
@@ -19,6 +19,6 @@ export const holdOver = ({ paused, plan }: Rollout, now: Ms): Reason | null => {
 export const approvalOver = (rollout: Rollout, now: Ms): Reason | null => {
   const { timeoutMs } = rollout.plan.conduct.approval;
   if (rollout.approval === null || !waitsForApproval(rollout) || now - rollout.approval.since < timeoutMs) return null;
-  const text = `nobody approved within ${formatDuration(timeoutMs)}`;
+  const text = `The step was not approved within ${formatDuration(timeoutMs)}`;
   return { code: 'approval-timeout', text, metric: null };
 };

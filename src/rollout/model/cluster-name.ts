@@ -7,7 +7,7 @@ const FORM = /^[A-Za-z0-9](?:[A-Za-z0-9._/-]*[A-Za-z0-9])?$/;
  */
 export const isClusterName = (text: string): boolean => text.length <= LONGEST && FORM.test(text);
 
-export const CLUSTER_NAME_RULE = `at most ${LONGEST} letters, digits, \`-\`, \`_\`, \`.\` and \`/\`, with a letter or digit at both ends`;
+export const CLUSTER_NAME_RULE = `at most ${LONGEST} letters, digits, \`-\`, \`_\`, \`.\` and \`/\`, starting and ending with a letter or digit`;
 
 /** Of one release: as many as a matrix can have jobs. */
 export const MOST_CLUSTERS = 256;

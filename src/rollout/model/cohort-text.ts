@@ -18,7 +18,7 @@ export const PLAIN_ADDRESS: RegExp = /^[A-Za-z0-9][A-Za-z0-9.-]{0,252}(\/[\w./-]
 
 /** `the header x-canary: always`, `the cookie canary=always`. */
 export const cohortText = ({ kind, name, value }: Cohort): string =>
-  kind === 'header' ? `the header ${name}: ${value}` : `the cookie ${name}=${value}`;
+  kind === 'header' ? `header ${name}: ${value}` : `cookie ${name}=${value}`;
 
 /**
  * Of a `Cookie` header (RFC 6265, 4.2.1) that has the cookie, the whole text: some proxies search for a pattern, and others

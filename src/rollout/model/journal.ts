@@ -3,13 +3,14 @@ import type { Ms } from '../../util/units.ts';
 /** One sentence of what happened, as console lines and reports show it. Plain text; hostile parts are not escaped here. */
 export interface Entry {
   readonly at: Ms;
-  /** Lines are grouped by this: `prepare`, `step 2 of 5: 10 %`, `promote`, `roll back`. */
+  /** Lines are grouped by this: `Prepare`, `Step 2/5: 10%`, `Promote`, `Roll back`. */
   readonly group: string;
-  readonly level: 'info' | 'warning' | 'error';
+  /** `debug` lines appear only with step debug logging, and never in a report. */
+  readonly level: 'debug' | 'info' | 'warning' | 'error';
   readonly text: string;
 }
 
-/** What is kept of a run's sentences: a rollout of many hours must not fill the memory of its runner. */
+/** The log that reports include. It is bounded, so that a long rollout cannot fill the runner's memory. */
 export interface Journal {
   add(entry: Entry): void;
   /** The first and the last, with one line between them that says how many are left out. */
@@ -27,6 +28,7 @@ export const createJournal = (limits = { first: FIRST, last: LAST }): Journal =>
   let left: { readonly count: number; readonly end: Entry } | null = null;
   return {
     add: (given) => {
+      if (given.level === 'debug') return;
       const entry = given.text.length > TEXT_LIMIT ? { ...given, text: `${given.text.slice(0, TEXT_LIMIT)}…` } : given;
       if (first.length < limits.first) return void first.push(entry);
       last.push(entry);
@@ -41,5 +43,5 @@ const leftOut = (count: number, { at, group }: Entry): Entry => ({
   at,
   group,
   level: 'info',
-  text: `… ${count === 1 ? '1 entry is' : `${count} entries are`} left out here …`,
+  text: `… ${count === 1 ? '1 line' : `${count} lines`} omitted …`,
 });

@@ -37,6 +37,8 @@ const armStatus = z.object({
   aliases: z.array(z.array(text)).max(1000).exactOptional(),
   /** Why pods are not ready, in words: waiting reason, last state. */
   problem: text.nullable(),
+  /** The Kubernetes reason why pods fail to start, such as `ImagePullBackOff`. Absent: none, or they are merely starting. */
+  failure: text.exactOptional(),
   /** By pod name, what changes when a container restarts: uid, restarts and starts. null: this poll did not read pods. */
   lives: z.record(z.string().max(253), text).nullable(),
 });

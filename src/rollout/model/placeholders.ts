@@ -59,7 +59,7 @@ const escapeFor = (value: string, context: Context): string => {
       .replaceAll('\n', '\\n')
       .replaceAll('\r', '\\r');
   }
-  if (!SAFE_IN[context].test(value)) throw new Error('a placeholder value would change the query around it');
+  if (!SAFE_IN[context].test(value)) throw new Error('A placeholder value would change the structure of the query');
   return value;
 };
 

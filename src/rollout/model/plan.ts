@@ -40,7 +40,7 @@ const COPIED_RESOURCES: readonly ResourceKind[] = [...Object.values(COPIED), HOR
 const copiedResource = z.object({
   ref: refOf(z.enum([...COPIED_KINDS, 'HorizontalPodAutoscaler', 'Service'])).refine(
     (ref) => COPIED_RESOURCES.some((kind) => isKind(ref, kind)),
-    'is none of the resources that are copied',
+    'is not a resource that is copied for the canary',
   ),
   /** The object to create, without the fencing tokens. */
   body: json,
@@ -67,7 +67,10 @@ const heldField = z.object({
 });
 const autoscaler = z
   .object({ ref: refOf(z.enum(['HorizontalPodAutoscaler', 'ScaledObject'])), fields: z.array(heldField).min(1).max(2) })
-  .refine(({ ref, fields }) => fields.every(({ path }) => isHeldOn(ref, path)), 'has a field that is never held');
+  .refine(
+    ({ ref, fields }) => fields.every(({ path }) => isHeldOn(ref, path)),
+    'has a field that the action never pins',
+  );
 /** The fields of an autoscaler that the rollout holds. */
 export type Autoscaler = Infer<typeof autoscaler>;
 
@@ -185,7 +188,7 @@ export type Target = Common & OfKind;
 export type UnroutedTarget = Omit<Common, 'router' | 'routes'> & OfKind;
 
 const target = targetFields
-  .refine(({ pair, succeeds }) => pair === null || succeeds === undefined, 'is of two kinds of workload')
+  .refine(({ pair, succeeds }) => pair === null || succeeds === undefined, 'names two kinds of workload')
   .transform((fields) => fields as Target);
 
 const plannedStep = z.object({

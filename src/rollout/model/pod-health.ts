@@ -1,6 +1,7 @@
 import { asKind, type ContainerStatus } from '../../kube/objects/built-in.ts';
-import { conditionOf, isTrue } from '../../kube/objects/conditions.ts';
+import { conditionOf, isReady, isTrue } from '../../kube/objects/conditions.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
+import { containerStatusesOf } from '../../kube/objects/pods.ts';
 import { textOf } from '../../util/shape.ts';
 import type { Watched } from './pods-state.ts';
 
@@ -30,6 +31,35 @@ const stays = (pod: KubeObject): boolean =>
   pod.metadata.deletionTimestamp === undefined &&
   mayRun(pod) &&
   !isTrue(conditionOf(asKind('Pod', pod).status, 'DisruptionTarget'));
+
+/** Waiting reasons of a container that is starting normally. */
+const STARTING: readonly string[] = ['ContainerCreating', 'PodInitializing'];
+
+/** The kubelet alternates between a failure and its back-off, so each pair has one name. */
+const containerFailure = ({ state, lastState, ready }: ContainerStatus): string | null => {
+  const waiting = textOf(state?.waiting?.reason);
+  if (waiting !== null && !STARTING.includes(waiting))
+    return waiting === 'ErrImagePull' ? 'ImagePullBackOff' : waiting.slice(0, 100);
+  const hasCrashed =
+    (state?.terminated?.exitCode ?? 0) !== 0 || (state?.terminated == null && lastState?.terminated != null);
+  return hasCrashed && ready !== true ? 'CrashLoopBackOff' : null;
+};
+
+const podFailure = (pod: KubeObject): string | null => {
+  const { status } = asKind('Pod', pod);
+  if (status?.phase === 'Failed') return 'Failed';
+  if (conditionOf(status, 'PodScheduled')?.['reason'] === 'Unschedulable') return 'Unschedulable';
+  const reasons = containerStatusesOf(pod).map(containerFailure);
+  return reasons.find((reason) => reason !== null) ?? null;
+};
+
+/** The Kubernetes reason why a workload's pods fail to start; null when they are ready or merely starting. */
+export const startFailure = (workload: KubeObject | null, pods: readonly KubeObject[]): string | null => {
+  // Quota or admission rejected the pods, so there are none to inspect.
+  if (isTrue(conditionOf(workload?.['status'], 'ReplicaFailure'))) return 'ReplicaFailure';
+  const unready = pods.filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReady(pod));
+  return unready.map(podFailure).find((reason) => reason !== null) ?? null;
+};
 
 export const healthOf = (pods: readonly KubeObject[]): readonly PodHealth[] =>
   pods

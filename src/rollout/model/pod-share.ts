@@ -31,7 +31,9 @@ export const expressibleSteps = (
   for (const asked of weights) {
     const canaryReplicas = podsFor(asked, stable);
     if (canaryReplicas === null)
-      return problem(`with replicas, ${formatWeight(asked)} is out of reach: stable keeps all its pods`);
+      return problem(
+        `A weight of ${formatWeight(asked)} is not possible with a replica-based split, because stable keeps all its pods`,
+      );
     const last = steps.at(-1);
     const same = last?.canaryReplicas === canaryReplicas ? last : null;
     if (same !== null) steps.pop();
@@ -50,8 +52,8 @@ export const tooCoarse = (first: BasisPoints, stable: number): string | null => 
   if (ALL_TRAFFIC * smallest <= 2 * first * (smallest + stable)) return null;
   const needed = Math.ceil(ALL_TRAFFIC / (2 * first)) - 1;
   return (
-    `${formatWeight(first)} was asked for first, but one canary pod beside ${stable} stable ${stable === 1 ? 'pod' : 'pods'} ` +
-    `gets ${formatWeight(podShare(1, stable))}: that needs at least ${needed} stable pods`
+    `The first weight is ${formatWeight(first)}, but one canary pod next to ${stable} stable ${stable === 1 ? 'pod' : 'pods'} ` +
+    `gets ${formatWeight(podShare(1, stable))}. That weight needs at least ${needed} stable pods`
   );
 };
 

@@ -79,14 +79,12 @@ export const misplaced = (language: Language, text: string, use: PlaceholderUse)
   const shown = `\`{{${use.name}}}\``;
   if (pattern !== null) return null;
   if (use.name !== 'pods')
-    return !isQuoted && language.bare === undefined && OF_VERSION.includes(use.name)
-      ? `${shown} must stand in quotes`
-      : null;
+    return !isQuoted && language.bare === undefined && OF_VERSION.includes(use.name) ? `${shown} must be quoted` : null;
   if (!isQuoted && language.barePods !== undefined) return null;
   if (language.pattern === undefined)
-    return `${shown} is a regular expression, and this store has none; select by \`{{deployment}}\``;
+    return `${shown} is a regular expression, which this provider does not support. Select by \`{{deployment}}\``;
   return !isQuoted || COMPARED.test(before)
-    ? `${shown} is a regular expression; write it as in \`${language.pattern.example}\``
+    ? `${shown} is a regular expression. Use it as in \`${language.pattern.example}\``
     : null;
 };
 
@@ -138,7 +136,7 @@ export const bindIn = (
     const value = Object.hasOwn(values, use.name) ? values[use.name] : undefined;
     if (value === undefined) return problem('the query has an unknown placeholder');
     if (!(use.name === 'pods' ? PODS : NAME).test(value))
-      return problem(`the value of \`{{${use.name}}}\` would change the query around it`);
+      return problem(`the value of \`{{${use.name}}}\` would change the structure of the query`);
     const wrong = misplaced(language, text, use);
     if (wrong !== null) return problem(wrong);
     bound += text.slice(done, use.from) + written(language, standOf(language, text, use), use.name, value);

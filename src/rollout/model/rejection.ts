@@ -21,14 +21,14 @@ export const unconnected = (problem: {
 
 /** Mistakes in what the user wrote. */
 export const misconfigured = (findings: readonly ConfigFinding[]): Outcome => {
-  const text = `${findings.length} ${findings.length === 1 ? 'mistake' : 'mistakes'} in the configuration`;
+  const text = `${findings.length} configuration ${findings.length === 1 ? 'error' : 'errors'}`;
   return { kind: 'rejected', reason: { code: 'invalid-config', text, metric: null }, findings, subject: null };
 };
 
 /** What the checks found; the first error gives the reason. */
 export const refused = (findings: readonly Finding[], subject: Subject | null): Outcome => {
   const first = findings.find(({ severity }) => severity === 'error');
-  const text = first?.message ?? 'refused without a reason';
+  const text = first?.message ?? 'Rejected without a reason';
   return {
     kind: 'rejected',
     reason: { code: first?.code ?? 'internal-error', text, metric: null },

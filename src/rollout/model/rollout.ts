@@ -250,7 +250,7 @@ export const rolloutSchema = z.object({
   restoredAgain: z.literal(true).exactOptional(),
   /** The pre-flight warnings that it began with; absent: saved by a version that did not record them. */
   findings: z
-    .array(z.object({ rule: text, where: text, message: text }))
+    .array(z.object({ rule: text, where: text, message: text, severity: z.literal('note').exactOptional() }))
     .max(1000)
     .exactOptional(),
   /** The weight is stopped where it is, and still analysed while a job runs. `by`: `octocat`, `until: 20`, `the cancelled run`; hostile text. */

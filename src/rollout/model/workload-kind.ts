@@ -17,19 +17,19 @@ const KINDS = {
     canary: 'created',
     updatesStable: true,
     canaryNoun: 'Deployment',
-    starting: (canary, images) => `starting the ${canary} with ${images}`,
+    starting: (canary, images) => `Creating canary ${canary} with ${images}`,
   },
   pair: {
     canary: 'borrowed',
     updatesStable: true,
     canaryNoun: 'Deployment',
-    starting: (canary, images) => `setting the ${canary} to ${images}`,
+    starting: (canary, images) => `Updating canary ${canary} to ${images}`,
   },
   knative: {
     canary: 'revision',
     updatesStable: false,
     canaryNoun: 'version',
-    starting: (canary, images) => `deploying ${images} as ${canary}`,
+    starting: (canary, images) => `Deploying ${images} as ${canary}`,
   },
 } satisfies Record<string, WorkloadKind>;
 

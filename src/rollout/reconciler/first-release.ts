@@ -76,7 +76,7 @@ const NOTES_MS: Ms = 5_000;
 const deadline = (): AbortSignal => AbortSignal.timeout(15_000);
 
 const info = ({ clock, log }: FirstInput, text: string): void =>
-  log({ at: clock.now(), group: 'first release', level: 'info', text });
+  log({ at: clock.now(), group: 'First release', level: 'info', text });
 
 /**
  * Creates the Deployment, under a lock that is held already, and waits until it is ready. If it is not in time, or the run
@@ -87,14 +87,14 @@ export const firstRelease = (input: FirstInput, ready: FirstReady, subject: Subj
     const { ref } = ready.creation;
     const name = refText(ref);
     const conclude = concluding(input, subject, ready.findings);
-    info(input, `${name} does not exist: it is created as the manifest has it; there is nothing to compare it with`);
+    info(input, `Creating ${name} from the manifest. This is the first release, so there is no canary analysis`);
     const answer = await create(input, ready);
     if (!answer.ok) {
-      const text = `whether ${name} was created is not known: ${answer.problem}; look at it, and run again`;
+      const text = `Could not confirm that ${name} was created: ${answer.problem}. Check whether it exists, then re-run the job`;
       return conclude({ status: 'halted', code: 'cluster-unreachable', text });
     }
     if ('why' in answer.value)
-      return released(rejection(answer.value.code, `${name} was not created: ${answer.value.why}`, subject));
+      return released(rejection(answer.value.code, `Could not create ${name}: ${answer.value.why}`, subject));
     return conclude(await runToEnd(input, ready.request, answer.value, lockLoss));
   });
 
@@ -129,7 +129,7 @@ export const settleFirst = async (
       return null;
     }
     const conclude = concluding(input, subject, []);
-    info(input, `${refText(ref)} was created by a run that did not see it ready: it is waited for`);
+    info(input, `Waiting for ${refText(ref)}, which an earlier run created but did not see become ready`);
     return conclude(await runToEnd(input, request, created, lockLoss));
   });
 };
@@ -139,8 +139,8 @@ const makeWay = async (input: FirstInput, request: WorkloadRequest, created: Cre
   // What cannot be read is not removed.
   if (read.kind !== 'read' || input.workload.isUnchanged(read.seen, request)) return unmark(input, created.ref);
   const kept = await removeUnlessChanged(input, created);
-  const how = kept === null ? ' that never was ready: it is removed for this one' : `, and stands, because ${kept}`;
-  info(input, `${refText(created.ref)} was left by a first release${how}`);
+  const how = kept === null ? ' and never became ready. Replacing it' : `. It is kept because ${kept}`;
+  info(input, `${refText(created.ref)} was created by an earlier first release${how}`);
 };
 
 /** Takes the start time now, and makes the outcome later. */
@@ -213,7 +213,7 @@ const create = ({ cluster, clock }: FirstInput, ready: FirstReady): Promise<Resu
     const wanted = version.kind === 'manifest' ? version.template : null;
     if (found?.kind === 'ok' && isWrittenByUs(found.value) && canonical(templateOf(found.value)) === canonical(wanted))
       return ok(createdAs(ref, found.value));
-    return ok({ code: 'object-exists', why: 'somebody else has created it meanwhile; run again' } as const);
+    return ok({ code: 'object-exists', why: 'another client has just created it. Re-run the job' } as const);
   });
 
 // --- wait ---------------------------------------------------------------------
@@ -235,7 +235,11 @@ const runToEnd = async (
   const lost = await lockLoss();
   // Who lost the lock writes nothing more.
   if (awaited === null || lost !== null)
-    return { status: 'halted', code: 'lock-lost', text: `${lost}; ${refText(created.ref)} is left as it is` };
+    return {
+      status: 'halted',
+      code: 'lock-lost',
+      text: `Lost the lock: ${lost}. ${refText(created.ref)} is left unchanged`,
+    };
   const end = 'status' in awaited ? awaited : await rollBack(input, created, awaited);
   await unmark(input, created.ref);
   return end;
@@ -257,30 +261,30 @@ const awaitReady = async (
   // With the worst pod's reason, as a stable that is not healthy is reported.
   const trouble = (): string =>
     workload.resolve(cache, request).findings.find(({ code }) => code === 'stable-not-healthy')?.message ??
-    'its pods could not be read';
+    'Could not read the pods';
   while ((await lockLoss()) === null) {
-    if (cancelled.aborted) return failure('cancelled', 'the workflow run was cancelled');
+    if (cancelled.aborted) return failure('cancelled', 'The workflow run was cancelled');
     const read = await readAll(cluster, workload.discoveryReads(request), AbortSignal.any([cancelled, deadline()]));
     if (read.kind === 'read') {
       cache = read.seen;
       if (objectIn(cache, created.ref)?.metadata.uid !== created.uid)
-        return { status: 'rolled-back', code: 'stable-changed', text: `somebody removed ${name} before it was ready` };
+        return { status: 'rolled-back', code: 'stable-changed', text: `${name} was deleted before it became ready` };
       if (workload.isUnchanged(cache, request))
         return {
           status: 'promoted',
           code: 'completed',
-          text: `${name} was created and is ready; there was nothing to compare it with`,
+          text: `${name} was created and is ready. This was the first release, so there was no canary analysis`,
         };
       const current = trouble();
       if (current !== logged) info(input, current);
       logged = current;
       const hopeless = cannotStart(podsOf(cache, created));
-      if (hopeless !== null) return failure('canary-not-ready', `it cannot start: ${hopeless}`);
+      if (hopeless !== null) return failure('canary-not-ready', `The pods cannot start: ${hopeless}`);
     }
     if (clock.now() >= until)
       return failure(
         'canary-not-ready',
-        `it was not ready within ${formatDuration(spec.readyTimeoutMs)}: ${trouble()}`,
+        `The pods were not ready within ${formatDuration(spec.readyTimeoutMs)}: ${trouble()}`,
       );
     await clock.sleepUntil(Math.min(until, clock.now() + POLL_MS), cancelled).catch(() => undefined);
   }
@@ -299,10 +303,10 @@ const podsOf = (cache: ObjectCache, { ref: { namespace }, uid }: Created): reado
 const rollBack = async (input: FirstInput, created: Created, { code, why, pods: failed }: Failure): Promise<End> => {
   const pods = await notesOf(input.cluster, failed, AbortSignal.timeout(NOTES_MS)).catch(() => []);
   const kept = await removeUnlessChanged(input, created);
-  const lead = `${why}; ${refText(created.ref)}`;
+  const lead = `${why}. ${refText(created.ref)}`;
   if (kept !== null)
-    return { status: 'halted', code, text: `${lead} stands, because ${kept}: repair it, or remove it`, pods };
-  return { status: code === 'cancelled' ? 'aborted' : 'rolled-back', code, text: `${lead} was removed again`, pods };
+    return { status: 'halted', code, text: `${lead} was not deleted because ${kept}. Fix or delete it`, pods };
+  return { status: code === 'cancelled' ? 'aborted' : 'rolled-back', code, text: `${lead} was deleted`, pods };
 };
 
 /** null: it is gone, or going. Otherwise why it was kept. */
@@ -316,7 +320,7 @@ const removeUnlessChanged = async (
     if (found.kind !== 'ok') return found.kind === 'missing' ? ok(null) : problem(found.message);
     const { uid, resourceVersion } = found.value.metadata;
     if (uid !== created.uid) return ok(null);
-    if (specOf(found.value) !== created.spec) return ok('somebody else has changed it');
+    if (specOf(found.value) !== created.spec) return ok('another client has changed it');
     const preconditions = { uid: uid ?? '', resourceVersion: resourceVersion ?? '' };
     // Foreground: it is gone only when its pods are.
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions, propagationPolicy: 'Foreground' };

@@ -22,7 +22,7 @@ type Context = Pick<ReconcileContext, 'cluster' | 'jobs'>;
 
 const DEADLINE_MS = 15_000;
 const LONGEST_WHY = 500;
-const GIVE = 'give this job the same `checks`, and a checkout before it';
+const GIVE = 'Add a checkout step and the same `checks` to this job';
 
 export const jobValues = (plan: Plan, step: number): Readonly<Record<JobPlaceholder, string>> => ({
   ...inputsFor(plan, step),
@@ -44,7 +44,7 @@ const start = async (
 ): Promise<WorkflowOutcome> => {
   const { target } = plan;
   const check = jobs?.find((one) => one.file === file);
-  if (check === undefined) return { kind: 'unasked', why: `its file is not known here; ${GIVE}`, final: true };
+  if (check === undefined) return { kind: 'unasked', why: `this job does not have its manifest. ${GIVE}`, final: true };
   const state = await cluster.read(objectRef(CONFIG_MAP, target.namespace, stateName(target.deployment)), signal);
   if (state.kind !== 'ok') return unasked(state);
   const order = { target, step, values: jobValues(plan, step), stateUid: state.value.metadata.uid ?? '' };
@@ -74,7 +74,7 @@ export const pollJob = async (
   const asked = workflows.find((one) => one.file === file && one.step === step);
   return asked?.state === 'asked'
     ? start(context, plan, asked, signal)
-    : { kind: 'unasked', why: 'somebody removed it before its end was seen', final: true };
+    : { kind: 'unasked', why: 'it was deleted before it finished', final: true };
 };
 
 /** Why this job could not start the Jobs of the weights ahead; null: it can. */
@@ -90,7 +90,7 @@ export const lacksJobs = ({ jobs = [] }: Pick<Context, 'jobs'>, rollout: Rollout
   );
   return lacking === undefined
     ? null
-    : `nobody drives this rollout, so this job has to start the Job ${lacking.file}: ${GIVE}`;
+    : `no run controls this rollout, so this job must start Job ${lacking.file}. ${GIVE}`;
 };
 
 /** A pod of the Job that a rollout goes back for, if it does. */
@@ -149,7 +149,8 @@ export const pollWorkflow = async (
   const { workflows, clock } = context;
   const planned = plan.workflows?.find((one) => one.file === file);
   const asked = all.find((one) => one.file === file && one.step === step);
-  if (planned === undefined || asked === undefined) return { kind: 'unasked', why: 'it is not planned', final: true };
+  if (planned === undefined || asked === undefined)
+    return { kind: 'unasked', why: 'it is not part of the plan', final: true };
   if (workflows === undefined) return { kind: 'unasked', why: 'this job has no `github-token`', final: true };
   const question = questionOf(plan, planned, step);
   if (!cancels) return asked.state === 'asked' ? workflows.start(question) : workflows.look(question, asked.run);

@@ -1,10 +1,13 @@
 import {
+  DEPLOYMENT,
   isListRef,
   type KubeObject,
   listRef,
   NODE,
   type ObjectCache,
   type ObjectRef,
+  objectIn,
+  objectRef,
   type ReadRef,
   refKey,
   refText,
@@ -14,7 +17,7 @@ import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Arm, Ms } from '../../util/units.ts';
 import { movedCanary, movedImage } from '../machine/tag-drift.ts';
 import type { Plan, Target } from '../model/plan.ts';
-import { healthOf, mayRun, type PodHealth } from '../model/pod-health.ts';
+import { healthOf, mayRun, type PodHealth, startFailure } from '../model/pod-health.ts';
 import type { ArmStatus, Effect, Observation, Rollout } from '../model/rollout.ts';
 import type { Traffic } from '../model/traffic.ts';
 import { changedBy } from './changed-by.ts';
@@ -59,6 +62,8 @@ export const observe = (
   const arms = workload.observe(seen, target);
   const asWanted = isAsWanted(adapters, rollout, seen, poll.want);
   const health = (arm: Arm): readonly PodHealth[] => healthOf(workload.pods(seen, target, arm));
+  const deployment = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+  const failure = startFailure(deployment, workload.pods(seen, target, 'canary'));
   return {
     at,
     ...(poll.depth === 'pods' && { health: { stable: health('stable'), canary: health('canary') } }),
@@ -72,11 +77,15 @@ export const observe = (
     progress: poll.stage === null ? null : workload.progress(seen, target, poll.stage),
     restored: isReadable(router, seen, target) && router.restore(seen, target, original, guard).length === 0,
     stable: arms.stable === null ? null : asRead(arms.stable, poll),
-    // A light look does not read EndpointSlices, so it says nothing about them.
+    // A light poll does not read EndpointSlices.
     canary:
       arms.canary === null
         ? null
-        : { ...asRead(arms.canary, poll), endpoints: poll.depth === 'light' ? null : arms.canary.endpoints },
+        : {
+            ...asRead(arms.canary, poll),
+            ...(failure !== null && { failure }),
+            endpoints: poll.depth === 'light' ? null : arms.canary.endpoints,
+          },
   };
 };
 
@@ -185,7 +194,7 @@ export const readAll = async (
   }
   const gone = routes.filter((ref) => objects.get(refKey(ref)) === null);
   const answer = gone.length === 0 ? null : await cluster.discover(gone, signal);
-  if (answer !== null && answer.kind !== 'ok') return { kind: 'failed', problem: answer, what: 'the kinds of routes' };
+  if (answer !== null && answer.kind !== 'ok') return { kind: 'failed', problem: answer, what: 'the route APIs' };
   for (const [index, ref] of gone.entries()) {
     const versions = answer?.value[index] ?? [];
     if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(refKey(ref));

@@ -3,7 +3,6 @@ import { mailbox } from '../../util/mailbox.ts';
 import type { Ms } from '../../util/units.ts';
 import { readsArrivals } from '../machine/arrivals.ts';
 import { transition } from '../machine/decide.ts';
-import { describe } from '../machine/describe.ts';
 import { isTerminal } from '../machine/stage.ts';
 import { isJob } from '../model/checks.ts';
 import type { Command } from '../model/command.ts';
@@ -13,6 +12,7 @@ import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
 import { pollJob, pollWorkflow } from './jobs.ts';
 import { holdsLock, keepLease, lostAsleep } from './lease.ts';
 import { cacheWithNodes, EMPTY_CACHE, mergeCaches, observe, readAll, refsOf, watchCanary } from './observe.ts';
+import { progressLog } from './progress-log.ts';
 import { bindQueries, counted } from './sampling.ts';
 import { askPods } from './smoke.ts';
 import { keepWatchdog, watchdogStartup } from './watchdog.ts';
@@ -47,6 +47,7 @@ export async function* reconcile(
   const memory: Memory = { seen: EMPTY_CACHE, open: [], left: null };
   let rollout = start;
   let turnedAt = clock.now();
+  const logEvent = progressLog(context.log, turnedAt);
 
   const cancel = (): void => {
     events.push({ kind: 'cancel-requested', now: clock.now(), wayBackSent: false });
@@ -61,7 +62,7 @@ export async function* reconcile(
       context,
       () => rollout,
       over.signal,
-      (text) => context.log({ at: clock.now(), group: 'watchdog', level: 'warning', text }),
+      (text) => context.log({ at: clock.now(), group: 'Watchdog', level: 'warning', text }),
     ),
   ];
   for (const event of first) events.push(event);
@@ -74,8 +75,8 @@ export async function* reconcile(
       const event: Event = how === null ? next : { kind: 'lock-lost', now: turnedAt, how };
       const before = rollout;
       rollout = transition(before, event);
-      // What belongs to a stage that is over says nothing any more.
-      for (const entry of rollout === before ? [] : describe(before, event, rollout)) context.log(entry);
+      // A response to an effect that is no longer open changes nothing.
+      if (rollout !== before) logEvent(before, event, rollout);
       memory.open = rollout.open;
       dropClosed(running, rollout.open);
       for (const effect of rollout.open.filter(({ id }) => !running.has(id))) {

@@ -25,7 +25,7 @@ export const fanOut = (
   const complain = (reporter: Reporter, error: unknown): void => {
     if (warned.has(reporter.name)) return;
     warned.add(reporter.name);
-    warn(`the ${reporter.name} could not be written: ${error instanceof Error ? error.message : String(error)}`);
+    warn(`Could not write the ${reporter.name}: ${error instanceof Error ? error.message : String(error)}`);
   };
   const run = async (reporter: Reporter): Promise<void> => {
     const waiting = next.get(reporter.name);
@@ -66,7 +66,7 @@ const within = async (limitMs: Ms, work: Promise<void> | undefined): Promise<voi
   if (work === undefined) return;
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`no answer within ${limitMs / 1000} s`)), limitMs);
+    timer = setTimeout(() => reject(new Error(`no response within ${limitMs / 1000}s`)), limitMs);
   });
   try {
     await Promise.race([work, late]);

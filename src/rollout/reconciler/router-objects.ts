@@ -36,12 +36,15 @@ export const occupiedNames = (seen: ObjectCache, target: Makes): readonly Findin
       finding('route-object-exists', where, `${where} ${state}`, advice),
     ];
     if (object.metadata.deletionTimestamp !== undefined)
-      return taken('is still being deleted.', 'Run again when it is gone.');
+      return taken('is still being deleted.', 'Re-run the job when it is gone.');
     if (object.metadata.labels?.[MANAGED_BY] === MANAGER)
-      return taken('was left by another rollout.', `If none is open, remove it with \`${remove}\`.`);
+      return taken(
+        'was left behind by another rollout.',
+        `If no rollout is in progress, delete it with \`${remove}\`.`,
+      );
     return taken(
-      "exists and is not ours, and the canary's part of the route needs its name.",
-      `Rename it, or remove it with \`${remove}\` if nothing needs it.`,
+      'already exists and is not managed by this action, but the canary route needs that name.',
+      `Rename it, or delete it with \`${remove}\` if it is unused.`,
     );
   });
 

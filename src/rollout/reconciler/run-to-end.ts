@@ -69,5 +69,5 @@ const putAway = async (store: StateStore, context: ReconcileContext, rollout: Ro
   const isOpen = rollout.phase === 'halted' || rollout.phase === 'left';
   if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(REMOVE_MS));
   const why = await releaseLock({ ...context, store }, isOpen ? rollout : 'delete');
-  return why === null ? null : `the state and the lock could not be put away: ${why}`;
+  return why === null ? null : `Could not clean up the state ConfigMap and the Lease: ${why}`;
 };

@@ -28,7 +28,7 @@ export const askPods = async (
   const listed = await cluster.list(workload.podsOf(seen, target, arm), signal);
   if (listed.kind !== 'ok') return unasked(listed);
   const pods = listed.value.filter((pod) => pod.metadata.deletionTimestamp === undefined && isReady(pod));
-  if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no pod of the ${arm} is ready` };
+  if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${arm} pod is ready` };
   const known = workload.canary(target);
   const outcomes = await Promise.all(smoke.map((check) => askAgain({ ...context, known }, check, pods, signal)));
   return outcomes.find(({ kind }) => kind === 'failed') ?? outcomes.find(({ kind }) => kind === 'unasked') ?? PASSED;
@@ -67,7 +67,7 @@ const ask = async (
 ): Promise<SmokeOutcome> => {
   const { name, namespace = '' } = pod.metadata;
   const port = portOn(pod, check.port);
-  if (port === null) return failed(check, `its pods have no port named ${check.port}`);
+  if (port === null) return failed(check, `the pods have no port named ${check.port}`);
   const within = AbortSignal.timeout(check.withinMs);
   const answer = await cluster.podProxy(
     { namespace, name, port, scheme: check.scheme },
@@ -82,7 +82,7 @@ const ask = async (
   if (answer.kind === 'unauthorised') return verdictOf(check, 401, '');
   return failed(
     check,
-    within.aborted ? `no answer within ${formatDuration(check.withinMs)}` : `nobody answers on port ${port}`,
+    within.aborted ? `no response within ${formatDuration(check.withinMs)}` : `no response on port ${port}`,
   );
 };
 
@@ -91,9 +91,9 @@ const failed = ({ path }: PlannedCheck, why: string): SmokeOutcome => ({ kind: '
 /** The answer itself is never quoted: it may hold what only users should see. */
 const verdictOf = (check: PlannedCheck, status: number, body: string): SmokeOutcome => {
   const isFit = check.status === null ? status >= 200 && status < 400 : status === check.status;
-  if (!isFit) return failed(check, `status ${status} instead of ${check.status ?? '200 to 399'}`);
+  if (!isFit) return failed(check, `got status ${status}, expected ${check.status ?? '200 to 399'}`);
   if (check.body !== null && !body.includes(check.body))
-    return failed(check, `the answer does not have \`${check.body}\` in it`);
+    return failed(check, `the response body does not contain \`${check.body}\``);
   return PASSED;
 };
 

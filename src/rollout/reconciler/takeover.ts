@@ -90,7 +90,7 @@ export const takeOver = async <Input extends TakeOver>(
   }
   if (saved.kind === 'unreadable') {
     await release('keep');
-    return { kind: 'failed', why: `the state of an earlier rollout cannot be used: ${saved.why}`, canRetry: false };
+    return { kind: 'failed', why: `The state of an earlier rollout is unusable: ${saved.why}`, canRetry: false };
   }
   const { rollout } = saved;
   const how = opening(rollout);
@@ -111,7 +111,7 @@ export const takeOver = async <Input extends TakeOver>(
   if (typeof taken !== 'string') return taken;
   // The next one must not have to wait for this run's lease.
   await release('keep');
-  return { kind: 'failed', why: `an earlier rollout could not be taken over: ${taken}`, canRetry: true };
+  return { kind: 'failed', why: `Could not take over an earlier rollout: ${taken}`, canRetry: true };
 };
 
 /**
@@ -126,7 +126,7 @@ const hasNoStable = async (context: ReconcileContext, saved: Rollout, { why, com
 };
 
 const noStableText = ({ plan: { target } }: Rollout): string =>
-  `the Deployment ${target.deployment} has no pods to take the traffic, so the canary keeps serving. Restore stable, then run \`command: abort\``;
+  `Deployment ${target.deployment} has no pods to take the traffic, so the canary keeps serving. Restore stable, then run \`command: abort\``;
 
 /** With the adapters that the saved plan names; null when this version does not have them. */
 export const reconnect = (
@@ -184,8 +184,8 @@ const claim = async (context: ReconcileContext, rollout: Rollout): Promise<strin
 
 const endedText = ({ phase, plan }: Rollout): string =>
   isTerminal(phase)
-    ? `an earlier rollout ended (${phase}) and left its state behind; delete the ConfigMap canary-rollout-${plan.target.deployment}`
-    : 'the state of an earlier rollout names a router that this version does not have';
+    ? `An earlier rollout ended (${phase}) and left its state behind. Delete ConfigMap canary-rollout-${plan.target.deployment}`
+    : 'An earlier rollout uses a router that this version of the action does not support';
 
 // One read of both arms of an orphaned rollout. It needs no lock, and writes nothing.
 

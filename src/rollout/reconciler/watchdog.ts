@@ -112,7 +112,7 @@ export const keepWatchdog = async (
 };
 
 const unreadyText = ({ watchdog }: ReconcileContext, { target }: Plan): string =>
-  `the watchdog (${watchdog === null ? '' : refText(watchdog.ref(target))}) does not see the Lease: its pod does not start, or may not or cannot reach the API server; until it does, only the next run or \`sweep\` finishes this rollout if the runner is lost`;
+  `The watchdog (${watchdog === null ? '' : refText(watchdog.ref(target))}) cannot read the Lease. Its pod is not starting, lacks RBAC permissions or cannot reach the API server. If the runner is lost in the meantime, only the next run or \`command: sweep\` recovers this rollout`;
 
 /** One look; null when there was no answer. */
 const poll = async (
@@ -127,10 +127,10 @@ const poll = async (
   if (watchdog === null || read?.kind !== 'read') return null;
   const health = watchdog.health(read.seen, plan.target);
   if (health.kind === 'alive' || health.kind === 'unready') return health;
-  const why = health.kind === 'dead' ? `died: ${health.reason}` : 'is gone';
+  const why = health.kind === 'dead' ? `failed: ${health.reason}` : 'was deleted';
   const trouble = await startAgain(context, plan, limit);
   warn(
-    `the watchdog (${refText(watchdog.ref(plan.target))}) ${why}; ${trouble === null ? 'it was started again' : `it could not be started again: ${trouble}`}`,
+    `The watchdog (${refText(watchdog.ref(plan.target))}) ${why}. ${trouble === null ? 'It was restarted' : `It could not be restarted: ${trouble}`}`,
   );
   return health;
 };
@@ -139,13 +139,13 @@ const poll = async (
 const startAgain = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<string | null> => {
   const refs = [...refsOf(context, plan, 'full'), ...watchdogReads(context, plan)];
   const read = await readAll(context.cluster, refs, signal).catch(() => null);
-  if (read === null) return 'there was no answer';
+  if (read === null) return 'the API server did not respond';
   if (read.kind === 'failed') return `${read.what}: ${read.problem.message}`;
   const requests = watchdogRequests(context, plan, read.seen);
-  if (requests.length === 0) return 'there is no state to watch, or this job was given no `watchdog-image`';
+  if (requests.length === 0) return 'the rollout state is missing, or this job has no `watchdog-image`';
   for (const request of requests) {
     const answer = await context.cluster.send(request, { dryRun: false, signal }).catch(() => null);
-    if (answer === null) return 'there was no answer';
+    if (answer === null) return 'the API server did not respond';
     if (answer.kind !== 'ok' && !(answer.kind === 'missing' && request.verb === 'delete')) return answer.message;
   }
   return null;

@@ -130,7 +130,7 @@ const plannedFor = (
 ): Result<readonly Request[], WriteOutcome> => {
   const foreign = intent.kind === 'traffic' ? strangeMade(seen, rollout.plan.target, context.guard) : null;
   if (foreign !== null) {
-    const why = `${refText(foreign)} is there and is not this rollout's, and the canary's part of the route needs its name`;
+    const why = `${refText(foreign)} already exists and does not belong to this rollout, but the canary route needs that name`;
     return problem(refusedWith('object-exists', why, true));
   }
   const planned = requestsFor(context, rollout, intent, seen);
@@ -189,7 +189,7 @@ export const write = async (
     const late = adoptions(context, rollout, intent, known);
     if (late.length > 0 && (await adoptLate(context, late, { signal: options.signal, isWanted }))) continue;
     const blocked = intent.kind === 'commit' ? await updateBlocked(context, rollout, known, options.signal) : null;
-    if (blocked !== null) return refusedWith('stable-changed', `stable cannot be updated: ${blocked}`, true);
+    if (blocked !== null) return refusedWith('stable-changed', `Stable cannot be updated: ${blocked}`, true);
     const planned = plannedFor(context, rollout, intent, { seen: known, left: options.left ?? null, isWanted });
     if (!planned.ok) return planned.problem;
     // Nothing to return by what was seen last: a write that landed since would be missed.
@@ -205,11 +205,11 @@ export const write = async (
     if (sent === null) return { kind: 'done', notes: notesOf(context, rollout, intent, known) };
     if (sent.problem.kind !== 'conflict') return outcomeOf(sent.problem, sent.what, intent);
   }
-  return refusedWith('refused-by-cluster', `others kept changing the object (${MAX_ROUNDS} conflicts)`, false);
+  return refusedWith('refused-by-cluster', `Another client keeps changing the object (${MAX_ROUNDS} conflicts)`, false);
 };
 
 const notServed = (route: ObjectRef): string =>
-  `${refText(route)} cannot be read any more: this cluster serves ${route.plural} in other versions than ${route.apiVersion} now`;
+  `${refText(route)} is no longer readable, because the cluster has stopped serving ${route.plural} in ${route.apiVersion}`;
 
 /** The traffic must not have to wait for a policy that cannot be read. */
 const isAboutCopies = (intent: Intent): boolean => {
@@ -236,13 +236,17 @@ const closedRollback = (
 ): WriteOutcome | null => {
   const [unread] = requests.length > 0 ? [] : (context.router.unread?.(seen, target) ?? []);
   if (unread !== undefined)
-    return refusedWith('refused-by-cluster', `${refText(unread)} cannot be read any more, and names the canary`, false);
+    return refusedWith(
+      'refused-by-cluster',
+      `${refText(unread)} is no longer readable and still points to the canary`,
+      false,
+    );
   const closed = requests.find(({ ref }) => isRollbackClosed(seen.objects.get(refKey(ref)) ?? null, context.guard));
   if (closed === undefined) return null;
   return {
     kind: 'refused',
     code: 'lock-lost',
-    reason: `the way-back mark on ${refText(closed.ref)} is gone`,
+    reason: `The rollback annotation on ${refText(closed.ref)} was removed`,
     final: true,
   };
 };
@@ -255,7 +259,7 @@ interface SendProblem {
 const NOT_WANTED: WriteOutcome = {
   kind: 'failed',
   code: 'cancelled',
-  reason: 'it was given up before it was sent',
+  reason: 'The change was cancelled before it was sent',
 };
 
 /** Forward in order, stopping at the first problem; back all at once, because every route that returns traffic counts. */
@@ -404,10 +408,12 @@ const updateBlocked = async (
     return null;
   const known = workload.cannotUpdate(seen, target, guard);
   if (known !== null) return known;
-  if (!isOldVersion(rollout.plan, workload.observe(seen, target).stable)) return 'somebody changed its pod template';
+  if (!isOldVersion(rollout.plan, workload.observe(seen, target).stable)) return 'its pod template was changed';
   const planned = workload.plan(seen, target, { kind: 'update-stable' }, guard);
   if (!planned.ok) return planned.problem;
   const answers = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
   const refusal = answers.find(({ kind }) => kind === 'forbidden' || kind === 'invalid');
-  return refusal === undefined || refusal.kind === 'ok' ? null : `a dry run was refused: ${refusal.message}`;
+  return refusal === undefined || refusal.kind === 'ok'
+    ? null
+    : `the server-side dry run was rejected: ${refusal.message}`;
 };

@@ -94,7 +94,7 @@ const change = async <Value>(
     if (answer.kind !== 'conflict') return answer;
     found = await cluster.read(ref, signal);
   }
-  return { kind: 'conflict', message: 'the ConfigMap changes faster than its commands can' };
+  return { kind: 'conflict', message: 'too many conflicts while updating the commands in the state ConfigMap' };
 };
 
 /** Gives the command that stands there an id of its own, and writes it back as heard; null: there is none. */

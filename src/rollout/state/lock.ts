@@ -106,8 +106,8 @@ export const holderOf = (lease: KubeObject): string | null => {
 export const lossOf = (lease: KubeObject): string => {
   const holder = holderOf(lease);
   return holder === null
-    ? 'the Lease was released, and nobody holds the lock'
-    : `${lease.metadata.annotations?.[RUN_URL] ?? holder} took the lock`;
+    ? 'the Lease was released and has no holder'
+    : `${lease.metadata.annotations?.[RUN_URL] ?? holder} took over the Lease`;
 };
 
 /** RFC 3339, by the holder's clock. */
@@ -134,7 +134,7 @@ const acquire = async (
   claim: Claim,
   signal: AbortSignal,
 ): Promise<Locked> => {
-  let last: CallProblem = { kind: 'conflict', message: 'the Lease changes faster than it can be taken' };
+  let last: CallProblem = { kind: 'conflict', message: 'too many conflicts while acquiring the Lease' };
   let isNew = false;
   for (let conflicts = 0; conflicts < MOST_CONFLICTS; ) {
     const found = await read(signal);
@@ -263,5 +263,5 @@ const remove = async (
     if (answer.kind === 'ok' || answer.kind === 'missing') return { kind: 'saved' };
     if (answer.kind !== 'conflict') return { kind: 'failed', problem: answer };
   }
-  return { kind: 'failed', problem: { kind: 'conflict', message: 'the Lease changes faster than it can be deleted' } };
+  return { kind: 'failed', problem: { kind: 'conflict', message: 'too many conflicts while deleting the Lease' } };
 };

@@ -89,21 +89,21 @@ const newestAsked = (asked: Rollout['asked']): Rollout['asked'] => {
  * at objects that this rollout may not touch, is refused as a whole.
  */
 export const deserialise = (text: string | undefined, bounds: StateBounds): SavedRollout => {
-  if (text === undefined || text === '') return unreadable('it has no state');
-  if (Buffer.byteLength(text) > LARGEST_STATE_BYTES) return unreadable('the state is larger than any that is written');
+  if (text === undefined || text === '') return unreadable('the ConfigMap has no state');
+  if (Buffer.byteLength(text) > LARGEST_STATE_BYTES) return unreadable('the state exceeds the size limit');
   const content = parseJson(text);
   if (typeof content !== 'object' || content === null) return unreadable('the state is not a JSON object');
   const version = 'schemaVersion' in content ? content.schemaVersion : undefined;
   if (typeof version === 'number' && version > 1) {
-    return unreadable(`a newer version of this action wrote it (state version ${version})`);
+    return unreadable(`it was written by a newer version of this action (state version ${version})`);
   }
   const parsed = parse(content);
-  if (parsed === null) return unreadable('the state is nested too deep');
+  if (parsed === null) return unreadable('the state is nested too deeply');
   if (!parsed.success) {
     const issues = parsed.error.issues
       .slice(0, 3)
       .map((issue) => `${issue.path.join('.') || 'state'}: ${issue.message}`);
-    return unreadable(`the state has a wrong form (${issues.join('; ')})`);
+    return unreadable(`the state is invalid (${issues.join('; ')})`);
   }
   const rollout: Rollout = parsed.data;
   const foreign = foreignIn(rollout, bounds);
@@ -126,21 +126,21 @@ const unreadable = (why: string): SavedRollout => ({ kind: 'unreadable', why });
 const foreignIn = ({ plan, step, metrics }: Rollout, bounds: StateBounds): string | null => {
   const { target } = plan;
   if (target.namespace !== bounds.namespace || target.deployment !== bounds.deployment) {
-    return `the state is of ${target.namespace}/${target.deployment}`;
+    return `the state belongs to ${target.namespace}/${target.deployment}`;
   }
   const route = target.routes.find(
     (ref) => ref.namespace !== bounds.namespace || !bounds.routeKinds.some((kind) => isSameKind(kind, ref)),
   );
-  if (route !== undefined) return `the state names ${route.kind} ${route.namespace}/${route.name} as a route`;
+  if (route !== undefined) return `the state lists ${route.kind} ${route.namespace}/${route.name} as a route`;
   const strange = (target.made ?? []).find((ref) => !bounds.routeKinds.some((kind) => groupOf(kind) === groupOf(ref)));
-  if (strange !== undefined) return `the state names ${refText(strange)} as made by a router`;
+  if (strange !== undefined) return `the state lists ${refText(strange)} as a router object`;
   const { autoscaler, hpa, companions, made = [] } = target;
   const others = [...[autoscaler, hpa, ...companions].flatMap((one) => one?.ref ?? []), ...made];
   const outside = others.find((ref) => ref.namespace !== bounds.namespace);
-  if (outside !== undefined) return `the state names ${refText(outside)}, which is in another namespace`;
-  if (step >= plan.steps.length) return 'the state names a step that its plan does not have';
+  if (outside !== undefined) return `the state lists ${refText(outside)}, which is in another namespace`;
+  if (step >= plan.steps.length) return 'the state refers to a step that is not in its plan';
   const isPlanned = plan.metrics.every(({ name }, index) => metrics[index]?.name === name);
-  return isPlanned && metrics.length === plan.metrics.length ? null : 'the state measures other metrics than its plan';
+  return isPlanned && metrics.length === plan.metrics.length ? null : 'the metrics in the state do not match its plan';
 };
 
 const isSameKind = (a: ResourceKind, b: ResourceKind): boolean =>
@@ -150,6 +150,6 @@ const isSameKind = (a: ResourceKind, b: ResourceKind): boolean =>
 export const stepText = ({ plan, phase, step }: Rollout): string => {
   const weight = plan.steps[step]?.weight;
   return phase === 'progressing' && weight !== undefined
-    ? `step ${step + 1} of ${plan.steps.length}: ${weight / 100} %`
+    ? `step ${step + 1}/${plan.steps.length} at ${weight / 100}%`
     : phase;
 };

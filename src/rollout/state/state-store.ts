@@ -66,7 +66,7 @@ export const createStateStore = (options: StoreOptions): StateStore => {
     return saved;
   };
   const withLock = async (act: (held: Held) => Promise<Renewed | Saved>): Promise<Saved> => {
-    if (held === null) return { kind: 'lost', how: 'the lock was never taken' };
+    if (held === null) return { kind: 'lost', how: 'the Lease was never acquired' };
     const done = await act(held);
     // What an answer says about the lock is kept; a failure says nothing.
     if ('sentAt' in done) until = done.sentAt + LEASE_SECONDS * 1000;
@@ -132,7 +132,7 @@ const acquire = async (context: Context, claim: Held, signal: AbortSignal): Prom
     const saved = state.kind === 'ok' && state.value !== null ? savedIn(state.value, context.bounds) : null;
     const held = heldBy(locked.lease, saved);
     return {
-      acquired: held ?? notTaken({ kind: 'conflict', message: 'the Lease was released just now' }),
+      acquired: held ?? notTaken({ kind: 'conflict', message: 'the Lease has just been released' }),
       sentAt: null,
     };
   }
@@ -216,7 +216,7 @@ interface Context {
   readonly bounds: StateBounds;
 }
 
-const DELETED = 'the Lease was deleted, and nobody holds the lock';
+const DELETED = 'the Lease was deleted';
 
 type Read = { readonly kind: 'ok'; readonly value: KubeObject | null } | CallProblem;
 
@@ -260,14 +260,14 @@ const claimState = async (context: Context, claim: Held, signal: AbortSignal): P
     );
     if (claimed.kind !== 'conflict' && claimed.kind !== 'missing') return claimed;
   }
-  return { kind: 'conflict', message: 'the ConfigMap changes faster than it can be claimed' };
+  return { kind: 'conflict', message: 'too many conflicts while claiming the state ConfigMap' };
 };
 
 const save = async (context: Context, claim: Held, rollout: Rollout, signal: AbortSignal): Promise<Saved> => {
   const state = serialise(rollout, claim.holder);
   const size = Buffer.byteLength(state);
   if (size > LARGEST_STATE_BYTES) {
-    const message = `the state is ${size} bytes, more than the ${LARGEST_STATE_BYTES} that a ConfigMap is trusted with`;
+    const message = `the state is ${size} bytes, which exceeds the limit of ${LARGEST_STATE_BYTES} for its ConfigMap`;
     return { kind: 'failed', problem: { kind: 'invalid', message, causes: [] } };
   }
   const data = { state, ...holdOf(rollout) };
@@ -286,7 +286,7 @@ const save = async (context: Context, claim: Held, rollout: Rollout, signal: Abo
     const claimed = await claimState(context, claim, signal);
     if (claimed.kind !== 'ok') return failed(claimed);
   }
-  return failed({ kind: 'conflict', message: 'the ConfigMap changes faster than it can be saved' });
+  return failed({ kind: 'conflict', message: 'too many conflicts while saving the state ConfigMap' });
 };
 
 type Data = Readonly<Record<string, string>>;
@@ -349,5 +349,5 @@ const removeState = async (context: Context, claim: Held, signal: AbortSignal): 
     if (answer.kind === 'ok' || answer.kind === 'missing') return { kind: 'saved' };
     if (answer.kind !== 'conflict') return failed(answer);
   }
-  return failed({ kind: 'conflict', message: 'the ConfigMap changes faster than it can be deleted' });
+  return failed({ kind: 'conflict', message: 'too many conflicts while deleting the state ConfigMap' });
 };

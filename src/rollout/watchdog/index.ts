@@ -60,7 +60,7 @@ const trueOf = (job: KubeObject, type: string): string | null => {
 const healthOf = (job: KubeObject): WatchdogHealth => {
   const failure = trueOf(job, 'Failed');
   if (failure !== null) return { kind: 'dead', reason: failure === '' ? 'the Job failed' : failure };
-  if (trueOf(job, 'Complete') !== null) return { kind: 'dead', reason: 'it ended by itself' };
+  if (trueOf(job, 'Complete') !== null) return { kind: 'dead', reason: 'it exited unexpectedly' };
   return { kind: (countOf(asKind('Job', job).status?.ready) ?? 0) > 0 ? 'alive' : 'unready' };
 };
 
@@ -97,7 +97,7 @@ const starterOf =
  */
 export const jobWatchdog = (own: WatchdogSpec | null): Watchdog => ({
   permissions: [
-    { group: 'batch', resource: 'jobs', verbs: ['get', 'create', 'delete'], why: 'start and remove the watchdog' },
+    { group: 'batch', resource: 'jobs', verbs: ['get', 'create', 'delete'], why: 'create and delete the watchdog Job' },
   ],
   ref: jobRef,
   reads: (target) => [jobRef(target), stateRef(target)],
@@ -160,11 +160,11 @@ const causeOf = ({ watchdog }: Plan, pods: readonly KubeObject[], lastLine: stri
 export const startupOf = (plan: Plan, health: WatchdogHealth, { pods, log }: WatchdogPods): Progress => {
   // A Job counts its ready pods only from Kubernetes 1.24 on (feature gate JobReadyPods, KEP-2879).
   if (health.kind === 'alive' || (health.kind === 'unready' && pods.some(isReady))) return { kind: 'done' };
-  const name = `the watchdog (${refText(jobRef(plan.target))})`;
+  const name = `watchdog (${refText(jobRef(plan.target))})`;
   const failed = (text: string): Progress => ({
     kind: 'failed',
     code: 'watchdog-not-ready',
-    reason: `${name} ${text}`,
+    reason: `The ${name} ${text}`,
   });
   if (health.kind === 'absent') return failed('was deleted before it read the Lease');
   if (health.kind === 'dead') return failed(`stopped before it read the Lease: ${plain(health.reason)}`);
@@ -175,7 +175,7 @@ export const startupOf = (plan: Plan, health: WatchdogHealth, { pods, log }: Wat
     return failed(
       `lacks RBAC permissions to read the Lease. Apply the Role and RoleBinding that \`command: plan\` prints for the ServiceAccount ${plan.watchdog?.serviceAccount}`,
     );
-  return { kind: 'pending', waitingFor: `${name} to read the Lease: ${causeOf(plan, pods, lastLine)}` };
+  return { kind: 'pending', waitingFor: `the ${name} to read the Lease: ${causeOf(plan, pods, lastLine)}` };
 };
 
 /** A Job's name is a label of its pods. */

@@ -101,7 +101,7 @@ describe('a GET', () => {
 
     expect(answer).toEqual({
       kind: 'unreachable',
-      message: `${server.origin}: no answer within 0.1 s`,
+      message: `${server.origin}: no response within 0.1s`,
       cause: 'timeout',
     });
   });
@@ -112,7 +112,7 @@ describe('a GET', () => {
 
     const answer = await createHttp({ environment: {} }).get(server.origin, options({ signal: controller.signal }));
 
-    expect(answer).toEqual({ kind: 'unreachable', message: `${server.origin}: the call was given up` });
+    expect(answer).toEqual({ kind: 'unreachable', message: `${server.origin}: the request was cancelled` });
   });
 
   test('reads no more than 16 MiB', async () => {
@@ -122,7 +122,7 @@ describe('a GET', () => {
 
     expect(answer).toEqual({
       kind: 'unreachable',
-      message: `${server.origin}: the answer is larger than 16 MiB`,
+      message: `${server.origin}: the response is larger than 16 MiB`,
       cause: 'too-large',
     });
     expect(server.requests).toHaveLength(1);

@@ -60,7 +60,7 @@ describe('the path of a canary that only queries judge', () => {
       LEFT,
     );
 
-    expect(isDrained(rollout, LEFT + 29_999)).toBe('the old path to be empty');
+    expect(isDrained(rollout, LEFT + 29_999)).toBe('the canary to drain');
     expect(isDrained(rollout, LEFT + 30_000)).toBeNull();
   });
 
@@ -68,7 +68,7 @@ describe('the path of a canary that only queries judge', () => {
     expect(arrivalsDue(draining())).toBe(LEFT + 2_000);
   });
 
-  test('is empty after one quiet scrape where these come every 15 s', () => {
+  test('is empty after one quiet scrape where these come every 15s', () => {
     const { timings } = aPlan();
     const throttle = draining({ timings: { ...timings, minWindowMs: 60_000 } });
     const slow = (...values: readonly number[]): Series => ({
@@ -79,7 +79,7 @@ describe('the path of a canary that only queries judge', () => {
 
     expect(arrivalsDue(throttle)).toBe(LEFT + 15_000);
     expect([slow(...BUSY), slow(...BUSY, 250)].map((one) => isDrained(after(throttle, [one]), LEFT + 21_000))).toEqual([
-      'the old path to be empty',
+      'the canary to drain',
       null,
     ]);
   });

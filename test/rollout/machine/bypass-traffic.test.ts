@@ -154,14 +154,14 @@ describe('"all traffic" is said', () => {
   });
 
   test('of the route, when another way was found or measured', () => {
-    expect(allOfPlan({ target, beside: ['Ingress shop/checkout'] })).toBe('all traffic of the route');
+    expect(allOfPlan({ target, beside: ['Ingress shop/checkout'] })).toBe('all traffic on the route');
     const measured = { ...startRollout(aPlan({ target }), 0), outside: { requests: 80, ms: 20_000 } };
-    expect(allTrafficOf(measured)).toBe('all traffic of the route');
+    expect(allTrafficOf(measured)).toBe('all traffic on the route');
   });
 
   test('of the routes, or of the Service, where it is these', () => {
     const both = { ...target, routes: [...target.routes, { ...route, name: 'admin' }] };
-    expect(allOfPlan({ target: both, beside: ['Service shop/other'] })).toBe('all traffic of the routes');
-    expect(allOfPlan({ target: plan.target, beside: ['Service shop/other'] })).toBe('all traffic of the Service');
+    expect(allOfPlan({ target: both, beside: ['Service shop/other'] })).toBe('all traffic on the routes');
+    expect(allOfPlan({ target: plan.target, beside: ['Service shop/other'] })).toBe('all traffic on the Service');
   });
 });

@@ -137,7 +137,7 @@ describe('where one version gets no traffic by plan', () => {
     const bad = fold(fine, 20, { canary: [150, 6_000], stable: [40, 4_000] });
 
     expect([metricOf(fine).verdict.kind, metricOf(bad).verdict.kind]).toEqual(['pass', 'failed']);
-    expect(metricOf(bad).verdict.explanation).toContain('stable 40 of 4 000 (1 %) before');
+    expect(metricOf(bad).verdict.explanation).toContain('stable 1% (40/4,000)');
   });
 
   test('the updated stable is held to what the canary showed before', () => {
@@ -148,7 +148,7 @@ describe('where one version gets no traffic by plan', () => {
 
     expect(evidenceOf(fine).starts.map(({ step }) => step)).toEqual([0, 1]);
     expect([metricOf(fine).verdict.kind, metricOf(bad).verdict.kind]).toEqual(['pass', 'failed']);
-    expect(metricOf(bad).verdict.explanation).toMatch(/^with all traffic stable failed 105 of /);
+    expect(metricOf(bad).verdict.explanation).toMatch(/stable 7% \(105\/1,500\) since stable took all traffic/);
   });
 
   test('but never by the numbers alone: a version whose counts come late is waited for', () => {
@@ -175,8 +175,8 @@ describe('a judgement that only reports', () => {
     const worse = fold(first, 10, { canary: [40, 60], stable: [1, 900] });
 
     expect(metricOf(first).wouldHave).toMatchObject({ at: START + 5_000, step: 0 });
-    expect(metricOf(first).wouldHave?.explanation).toContain('failed 10 of 30 requests');
-    expect(metricOf(worse).verdict.explanation).toContain('failed 40 of 60 requests');
+    expect(metricOf(first).wouldHave?.explanation).toContain('canary 33% (10/30)');
+    expect(metricOf(worse).verdict.explanation).toContain('canary 67% (40/60)');
     expect(metricOf(worse).wouldHave).toBe(metricOf(first).wouldHave);
   });
 
@@ -199,7 +199,7 @@ describe('a judgement that only reports', () => {
       START + 5_000,
     );
 
-    expect(metricOf(slow).wouldHave?.explanation).toBe("the canary's 800 ms is above the limit of 500 ms");
+    expect(metricOf(slow).wouldHave?.explanation).toBe('canary value 800 ms exceeds the threshold of 500 ms');
   });
 });
 
@@ -239,9 +239,9 @@ describe('a latency', () => {
 
   test('has no data where its histogram lost the user’s bound, and has where it lost another', () => {
     expect(why([0.1, 0.5, Number.POSITIVE_INFINITY])).toBeNull();
-    expect(why([0.1, Number.POSITIVE_INFINITY])).toMatch(/ 0\.5 .*canary/);
+    expect(why([0.1, Number.POSITIVE_INFINITY])).toMatch(/"0\.5" .*canary/);
     expect(why([0.1, Number.POSITIVE_INFINITY], null)).toBeNull();
-    expect(why([0.1, 0.5])).toMatch(/\+Inf .*canary/);
+    expect(why([0.1, 0.5])).toMatch(/"\+Inf" .*canary/);
   });
 
   test('has none either when the answer is not a histogram', () => {
@@ -251,7 +251,7 @@ describe('a latency', () => {
     }));
 
     expect(metricOf(foldSamples(baking(plan), ['latency'], samples, START + 1_000)).noDataWhy).toBe(
-      'no buckets of a histogram from the canary',
+      'no histogram buckets from the canary',
     );
   });
 });
@@ -270,8 +270,8 @@ test('names of pods are as long as names of pods can be', () => {
 });
 
 test.each([
-  ['shop-1', 'anew: those of shop-1;'],
-  ['x\n::error::', 'anew: those without a known pod;'],
+  ['shop-1', '(pod shop-1)'],
+  ['x\n::error::', '(series without a known pod)'],
 ])('two stores that tell the counters of %j differently are told once, and only with a name', (pod, words) => {
   const lives = { canary: seen({}), stable: seen({}) };
   const answer = (at: number, value: number) =>

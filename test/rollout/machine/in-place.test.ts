@@ -72,7 +72,7 @@ describe('a canary that should have everything after an update in place', () => 
 
     expect(where(after)).toEqual(['halted', 'keep-capacity', 6_660]);
     expect(after.reason?.text).toContain(waiting.reason?.text ?? 'no first reason');
-    expect(after.reason?.text).toMatch(/\b2 min\b.*\b2 of 3\b/);
+    expect(after.reason?.text).toMatch(/\b2m\b.*\b2\/3\b/);
   });
 
   test('goes on so after a runner that died, and a cancel changes nothing', () => {
@@ -81,7 +81,7 @@ describe('a canary that should have everything after an update in place', () => 
     expect(where(cancelled)).toEqual(where(waiting));
   });
 
-  test('is promoted when a person asks for it, judged from 80 % on', () => {
+  test('is promoted when a person asks for it, judged from 80% on', () => {
     const halted = inPlace(({ phase }) => phase === 'halted', { stableErrors: 0.4 });
     expect(where(halted)).toEqual(['halted', 'keep-canary', 10_000]);
     const opened = reopen(halted, null, halted.finishedAt ?? 0);

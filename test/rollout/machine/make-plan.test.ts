@@ -158,7 +158,7 @@ describe('a plan for pods', () => {
   test('refuses all traffic', () => {
     const all = makePlan(aSpec([5_000, 10_000]), pods(3));
 
-    expect(all.ok ? null : all.problem.message).toMatch(/100 % is out of reach/);
+    expect(all.ok ? null : all.problem.message).toMatch(/100% is not possible/);
   });
 
   test('gives the first step one pod, however much more than asked that is', () => {

@@ -77,16 +77,16 @@ describe('the drain', () => {
 
   test.each([
     ['is over after two scrapes without a request', empty, 100, null],
-    ['is not after one', { ...empty, quietScrapes: 1 }, 100, 'the old path to be empty'],
+    ['is not after one', { ...empty, quietScrapes: 1 }, 100, 'the canary to drain'],
     ['is not held up by a request before them', { ...empty, share: { canary: 1, stable: 9 } }, 100, null],
-    ['is not seen without data', { ...empty, noDataSince: START }, 100, 'the old path to be empty'],
-    ['waits out its time without data', { ...empty, noDataSince: START }, 29_999, 'the old path to be empty'],
+    ['is not seen without data', { ...empty, noDataSince: START }, 100, 'the canary to drain'],
+    ['waits out its time without data', { ...empty, noDataSince: START }, 29_999, 'the canary to drain'],
     ['is over when its time is', { ...empty, noDataSince: START }, 30_000, null],
   ])('%s', (_, metric, after, waitingFor) => {
     expect(isDrained(draining(metric), START + after)).toBe(waitingFor);
   });
 
-  test('is over after one such scrape of 15 s', () => {
+  test('is over after one such scrape of 15s', () => {
     const rollout = draining({ ...empty, quietScrapes: 1 });
     const timings = { ...rollout.plan.timings, counterMs: 15_000 };
 
@@ -102,7 +102,7 @@ describe('the drain', () => {
       return isDrained({ ...rollout, observation: observation && { ...observation, canary } }, START + 100);
     };
 
-    expect(waits(2, ['checkout-canary-a'])).toBe('the old path to be empty');
+    expect(waits(2, ['checkout-canary-a'])).toBe('the canary to drain');
     expect(waits(2, ['checkout-canary-a', 'checkout-canary-b'])).toBeNull();
     // The proxy's own pods say nothing about the canary's.
     expect(waits(2, ['traefik-a'])).toBeNull();

@@ -139,7 +139,7 @@ describe('a state is refused that has', () => {
   ])('%s', (_, path, value) => {
     expect(deserialise(withChange(path, value), BOUNDS)).toMatchObject({
       kind: 'unreadable',
-      why: expect.stringContaining('wrong form'),
+      why: expect.stringContaining('is invalid'),
     });
   });
 });

@@ -286,7 +286,7 @@ describe('a promotion that halted before stable was ready', () => {
       { kind: 'commanded', now, command: promote },
     );
 
-    expect(after.asked[0]?.refused).toBe('it is being promoted already');
+    expect(after.asked[0]?.refused).toBe('the rollout is already being promoted');
   });
 });
 
@@ -357,7 +357,7 @@ test('an autoscaler that cannot be released is told with its old minimum, becaus
   expect(after.stage.name).toBe('unclaim');
   expect(after.warnings.at(-1)).toContain('no right to patch it');
   expect(after.warnings.at(-1)).toContain(
-    'HorizontalPodAutoscaler shop/checkout may still have minReplicas at 3: it was 1 before the rollout',
+    'HorizontalPodAutoscaler shop/checkout may still have minReplicas set to 3 (1 before the rollout)',
   );
 });
 

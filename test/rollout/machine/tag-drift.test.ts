@@ -70,7 +70,7 @@ describe('the name that a node has for an image', () => {
 
     expect(movedImage(seen)).toBeNull();
     expect(withUncompared(aRollout({ stage: rollout, observation: seen, warnings: [] })).warnings).toEqual([
-      `not compared, because the canary's nodes tell another kind of digest: ${bare} (amd64)`,
+      `Image digests were not compared because the canary's nodes report a different kind of digest: ${bare} (amd64)`,
     ]);
     expect(movedImage(look({ [bare]: null }, { [named]: null, [D]: null }))).toBe(bare);
   });

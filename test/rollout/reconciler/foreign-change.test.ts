@@ -49,7 +49,7 @@ const changeIn = (seen: ObjectCache, before: Left, rollout = forward, by = twofo
 describe('before a weight is set, a change by others is', () => {
   test('weights that this run did not set', () => {
     expect(changeIn(seeing(3_300), left(500))).toBe(
-      'somebody changed our entries of the route: its weights are not the ones that were set',
+      'The route was changed by another client during the rollout: its weights differ from the ones this rollout set',
     );
   });
 

@@ -245,7 +245,7 @@ describe('the loop', () => {
     const driven = await run({ workload: breaking });
 
     expect(driven.rollout.phase).toBe('promoted');
-    expect(driven.journal.map(({ text }) => text)).toContain('not written: a defect');
+    expect(driven.journal.map(({ text }) => text)).toContain('Could not apply a change: a defect');
   });
 
   test('saves what a forward write needs before it sends it', async () => {

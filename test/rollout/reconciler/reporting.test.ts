@@ -21,7 +21,7 @@ describe('reporters and the rollout', () => {
     reports.report(aRollout(), []);
     await reports.conclude(outcome, [], []);
     expect(heard).toEqual(['summary report', 'summary conclude', 'comment conclude']);
-    expect(warnings).toEqual([expect.stringMatching(/the comment.*0\.02 s/)]);
+    expect(warnings).toEqual([expect.stringMatching(/the comment.*0\.02s/)]);
   });
 
   test('the end of one rollout is not dropped for news of the next', async () => {

@@ -174,13 +174,18 @@ describe('before the first write', () => {
   });
 
   test.each([
-    ['is not ours', foreign(), 'exists and is not ours', 'Rename it'],
-    ['an earlier rollout left', aMade(0), 'was left by another rollout', 'delete splits.example.com checkout-canary'],
+    ['is not ours', foreign(), 'is not managed by this action', 'Rename it'],
+    [
+      'an earlier rollout left',
+      aMade(0),
+      'was left behind by another rollout',
+      'delete splits.example.com checkout-canary',
+    ],
     [
       'is on its way out',
       { ...aMade(0), metadata: { ...aMade(0).metadata, deletionTimestamp: '2026-03-01T10:00:00Z' } },
       'is still being deleted',
-      'Run again',
+      'Re-run the job',
     ],
   ])('an object of the name that %s is refused, with what to do', async (_, object, message, advice) => {
     const [finding] = occupiedNames((await found(object)).seen, target);

@@ -162,7 +162,7 @@ describe('keeping it', () => {
     const warnings = await keep(cluster, [dies, nothing, nothing]);
 
     expect(warnings).toEqual([
-      'the watchdog (Job shop/checkout-canary-watchdog) died: BackoffLimitExceeded; it was started again',
+      'The watchdog (Job shop/checkout-canary-watchdog) failed: BackoffLimitExceeded. It was restarted',
     ]);
     expect(jobWrites(cluster)).toEqual(['create: ok', 'delete: ok', 'create: ok']);
   });
@@ -186,8 +186,8 @@ describe('keeping it', () => {
     const warnings = await keep(cluster, [() => cluster.interfere(null), nothing]);
 
     expect(warnings).toEqual([
-      expect.stringMatching(/is gone; it could not be started again: quota$/),
-      expect.stringMatching(/is gone; it was started again$/),
+      expect.stringMatching(/was deleted\. It could not be restarted: quota$/),
+      expect.stringMatching(/was deleted\. It was restarted$/),
     ]);
   });
 
@@ -197,7 +197,7 @@ describe('keeping it', () => {
 
     const warnings = await keep(cluster, [nothing, nothing, nothing], rolloutIn('progressing'), context);
 
-    expect(warnings).toEqual([expect.stringMatching(/is gone; it could not be started again: .*`watchdog-image`$/)]);
+    expect(warnings).toEqual([expect.stringMatching(/was deleted\. It could not be restarted: .*`watchdog-image`$/)]);
     expect(cluster.writes).toEqual([]);
   });
 

@@ -102,7 +102,7 @@ describe('the state', () => {
       /traffic/,
     ],
     ['in a step that is not planned', (state) => ({ ...state, step: 99 }), /step/],
-    ['that is a list', () => [], /wrong form/],
+    ['that is a list', () => [], /is invalid/],
     ['that is a text', () => 'promoted', /not a JSON object/],
   ])('%s is unreadable, and says why', async (_name, change, why) => {
     const { store, cluster } = await withSavedState();

@@ -166,7 +166,7 @@ describe('its health', () => {
       { kind: 'dead', reason: 'BackoffLimitExceeded: Job has reached the specified backoff limit' },
     ],
     ['a Job that failed without a word', condition('Failed'), { kind: 'dead', reason: 'the Job failed' }],
-    ['a Job that is complete', condition('Complete'), { kind: 'dead', reason: 'it ended by itself' }],
+    ['a Job that is complete', condition('Complete'), { kind: 'dead', reason: 'it exited unexpectedly' }],
     [
       'a Job that is being deleted',
       aJob({ ready: 1 }, { deletionTimestamp: '2026-11-21T12:00:00Z' }),

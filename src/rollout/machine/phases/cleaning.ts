@@ -14,7 +14,7 @@ import {
 const restored = (rollout: Parameters<StageRule['applies']>[0]): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
-  if (freshObservation(rollout)?.restored !== true) return 'the route to be as it was';
+  if (freshObservation(rollout)?.restored !== true) return 'the route to be restored';
   // What is deployed and what splits it are one object, which is whole again when the router has taken it.
   return canaryBecomesStable(rollout) ? unreached(rollout) : null;
 };
@@ -23,7 +23,7 @@ const canaryLeft = (rollout: Parameters<StageRule['applies']>[0]): string | null
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
   const observed = freshObservation(rollout);
-  return observed !== null && observed.canary === null ? null : 'the canary Deployment to be gone';
+  return observed !== null && observed.canary === null ? null : 'the canary Deployment to be deleted';
 };
 
 /** After a promotion the pair keeps the version that stable has now: the old one beside it would be a step back for its users. */
@@ -59,7 +59,7 @@ export const cleaning: readonly StageRule[] = [
     applies: ({ plan }) => kindOf(plan.target).canary === 'borrowed',
     intent: (rollout) => ({ kind: 'workload', stage: givenBack(rollout) }),
     watches: givenBack,
-    waitingFor: (rollout) => notWritten(rollout) ?? workloadPending(rollout, 'a look at the canary Deployment'),
+    waitingFor: (rollout) => notWritten(rollout) ?? workloadPending(rollout, 'the status of the canary Deployment'),
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'go-on',
   }),

@@ -17,7 +17,7 @@ const unreported = ({ plan, metrics }: Rollout): string | null => {
       noDataSince === null &&
       plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured' && !spec.dryRun),
   );
-  return late === undefined ? null : `${late.name} to tell the last requests of the cohort`;
+  return late === undefined ? null : `${late.name} to report the last requests of the cohort`;
 };
 
 /** Between the cohort's step and the first weight: its rule goes, and the canary has nobody. */
@@ -38,6 +38,6 @@ export const withUnseenCohort = (rollout: Rollout): Rollout => {
   const counted = metrics.filter(({ streams }) => streams.length > 0);
   const isUnseen = counted.length > 0 && counted.every(({ total }) => total.canary.requests === 0);
   if (stage.name !== 'end-cohort' || !isUnseen || plan.target.preview === undefined) return rollout;
-  const text = `no request with ${cohortText(plan.target.preview.cohort)} was counted on the canary, so the step of \`match\` showed nothing; see that it reaches the router as it is written there`;
+  const text = `The canary received no request with ${cohortText(plan.target.preview.cohort)}, so the \`match\` step tested nothing. Check that requests reach the router with exactly that value`;
   return { ...rollout, warnings: [...warnings, text] };
 };

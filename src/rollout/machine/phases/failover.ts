@@ -33,7 +33,7 @@ export const failoverWarning = (failover: Failover, arms: Arms | null): string =
   const [lost, other] =
     failover === 'without-canary' ? (['canary', 'stable'] as const) : (['stable', 'canary'] as const);
   const problem = arms?.[lost]?.problem ?? null;
-  return `The ${lost} Deployment had no ready pod${problem === null ? '' : ` (${problem})`}. All traffic was moved to the ${other} Deployment`;
+  return `The ${lost} Deployment had no ready pods${problem === null ? '' : ` (${problem})`}. All traffic was moved to the ${other} Deployment`;
 };
 
 const to = (name: Failover, weight: number): StageRule =>

@@ -25,9 +25,9 @@ const firstReplicas = (rollout: Parameters<StageRule['applies']>[0]): number =>
 /** Scaled down in the moment between the check and the hold: its minimum brings it back. */
 const stableShrunk = (rollout: Rollout): string | null => {
   const replicas = freshObservation(rollout)?.stable?.replicas;
-  if (replicas === undefined) return 'a look at stable';
+  if (replicas === undefined) return 'the status of stable';
   const { stableReplicas } = rollout.plan;
-  return replicas < stableReplicas ? `stable to be scaled back from ${replicas} to ${stableReplicas} pods` : null;
+  return replicas < stableReplicas ? `stable to scale back from ${replicas} to ${stableReplicas} pods` : null;
 };
 
 const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.own != null;
@@ -80,7 +80,7 @@ export const preparing: readonly StageRule[] = [
   stage('preview-ready', 'canary-not-ready', {
     applies: hasPreviewPod,
     watches: () => ({ kind: 'preview' }),
-    waitingFor: (rollout) => workloadPending(rollout, 'a look at the pod of the preview'),
+    waitingFor: (rollout) => workloadPending(rollout, 'the status of the preview pod'),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   stage('route-entry', 'weight-not-confirmed', {
@@ -97,7 +97,7 @@ export const preparing: readonly StageRule[] = [
     waitingFor: (rollout, now) => {
       const over = rollout.stage.since + rollout.plan.timings.standMs;
       const observed = freshObservation(rollout);
-      return now >= over && observed !== null && observed.at >= over ? null : 'the route entry to stand';
+      return now >= over && observed !== null && observed.at >= over ? null : 'the route change to settle';
     },
     deadlineMs: ({ timings }) => timings.standMs + timings.verifyMs,
   }),

@@ -95,11 +95,11 @@ export const progressing: readonly StageRule[] = [
   stage('bake', 'metric-no-data', {
     intent: capacityAhead,
     waitingFor: (rollout) => {
-      if (rollout.skipsSteps) return wasAnalysed(rollout) || isUnmet(rollout) ? null : 'a first look at the canary';
+      if (rollout.skipsSteps) return wasAnalysed(rollout) || isUnmet(rollout) ? null : 'the first canary analysis';
       const left = currentStep(rollout).intervalMs - rollout.stage.heldMs;
-      if (left > 0) return 'the interval';
+      if (left > 0) return 'the step interval';
       const why = bakeWaits(rollout)[0]?.why ?? untested(rollout);
-      return why ?? (endUnseen(rollout) || missesPods(rollout) ? 'a sample of the end of the interval' : null);
+      return why ?? (endUnseen(rollout) || missesPods(rollout) ? 'metrics for the end of the step' : null);
     },
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),

@@ -49,7 +49,7 @@ const rollingUpdateMs = ({ timings, stableReplicas }: Plan): Ms => timings.ready
 
 const stableMissing = (rollout: Rollout): string | null => {
   const observed = freshObservation(rollout);
-  if (observed === null) return 'a look at stable';
+  if (observed === null) return 'the status of stable';
   return observed.progress?.kind === 'pending'
     ? observed.progress.waitingFor
     : observed.progress === null
@@ -80,7 +80,7 @@ const unjudged = (rollout: Rollout, now: Ms): string | null => {
   const patience = Math.max(least + SAMPLED_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
   const stood = now - (rollout.stage.verifiedAt ?? now);
   // What is measured is waited for until it has a value.
-  if (stood < rollout.plan.timings.returnMs) return 'the judgement of the updated stable';
+  if (stood < rollout.plan.timings.returnMs) return 'the analysis of the updated stable';
   return stood < patience && !canaryGone(rollout) ? silentMetric(rollout) : null;
 };
 
@@ -127,7 +127,7 @@ export const promoting: readonly StageRule[] = [
   // After `until: promotion` somebody else updates stable; the two are entered by name.
   stage('read-stable', 'stable-not-updated', {
     watches: () => ({ kind: 'update-stable' }),
-    waitingFor: () => 'a look at stable',
+    waitingFor: () => 'the status of stable',
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),

@@ -45,10 +45,10 @@ export const outlastingPods = (rollout: Rollout): string | null => {
 
 /** After the last resort the weights stand as they are, and every one of them leads to stable. */
 const notReturned = (rollout: Rollout, now: number): string | null => {
-  if (stillInFlight(rollout)) return 'a write that was under way';
+  if (stillInFlight(rollout)) return 'an in-flight write';
   if (usesLastResort(rollout) && rollout.stage.write.kind === 'done') return null;
   const observed = freshObservation(rollout);
-  if (observed?.asWanted !== true) return unverified(rollout, now) ?? 'the weights to be back';
+  if (observed?.asWanted !== true) return unverified(rollout, now) ?? 'the weights to be restored';
   if (lingeringPods(rollout) > 0)
     return outlastingPods(rollout) === null ? unverified(rollout, now) : unreached(rollout);
   // Others took our entries out of the route: nothing leads to the canary, and no status will ever name our weights.

@@ -48,7 +48,7 @@ export const stage = (
 export const notWritten = (rollout: Rollout): string | null =>
   rollout.stage.write.kind === 'done'
     ? null
-    : `the write${rollout.stage.trouble === null ? '' : ` (${rollout.stage.trouble})`}`;
+    : `the API server to accept the change${rollout.stage.trouble === null ? '' : ` (${rollout.stage.trouble})`}`;
 
 /** The last look, if it can show this stage's write, and asked about the traffic that is wanted now. */
 export const freshObservation = (rollout: Rollout): NonNullable<Rollout['observation']> | null => {
@@ -75,7 +75,7 @@ export const unreached = (rollout: Rollout): string | null => {
   const unwritten = notWritten(rollout);
   if (unwritten !== null) return unwritten;
   const observed = freshObservation(rollout);
-  if (observed === null) return 'a look at the route';
+  if (observed === null) return 'the status of the route';
   const { verification } = observed;
   if (verification === null || verification.kind === 'pending') return verification?.waitingFor ?? 'the router';
   return verification.kind === 'refused' ? verification.reason : null;
@@ -97,9 +97,7 @@ export const unverified = (rollout: Rollout, now: Ms): string | null => {
   // A router that only shows what was written tells nothing about its proxies.
   if (verification.rung === rollout.plan.abilities.rung && verification.rung !== 'V0') return null;
   const writtenAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : now;
-  return now - writtenAt >= rollout.plan.timings.settleMs
-    ? null
-    : `the router's settle time (rung ${verification.rung})`;
+  return now - writtenAt >= rollout.plan.timings.settleMs ? null : 'the router to apply the change';
 };
 
 /** What was wanted is written and as sure as the router can tell: only time has to pass. */
@@ -111,7 +109,7 @@ export const isSettling = (rollout: Rollout, now: Ms): boolean =>
 /** Pods ready and, where there is a Service, in its endpoints. */
 export const podsMissing = (rollout: Rollout, wanted: number): string | null => {
   const observed = freshObservation(rollout);
-  if (observed === null) return 'a look at the pods';
+  if (observed === null) return 'the status of the pods';
   const { canary } = observed;
   // Pods of the user's own canary Deployment may be those of the version before: only the adapter tells.
   if (kindOf(rollout.plan.target).canary === 'borrowed' && observed.progress?.kind === 'pending')
@@ -120,7 +118,7 @@ export const podsMissing = (rollout: Rollout, wanted: number): string | null => 
   const ready = canary.endpoints === null ? canary.ready : Math.min(canary.ready, canary.endpoints);
   if (ready >= wanted && canary.replicas >= wanted) return null;
   const problem = canary.problem === null ? '' : `: ${canary.problem}`;
-  return `${ready} of ${wanted} canary pods ready${problem}`;
+  return `canary pods (${ready}/${wanted} ready)${problem}`;
 };
 
 /** What is released keeps its versions itself, and the canary is the next stable. */
@@ -134,7 +132,7 @@ export const workloadPending = (rollout: Rollout, unobserved: string): string | 
 };
 
 export const unfinished = (rollout: Rollout): string | null =>
-  notWritten(rollout) ?? workloadPending(rollout, 'a look at what is deployed');
+  notWritten(rollout) ?? workloadPending(rollout, 'the status of the workload');
 
 /** The canary has an autoscaler of its own, whose minimum has to follow what is needed, however many pods there are now. */
 export const canaryScalesItself = ({ plan }: Rollout): boolean =>

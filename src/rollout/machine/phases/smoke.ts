@@ -11,6 +11,6 @@ export const answered = ({ stage: { name, since }, smoked }: Rollout): Rollout['
 /** The user's own checks: before the first user, and again as soon as a new weight is in force. */
 export const smoke: StageRule = stage('smoke', 'check-failed', {
   applies: ({ plan }) => plan.smoke !== undefined && plan.smoke.length > 0,
-  waitingFor: (rollout) => (answered(rollout) === null ? 'the answers to `checks`' : null),
+  waitingFor: (rollout) => (answered(rollout) === null ? 'the results of `checks`' : null),
   deadlineMs: () => LONGEST_MS,
 });

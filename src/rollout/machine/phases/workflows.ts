@@ -113,11 +113,11 @@ const pollAgainAfter = (goneMs: Ms): Ms => Math.min(5_000, Math.max(1_000, goneM
 /** GitHub's own words for an end: github/docs@1509b28, workflow-run-statuses.md. */
 const ENDS: Readonly<Record<string, string>> = {
   failure: 'failed',
-  startup_failure: 'could not start: its file has a mistake',
+  startup_failure: 'could not start because its workflow file is invalid',
   cancelled: 'was cancelled',
   timed_out: 'timed out',
-  skipped: 'was skipped: none of its jobs ran',
-  action_required: 'needs somebody to act',
+  skipped: 'was skipped because none of its jobs ran',
+  action_required: 'requires manual action',
 };
 
 const withOutcome = (asked: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): AskedWorkflow => {
@@ -135,7 +135,7 @@ const withOutcome = (asked: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): A
       const { run, conclusion } = outcome;
       return conclusion === 'success'
         ? { ...asked, state: 'passed', run, why: null, endedAt: now }
-        : { ...asked, state: 'failed', run, why: ENDS[conclusion] ?? 'ended without success', endedAt: now };
+        : { ...asked, state: 'failed', run, why: ENDS[conclusion] ?? 'did not succeed', endedAt: now };
     }
     case 'unasked': {
       const { why, final, retryAt } = outcome;
@@ -177,19 +177,19 @@ const UNSEEN_MS: Ms = 180_000;
 const withRun = ({ run }: AskedWorkflow): string => (run === null ? '' : `: ${run.url}`);
 
 const failureOf = (one: PlannedWorkflow, asked: AskedWorkflow, now: Ms): string | null => {
-  const name = `the ${testKind(one)} ${one.file}`;
-  if (asked.state === 'failed') return `the canary failed a check: ${name} ${asked.why}${withRun(asked)}`;
-  if (asked.state === 'unasked') return `the canary could not be tested: ${name}: ${asked.why}`;
+  const name = `${testKind(one)} ${one.file}`;
+  if (asked.state === 'failed') return `Check failed: ${name} ${asked.why}${withRun(asked)}`;
+  if (asked.state === 'unasked') return `Check could not run (${name}): ${asked.why}`;
   if (asked.endedAt !== null) return null;
   const isUnseen = asked.state === 'started' && asked.run === null && !isJob(asked);
-  if (isUnseen && now - countedFrom(asked) >= UNSEEN_MS) return `the canary could not be tested: ${name}: ${asked.why}`;
+  if (isUnseen && now - countedFrom(asked) >= UNSEEN_MS) return `Check could not run (${name}): ${asked.why}`;
   if (now - countedFrom(asked) < one.withinMs) return null;
   const why = asked.why === null ? '' : `, ${asked.why}`;
   const within = `within ${formatDuration(one.withinMs)}${why}`;
-  if (asked.state === 'asked') return `the canary could not be tested: ${name} could not be started ${within}`;
+  if (asked.state === 'asked') return `Check could not run: ${name} did not start ${within}`;
   return asked.state === 'unheard'
-    ? `the canary could not be tested: no end of ${name} was heard of ${within}${withRun(asked)}`
-    : `the canary failed a check: ${name} did not end ${within}${withRun(asked)}`;
+    ? `Check has no result: ${name} did not report its status ${within}${withRun(asked)}`
+    : `Check failed: ${name} did not finish ${within}${withRun(asked)}`;
 };
 
 /** What the workflows say against the canary, or that nobody could ask them; null: nothing yet. */

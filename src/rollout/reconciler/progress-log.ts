@@ -1,0 +1,39 @@
+import type { Ms } from '../../util/units.ts';
+import { describe, heartbeat } from '../machine/describe.ts';
+import { endUnseen } from '../machine/step-gate.ts';
+import type { Entry } from '../model/journal.ts';
+import type { Event, Rollout } from '../model/rollout.ts';
+
+const HEARTBEAT_MS: Ms = 60_000;
+/** A step that is about to end logs the same numbers, so its heartbeat waits this long. */
+const STEP_END_MS: Ms = 5_000;
+
+/**
+ * Logs what each event changed, and a heartbeat after a minute without a line. A warning that repeats within a minute (a
+ * retry, a flapping metric) goes to the debug log.
+ */
+export const progressLog = (
+  log: (entry: Entry) => void,
+  startedAt: Ms,
+): ((before: Rollout, event: Event, after: Rollout) => void) => {
+  let shownAt = startedAt;
+  const warnedAt = new Map<string, Ms>();
+  const isRepeated = ({ level, text, at }: Entry): boolean => {
+    if (level !== 'warning') return false;
+    for (const [old, since] of warnedAt) if (at - since >= HEARTBEAT_MS) warnedAt.delete(old);
+    if (warnedAt.has(text)) return true;
+    warnedAt.set(text, at);
+    return false;
+  };
+  const write = (entry: Entry): void => {
+    if (entry.level !== 'debug') shownAt = entry.at;
+    log(entry);
+  };
+  return (before, event, after) => {
+    // Every command gets its reply.
+    for (const entry of describe(before, event, after))
+      write(event.kind !== 'commanded' && isRepeated(entry) ? { ...entry, level: 'debug' } : entry);
+    const isStepEnding = after.stage.name === 'bake' && endUnseen(after) && after.waits.length === 0;
+    if (event.now - shownAt >= HEARTBEAT_MS + (isStepEnding ? STEP_END_MS : 0)) write(heartbeat(after, event.now));
+  };
+};
