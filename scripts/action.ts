@@ -2,21 +2,21 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { INPUTS, inputDescription } from '../src/config/inputs/inputs.ts';
-import { OUTPUTS, outputDescription } from '../src/config/inputs/outputs.ts';
+import { INPUTS } from '../src/config/inputs/inputs.ts';
+import { OUTPUTS } from '../src/config/inputs/outputs.ts';
 
 const inputs = Object.fromEntries(
   INPUTS.map((input) => [
     input.name,
     {
-      description: inputDescription(input),
+      description: input.description,
       required: false,
       ...(input.actionDefault === null ? {} : { default: input.actionDefault }),
     },
   ]),
 );
 
-const outputs = Object.fromEntries(OUTPUTS.map((output) => [output.name, { description: outputDescription(output) }]));
+const outputs = Object.fromEntries(OUTPUTS.map((output) => [output.name, { description: output.description }]));
 
 /** The text of action.yml. `required` is never true: the runner does not enforce it, and the config file may hold the value. */
 export const actionYml = (): string =>
@@ -24,7 +24,7 @@ export const actionYml = (): string =>
     {
       name: 'Canary Rollout',
       description:
-        'Release a new version on Kubernetes step by step, judged on your own metrics, promoted or rolled back by itself',
+        'Canary releases on Kubernetes with metric analysis and automatic rollback, without installing a controller.',
       author: 'The Canary Rollout authors',
       branding: { icon: 'trending-up', color: 'green' },
       inputs,

@@ -1,7 +1,6 @@
 // Writes the tables of README.md and of the pages in docs/ from the data that the code itself uses: `npm run docs`. A test holds them current.
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { INPUTS } from '../src/config/inputs/inputs.ts';
 import { OUTPUTS } from '../src/config/inputs/outputs.ts';
 import type { Permission } from '../src/kube/objects/objects.ts';
 import { mergePermissions, OWN_PERMISSIONS, roleYaml } from '../src/kube/objects/rbac.ts';
@@ -15,6 +14,7 @@ import { replicas } from '../src/routers/replicas.ts';
 import { CLUSTER_RULES } from '../src/rules/index.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
 import { importGraph } from './import-graph.ts';
+import { inputSections } from './inputs.ts';
 import { fewRoutersTable, ROUTER_TABLES, refusedRoutes, routersTable } from './router-tables.ts';
 import { ruleSections } from './rules.ts';
 import { code, table } from './tables.ts';
@@ -36,27 +36,10 @@ export const WITH_TABLES: readonly string[] = [
     .sort(),
 ];
 
-/** A default that could be written as it stands, not a description of one. */
-const value = (text: string): string => (/^(?:\S+|\$\{\{.*\}\})$/.test(text) ? code(text) : text);
-
-const inputs = (): string => {
-  const rows = INPUTS.map(({ name, default: fallback, meaning }) => [
-    code(name),
-    fallback === null ? '' : value(fallback),
-    meaning,
-  ]);
-  return table(['Input', 'Default', 'Meaning'], rows);
-};
-
-const notInConfigFile = (): string =>
-  INPUTS.filter(({ inConfigFile }) => !inConfigFile)
-    .map(({ name }) => code(name))
-    .join(', ');
-
 const outputs = (): string =>
   table(
     ['Output', 'Meaning'],
-    OUTPUTS.map(({ name, meaning }) => [code(name), meaning]),
+    OUTPUTS.map(({ name, description }) => [code(name), description]),
   );
 
 const reasons = (): string =>
@@ -107,8 +90,7 @@ const stores = (): string =>
 const verdicts = (): string => table(['Verdict', 'The sentence in the report'], verdictRows());
 
 const TABLES: Readonly<Record<string, () => string>> = {
-  inputs,
-  'not-in-config-file': notInConfigFile,
+  inputs: inputSections,
   outputs,
   reasons,
   role,

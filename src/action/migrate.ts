@@ -91,7 +91,7 @@ const fromCluster = async (
 /** As the workflow that runs it names this action. */
 const actionOf = ({ environment }: Process): string => {
   const own = `${environment['GITHUB_ACTION_REPOSITORY'] ?? ''}@${environment['GITHUB_ACTION_REF'] ?? ''}`;
-  return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(own) ? own : 'acme/canary-rollout@v1';
+  return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(own) ? own : 'OWNER/canary-rollout@v1';
 };
 
 const translated = async (run: Process): Promise<Result<Translation, Outcome>> => {

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { actionYml } from '../../scripts/action.ts';
-import { INPUTS, inputDescription } from '../../src/config/inputs/inputs.ts';
-import { OUTPUTS, outputDescription } from '../../src/config/inputs/outputs.ts';
+import { INPUTS } from '../../src/config/inputs/inputs.ts';
+import { OUTPUTS } from '../../src/config/inputs/outputs.ts';
 import { RECEIVER_INPUTS } from '../../src/config/inputs/receiver-inputs.ts';
 
 const text = readFileSync('action.yml', 'utf8');
@@ -42,13 +42,13 @@ describe('action.yml', () => {
   test('has the inputs of the catalogue, in its order, with its descriptions', () => {
     const descriptions = Object.entries(action.inputs).map(([name, { description }]) => [name, description]);
 
-    expect(descriptions).toEqual(INPUTS.map((input) => [input.name, inputDescription(input)]));
+    expect(descriptions).toEqual(INPUTS.map((input) => [input.name, input.description]));
   });
 
   test('has the outputs of the catalogue, in its order, with their descriptions', () => {
     const descriptions = Object.entries(action.outputs).map(([name, { description }]) => [name, description]);
 
-    expect(descriptions).toEqual(OUTPUTS.map((output) => [output.name, outputDescription(output)]));
+    expect(descriptions).toEqual(OUTPUTS.map((output) => [output.name, output.description]));
   });
 
   test('fills in a default only where the config file has no say', () => {
@@ -68,32 +68,34 @@ describe('the catalogue of inputs', () => {
   test('keeps credentials, the target of the run and the watchdog out of the config file', () => {
     const kept = INPUTS.filter((input) => !input.inConfigFile).map((input) => input.name);
 
-    expect(kept).toEqual([
-      'command',
-      'config',
-      'namespace',
-      'prometheus-headers',
-      'prometheus-login',
-      'store',
-      'store-url',
-      'store-settings',
-      'store-headers',
-      'store-login',
-      'store-ca',
-      'web',
-      'web-headers',
-      'web-ca',
-      'kubeconfig',
-      'context',
-      'cluster-name',
-      ...['environment', 'config-keys', 'clusters', 'deployment-record', 'page', 'page-history'],
-      'github-token',
-      'watchdog-image',
-      'watchdog-service-account',
-      'watchdog-after',
-      'from',
-      ...RECEIVER_INPUTS.map(({ name }) => name),
-    ]);
+    expect(kept.toSorted()).toEqual(
+      [
+        'command',
+        'config',
+        'namespace',
+        'prometheus-headers',
+        'prometheus-login',
+        'store',
+        'store-url',
+        'store-settings',
+        'store-headers',
+        'store-login',
+        'store-ca',
+        'web',
+        'web-headers',
+        'web-ca',
+        'kubeconfig',
+        'context',
+        'cluster-name',
+        ...['environment', 'config-keys', 'clusters', 'deployment-record', 'page', 'page-history'],
+        'github-token',
+        'watchdog-image',
+        'watchdog-service-account',
+        'watchdog-after',
+        'from',
+        ...RECEIVER_INPUTS.map(({ name }) => name),
+      ].sort(),
+    );
     for (const input of INPUTS) if (input.secret) expect(kept).toContain(input.name);
   });
 

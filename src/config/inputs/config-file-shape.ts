@@ -4,7 +4,8 @@ import { withoutUnit } from '../text/durations.ts';
 import { increaseProblem, objectiveProblem, ratioProblem } from '../text/ratios.ts';
 import { type MapTree, plain, type Tree, treeAt } from '../text/tree.ts';
 import { below, quote, suggestion } from '../text/words.ts';
-import { INPUTS, inputDescription } from './inputs.ts';
+import type { InputDefinition } from './input-definition.ts';
+import { INPUTS, inputHelp } from './inputs.ts';
 
 // Shapes of what stands behind a key, with what is said of anything else.
 
@@ -237,29 +238,15 @@ const CHECK = z
 
 const NO_CHECKS = 'the list of checks is empty';
 
-const DURATIONS = [
-  'interval',
-  'keep-stable',
-  'match-for',
-  'timeout',
-  'ready-timeout',
-  'drain',
-  'no-data-timeout',
-  'hold',
-  'lock-wait',
-  'approval-timeout',
-  'ignore-first',
-];
-
-const shapeOf = (name: string, allowed: readonly string[] | null): z.ZodType => {
+const shapeOf = ({ name, type, allowed }: InputDefinition): z.ZodType => {
   if (name === 'metrics') return METRICS;
   if (name === 'steps') return STEPS;
   if (name === 'checks') return z.union([z.string(), z.array(z.union([z.string(), CHECK])).min(1)]);
   if (name === 'weights') return weights();
   if (name === 'until') return until();
   if (name === 'promote-at') return promoteAt();
-  if (['image', 'route', 'approvers', 'allow', 'copy'].includes(name)) return lines();
-  if (DURATIONS.includes(name)) return duration();
+  if (type === 'list') return lines();
+  if (type === 'duration') return duration();
   if (name === 'require-evidence') return multiple();
   if (name === 'min-requests') return count();
   if (name === 'scrape') return scrape();
@@ -275,10 +262,7 @@ const shapeOf = (name: string, allowed: readonly string[] | null): z.ZodType => 
 
 /** The keys that the config file may have, with their shapes. */
 const FILE_KEYS: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
-  INPUTS.filter((one) => one.inConfigFile).map((one) => [
-    one.name,
-    shapeOf(one.name, one.allowed).describe(inputDescription(one)),
-  ]),
+  INPUTS.filter((one) => one.inConfigFile).map((one) => [one.name, shapeOf(one).describe(inputHelp(one))]),
 );
 
 export const FILE_KEY_NAMES: readonly string[] = Object.keys(FILE_KEYS);

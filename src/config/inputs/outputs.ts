@@ -1,28 +1,22 @@
 export interface OutputDefinition {
   readonly name: string;
-  /** One line for tables and for action.yml, in Markdown. */
-  readonly meaning: string;
+  /** One plain sentence, in Markdown. */
+  readonly description: string;
 }
 
-/** Every output of the action, in the order of the documentation. */
+/** Every output, in documentation order. */
 export const OUTPUTS: readonly OutputDefinition[] = [
   {
     name: 'status',
-    meaning:
-      'how it ended: `promoted`, `unchanged`, `planned`, `paused`, `accepted`, `rolled-back`, `aborted`, `halted` or `rejected`',
+    description:
+      'The outcome: `promoted`, `unchanged`, `planned`, `paused`, `accepted`, `rolled-back`, `aborted`, `halted` or `rejected`.',
   },
-  { name: 'reason-code', meaning: 'why, as one word of a closed list' },
-  { name: 'reason', meaning: 'why, as a sentence' },
-  {
-    name: 'final-weight',
-    meaning: 'share of users on the new version in percent',
-  },
-  { name: 'steps-completed', meaning: 'number of weights that were held to their end' },
-  { name: 'failed-metric', meaning: 'name of the metric that decided against the canary' },
-  { name: 'comment-url', meaning: 'URL of the pull request comment' },
-  { name: 'report-path', meaning: 'path of the report as a Markdown file' },
-  { name: 'result', meaning: 'everything as JSON, with `schemaVersion`' },
+  { name: 'reason-code', description: 'The cause, as a stable code for scripts.' },
+  { name: 'reason', description: 'The cause, as text.' },
+  { name: 'final-weight', description: 'The percentage of traffic on the new version.' },
+  { name: 'steps-completed', description: 'The number of completed steps.' },
+  { name: 'failed-metric', description: 'The metric that triggered the rollback.' },
+  { name: 'comment-url', description: 'The URL of the pull request comment.' },
+  { name: 'report-path', description: 'The path of the Markdown report.' },
+  { name: 'result', description: 'The full result as JSON.' },
 ];
-
-export const outputDescription = (definition: OutputDefinition): string =>
-  `${definition.meaning.charAt(0).toUpperCase()}${definition.meaning.slice(1)}.`;

@@ -1,31 +1,42 @@
-import { type InputDefinition, input } from './input-definition.ts';
+import { expression, type InputDefinition, type InputType, input } from './input-definition.ts';
 
-/** How it is read, checked and masked follows from `form`. */
+/** `form` determines how the input is parsed, validated and masked. */
 export interface ReceiverInput extends InputDefinition {
   readonly form: 'address' | 'token' | 'headers' | 'channel' | 'people';
-  /** It is of no use without one of these. */
+  /** At least one of these inputs must also be set. */
   readonly needs: readonly string[];
-  /** Something else that people have at hand, and what to say of it. */
+  /** Values that are often given by mistake, with the error for each. */
   readonly mistaken: readonly (readonly [pattern: RegExp, message: string])[];
 }
 
-/** None can stand in the config file: a pull request must not choose where tokens and news go. */
-const row = (given: Pick<ReceiverInput, 'name' | 'form' | 'meaning'> & Partial<ReceiverInput>): ReceiverInput => ({
-  ...input(given),
+const TYPES: Readonly<Record<ReceiverInput['form'], InputType>> = {
+  address: 'url',
+  token: 'string',
+  headers: 'headers',
+  channel: 'string',
+  people: 'list',
+};
+
+/** Not in the config file: a pull request must not choose where tokens and notifications are sent. */
+const row = (
+  given: Pick<ReceiverInput, 'name' | 'form' | 'example' | 'description'> & Partial<ReceiverInput>,
+): ReceiverInput => ({
+  ...input({ ...given, type: TYPES[given.form] }),
   form: given.form,
   needs: given.needs ?? [],
   mistaken: given.mistaken ?? [],
   inConfigFile: false,
 });
 
-/** Who is told of a release outside of GitHub. */
+/** Notifications outside GitHub. */
 export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
   row({
     name: 'slack-token',
     form: 'token',
     secret: true,
     needs: ['slack-channel'],
-    meaning: 'bot token of a Slack app with the scope `chat:write`: one message for the rollout, which changes',
+    example: expression('secrets.SLACK_TOKEN'),
+    description: 'A Slack bot token with `chat:write`, for one live message per rollout.',
     mistaken: [
       [/^https?:/, 'this is an address; give an incoming webhook as `slack-webhook`'],
       [/^xapp-/, 'an app-level token cannot post; give the Bot User OAuth Token, which begins with `xoxb-`'],
@@ -35,14 +46,15 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     name: 'slack-channel',
     form: 'channel',
     needs: ['slack-token'],
-    meaning: 'ID or name of the channel for that message',
+    example: 'C0123456789',
+    description: 'The ID or name of the Slack channel.',
   }),
   row({
     name: 'slack-webhook',
     form: 'address',
     secret: true,
-    meaning:
-      'incoming webhook of Slack, where there can be no token: a message at the start, at the end, and when a person is needed',
+    example: expression('secrets.SLACK_WEBHOOK'),
+    description: 'A Slack incoming webhook, notified at the start, at the end and when action is needed.',
     mistaken: [
       [/^xox/, 'this is a token; give it as `slack-token`, with `slack-channel`'],
       [
@@ -55,40 +67,45 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     name: 'slack-mention',
     form: 'people',
     needs: ['slack-token', 'slack-webhook'],
-    meaning:
-      'who is mentioned when something went back or a person is needed: `here`, `channel`, IDs of members and groups',
+    example: 'here',
+    description: 'Who to mention on a rollback or when action is needed: `here`, `channel`, or member and group IDs.',
   }),
   row({
     name: 'slack-url',
     form: 'address',
     default: 'https://slack.com/api',
     needs: ['slack-token'],
-    meaning: "where Slack's API is, for GovSlack or a relay",
+    example: 'https://slack-gov.com/api',
+    description: 'The Slack API URL, for GovSlack or a relay.',
   }),
   row({
     name: 'teams-webhook',
     form: 'address',
     secret: true,
-    meaning: 'address of a flow of Microsoft Teams (Workflows) that posts cards',
+    example: expression('secrets.TEAMS_WEBHOOK'),
+    description: 'The URL of a Microsoft Teams workflow that posts cards.',
   }),
   row({
     name: 'events-webhook',
     form: 'address',
     secret: true,
-    meaning: 'address that gets a CloudEvent for the start, each step, each wait for a person and the end',
+    example: expression('secrets.EVENTS_WEBHOOK'),
+    description: 'A URL that receives a CloudEvent for the start, each step, each manual wait and the end.',
   }),
   row({
     name: 'events-headers',
     form: 'headers',
     secret: true,
     needs: ['events-webhook'],
-    meaning: 'headers for that address, one `Name: value` per line',
+    example: `Authorization: Bearer ${expression('secrets.EVENTS_TOKEN')}`,
+    description: 'HTTP headers for `events-webhook`.',
   }),
   row({
     name: 'pagerduty-key',
     form: 'token',
     secret: true,
-    meaning: 'integration key of a service of PagerDuty: a change event at the start and at the end',
+    example: expression('secrets.PAGERDUTY_KEY'),
+    description: 'A PagerDuty integration key, for change events at the start and the end.',
     mistaken: [
       [
         /^(?!\w{32}$)/,
@@ -101,19 +118,22 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     form: 'address',
     default: 'https://events.pagerduty.com',
     needs: ['pagerduty-key'],
-    meaning: 'where PagerDuty takes events, for an account in another region',
+    example: 'https://events.eu.pagerduty.com',
+    description: 'The PagerDuty Events API URL.',
   }),
   row({
     name: 'grafana-url',
     form: 'address',
     needs: ['grafana-token'],
-    meaning: 'address of a Grafana that gets annotations: a point for each step, a region for the rollout',
+    example: 'https://grafana.example.com',
+    description: 'The Grafana instance to annotate with the rollout and its steps.',
   }),
   row({
     name: 'grafana-token',
     form: 'token',
     secret: true,
     needs: ['grafana-url'],
-    meaning: 'token of a service account there that may create annotations',
+    example: expression('secrets.GRAFANA_TOKEN'),
+    description: 'A Grafana service account token that can create annotations.',
   }),
 ];
