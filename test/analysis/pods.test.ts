@@ -57,7 +57,7 @@ describe("the canary's pods", () => {
 
   test('fail on evidence when their probes fail again and again, also between two looks', () => {
     expect(podsVerdict(seenAs(FLAPPING), LIMITS)).toMatch(
-      /became unready 3 times, stable pods stayed up: \d+ times likelier/,
+      /became unready 3 times, stable pods stayed up\. Evidence score \d+/,
     );
   });
 

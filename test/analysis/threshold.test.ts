@@ -51,14 +51,14 @@ describe('what a threshold says', () => {
   test.each<[string, typeof LATENCY, Partial<Measurements>, string]>([
     ['before the first measurement', LATENCY, { measurements: 0 }, 'not measured yet'],
     ['when all is well', LATENCY, {}, 'within its thresholds'],
-    ['when it failed', LATENCY, { failed: 1, why: BAD }, `the canary's ${BAD}`],
-    ['of the updated stable', LATENCY, { failed: 1, why: BAD, subject: 'stable' }, `stable's ${BAD}`],
+    ['when it failed', LATENCY, { failed: 1, why: BAD }, `canary value ${BAD}`],
+    ['of the updated stable', LATENCY, { failed: 1, why: BAD, subject: 'stable' }, `stable value ${BAD}`],
     ['while it is tolerated', tolerant, { failed: 2, why: BAD }, '2 of 2 tolerated failures'],
     [
       'when it is too often',
       tolerant,
       { failed: 3, why: BAD },
-      `the canary's ${BAD} (3 failed measurements, 2 tolerated)`,
+      `canary value ${BAD} (3 failed measurements, 2 tolerated)`,
     ],
     [
       'after it was too often, where nobody acted on it',
@@ -79,7 +79,7 @@ describe('checks that may fail so many times in a whole rollout', () => {
       'hold the weight while one fails',
       { failed: 1, failedInAll: 1, why: BAD },
       'held',
-      `the canary's ${BAD} (failed check 1 of 3)`,
+      `canary value ${BAD} (failed check 1 of 3)`,
     ],
     [
       'let it go on when the next is fine',
@@ -97,7 +97,7 @@ describe('checks that may fail so many times in a whole rollout', () => {
       'roll back with the last one, at once',
       { failed: 1, failedInAll: 3, why: BAD },
       'failed',
-      `the canary's ${BAD} (failed check 3 of 3)`,
+      `canary value ${BAD} (failed check 3 of 3)`,
     ],
     ['are fine when none failed', {}, 'pass', 'within its thresholds'],
     ['say nothing before the first', { measurements: 0 }, 'pending', 'not measured yet'],
