@@ -11,6 +11,7 @@ import {
   outcomeOf,
 } from './assertions.ts';
 import { manifest } from './cluster.ts';
+import { rollbackReport } from './report.ts';
 import type { Scene, Setup } from './scene.ts';
 import { lostRunner, missingRole } from './watchdog.ts';
 
@@ -160,6 +161,7 @@ export const CASES: readonly Case[] = [
     app: 'fastapi',
     play: oneRoute,
   },
+  { name: 'report', title: "the report's queries work in Prometheus", app: 'express', play: rollbackReport },
   { name: 'twice-bad', title: 'two bad releases in a row', app: 'express', play: twiceBad },
   { name: 'hang', title: "never answers; Traefik's counters", app: 'express', isShort: true, play: bad('hang', 2) },
   { name: 'hang-pods', title: "never answers; the pods' counters", app: 'fastapi', play: hangByPods },

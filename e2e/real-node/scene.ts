@@ -49,6 +49,8 @@ export interface Scene extends Pick<Claims, 'claim'> {
   /** Waits for the step and for its requests to end, and adds a row to the table. */
   finish(label: string, action: RunningAction): Promise<Release>;
   release(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>): Promise<Release>;
+  /** Saves a file with the case's logs. */
+  keep(name: string, text: string): void;
   /** The requests sent in this time, once all of them have ended. */
   samples(from: number, to: number): Promise<readonly Sample[]>;
 }
@@ -58,6 +60,9 @@ const CLIENT_TIMEOUT_MS = 10_000;
 const WARM_UP_MS = 45_000;
 /** A run that takes longer is killed, and its case fails. */
 const LONGEST_RUN_MS = 15 * 60_000;
+
+/** As the runner sets them for `uses: OWNER/canary-rollout@v1`. */
+const ACTION = { GITHUB_ACTION_REPOSITORY: 'OWNER/canary-rollout', GITHUB_ACTION_REF: 'v1' } as const;
 
 const QUICK_START: Inputs = {
   deployment: 'checkout',
@@ -154,7 +159,7 @@ export const openScene = async (
   const start: Scene['start'] = (tag, inputs = {}, files = {}) => {
     const all = { ...QUICK_START, namespace, kubeconfig, image: images.byTag(setup.app, tag), ...inputs };
     // A runner need not have kubectl or any other tool.
-    const action = startAction(all, github, null, { PATH: '', GITHUB_RUN_ID: String(Date.now()) }, files);
+    const action = startAction(all, github, null, { ...ACTION, PATH: '', GITHUB_RUN_ID: String(Date.now()) }, files);
     const limit = setTimeout(() => action.kill('SIGKILL'), LONGEST_RUN_MS);
     return { ...action, done: action.done.finally(() => clearTimeout(limit)) };
   };
@@ -168,6 +173,7 @@ export const openScene = async (
   return {
     ...{ images, claim: claims.claim, start, finish, samples },
     kubectl: (args, input) => kubectl(['-n', namespace, ...args], input),
+    keep: (name, text) => fs.writeFileSync(join(folder, name), text),
     release: (tag, inputs, files) => finish(tag, start(tag, inputs, files)),
   };
 };

@@ -2,9 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Receivers } from '../../sandbox/receivers.ts';
 import { findBrowser, inBrowser, takePicture } from '../harness/browser.ts';
-import { chatHtml } from './chat.ts';
 import { type Dashboard, dashboardHtml } from './dashboard.ts';
 import { JAEGER_URL } from './telemetry.ts';
 
@@ -12,7 +10,6 @@ import { JAEGER_URL } from './telemetry.ts';
 export const PICTURES: string | null = process.env['CANARY_PICTURES'] ?? null;
 
 interface Sights {
-  readonly told: Receivers;
   readonly dashboard: Dashboard;
   readonly trace: string;
   /** The path of the page of rollouts. */
@@ -21,8 +18,7 @@ interface Sights {
 
 const wide = (width: number, height = 100) => ({ viewport: { width, height } });
 
-export const takePictures = async (folder: string, { told, dashboard, trace, site }: Sights): Promise<void> => {
-  await takePicture({ html: chatHtml([...told.slack.values()]) }, join(folder, 'chat.png'), wide(860));
+export const takePictures = async (folder: string, { dashboard, trace, site }: Sights): Promise<void> => {
   await takePicture({ html: dashboardHtml(dashboard) }, join(folder, 'dashboard.png'), wide(862));
   await takePicture({ url: pathToFileURL(site).href }, join(folder, 'page-after.png'), wide(860));
   await inBrowser(wide(1100, 640), async (page) => {
@@ -31,7 +27,7 @@ export const takePictures = async (folder: string, { told, dashboard, trace, sit
     await page.screenshot({ path: join(folder, 'trace.png') });
   });
   // Where it is installed: a third of the bytes.
-  const files = ['chat.png', 'dashboard.png', 'page-after.png', 'trace.png'];
+  const files = ['dashboard.png', 'page-after.png', 'trace.png'];
   spawnSync('pngquant', ['--force', '--nofs', '--ext', '.png', '128', ...files], { cwd: folder });
 };
 

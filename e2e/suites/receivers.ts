@@ -153,8 +153,7 @@ const shown = async (context: Context): Promise<void> => {
   for (const name of ['http.json', 'traefik.json']) claimDashboard(context, await open(name), good);
   claimStatus(context, await job({ command: 'status', page: 'site' }, BAD), 'accepted', 'listed', 0);
   const site = join(context.stack.folders.run, 'site/index.html');
-  if (PICTURES !== null)
-    await takePictures(PICTURES, { told, dashboard: await open('http.json'), trace: GOOD.trace, site });
+  if (PICTURES !== null) await takePictures(PICTURES, { dashboard: await open('http.json'), trace: GOOD.trace, site });
   await stop();
 };
 

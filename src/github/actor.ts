@@ -59,7 +59,7 @@ export const findActor = async (
   if (context.event !== '' && !OWN_EVENTS.has(context.event)) {
     return {
       refused: untrusted(
-        `anybody can cause the event \`${plain(context.event, 60)}\`; a comment on the pull request is proven instead`,
+        `anyone can trigger the event \`${plain(context.event, 60)}\`, and only pull request comments can be verified`,
       ),
     };
   }
@@ -69,7 +69,7 @@ export const findActor = async (
   const lack = isFree ? null : await strangerIn(context, github, cause);
   return lack === null
     ? { ok: { by: actorOf(context), comment: null } }
-    : { refused: untrusted(`${lack}; ${otherWays(command)}`) };
+    : { refused: untrusted(`${lack}. ${otherWays(command)}`) };
 };
 
 /**
@@ -83,9 +83,9 @@ const isEndedByApp = ({ event, cause }: RunContext, command: string): boolean =>
   (event.startsWith('pull_request') || cause.isLongChain);
 
 const otherWays = (command: string): string =>
-  `start the workflow by hand${command === 'rollback' ? '' : `, or write \`/canary ${command}\` on the pull request`}`;
+  `Run the workflow manually${command === 'rollback' ? '' : `, or comment \`/canary ${command}\` on the pull request`}`;
 
-const FORK_TEXT = 'the event comes from a fork: a pull request that anybody can open must not steer a release';
+const FORK_TEXT = 'the event comes from a fork, and pull requests from forks cannot control a release';
 
 /** What anybody may write where anybody may read, and its workflow runs with secrets. */
 const WRITTEN: ReadonlySet<string> = new Set([
@@ -112,7 +112,9 @@ export const mayNotRelease = async (context: RunContext, github: GitHubClient | 
   const lack = await strangerIn(context, github, cause);
   return lack === null
     ? null
-    : untrusted(`a fork's pull request may be behind this run: ${lack}; start the release by hand, or by a push`);
+    : untrusted(
+        `a pull request from a fork may have triggered this run: ${lack}. Start the release manually or with a push`,
+      );
 };
 
 /** Among those who may read a private repository its workflow chooses; an app is there because somebody installed it. */
@@ -123,7 +125,7 @@ const strangersRelease = async (
 ): Promise<Reason | null> => {
   if (context.isPrivate === true || cause.person.type === 'Bot') return null;
   const lack = await strangerIn(context, github, cause);
-  return lack === null ? null : untrusted(`${lack}; start the release by hand, or by a push`);
+  return lack === null ? null : untrusted(`${lack}. Start the release manually or with a push`);
 };
 
 /** Why whoever caused the event does not count as one who may write, as a sentence without its end; null: they may. */
@@ -133,17 +135,17 @@ const strangerIn = async (
   { what, person }: Extract<Cause, { kind: 'anybody' }>,
 ): Promise<string | null> => {
   const { login, id, type } = person;
-  const can = `people who may not write to this repository can cause ${plain(what, 120)}`;
-  if (repository === null || login === null || id === null) return `${can}, and the event does not say who did`;
-  if (type !== 'User') return `${can}, and ${plain(login, 60)} is no person: an app may act for anybody`;
-  if (github === null) return `${can}, and without \`github-token\` nobody can check who did`;
+  const can = `users without write access to this repository can trigger ${plain(what, 120)}`;
+  if (repository === null || login === null || id === null) return `${can}, and the event does not name its sender`;
+  if (type !== 'User') return `${can}, and ${plain(login, 60)} is an app, which can act for anyone`;
+  if (github === null) return `${can}, and the sender cannot be verified without \`github-token\``;
   const lack = lackOf(await permissionOf(github, repository, { login, id }), login);
   return lack === null ? null : `${can}, and ${lack}`;
 };
 
 const rollbackByHand = ({ workflowUrl }: RunContext): Reason => ({
   code: 'command-refused',
-  text: `a finished rollout leaves no state that a comment could be bound to; start the rollback by hand${workflowUrl === null ? '' : `: ${workflowUrl}`}`,
+  text: `a comment cannot roll back a finished rollout. Run the rollback workflow manually${workflowUrl === null ? '' : `: ${workflowUrl}`}`,
   metric: null,
 });
 

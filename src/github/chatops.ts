@@ -42,7 +42,7 @@ const refused = (text: string): Refused => refusal('command-refused', text);
 /** Unverified, even `abort` would let anybody who can comment end a release. Both other ways need no API request. */
 const rateLimited = (why: string): Refused =>
   refused(
-    `the comment and its author could not be verified: ${why}; to abort now, cancel the release's workflow run, or run \`command: abort\` from a \`workflow_dispatch\``,
+    `the comment and its author could not be verified: ${why}. To abort now, cancel the release's workflow run, or run \`command: abort\` from a \`workflow_dispatch\``,
   );
 
 export interface CommandLine {
@@ -75,7 +75,7 @@ export const provenCommand = async (
   if (repository === null || id === null || issue === null || author.login === null || author.id === null) {
     return untrusted('the event does not say which comment it is about');
   }
-  if (github === null) return refused('without `github-token` nobody can check who wrote the comment');
+  if (github === null) return refused('the author cannot be verified without `github-token`');
   const person = { login: author.login, id: author.id };
   const [createdAt, permission] = await Promise.all([
     readAgain(github, repository, id, event.comment),
@@ -110,23 +110,24 @@ const readAgain = async (
     repo: repository.name,
     comment_id: id,
   });
-  if (!answer.ok && answer.problem.kind === 'not-found') return refused('the comment is not there any more');
+  if (!answer.ok && answer.problem.kind === 'not-found') return refused('the comment was deleted');
   if (!answer.ok && answer.problem.kind === 'rate-limited') return rateLimited(problemText(answer.problem, ''));
-  if (!answer.ok) return refused(`the comment could not be read again (${answer.problem.message})`);
+  if (!answer.ok) return refused(`the comment could not be fetched (${answer.problem.message})`);
   const now = commentOf(answer.value);
-  if (!isSame(now, then)) return refused('the comment was changed; write a new one');
+  if (!isSame(now, then)) return refused('the comment was changed. Write a new one');
   const createdAt = Date.parse(now.createdAt ?? '');
   return Number.isFinite(createdAt) ? createdAt : refused('GitHub does not say when the comment was written');
 };
 
 const eventProblem = ({ action, sender, isOnPullRequest, comment }: CommentEvent): Refused | null => {
-  if (action !== 'created') return untrusted('only new comments are obeyed, none that was edited or deleted');
-  if (!isOnPullRequest) return untrusted('the comment does not stand on a pull request');
+  if (action !== 'created') return untrusted('only new comments are accepted, not edited or deleted ones');
+  if (!isOnPullRequest) return untrusted('the comment is not on a pull request');
   if (sender.type !== 'User' || comment.author.type !== 'User' || comment.isByApp) {
-    return untrusted('bots and apps are not obeyed, only people');
+    return untrusted('comments from bots and apps are not accepted');
   }
-  if (sender.id === null || sender.id !== comment.author.id) return untrusted('somebody else than its author sent it');
-  return isEdited(comment) ? refused('the comment was edited; write a new one') : null;
+  if (sender.id === null || sender.id !== comment.author.id)
+    return untrusted('the sender of the event is not the author of the comment');
+  return isEdited(comment) ? refused('the comment was edited. Write a new one') : null;
 };
 
 const lineProblem = (body: string, command: string): Refused | null => {
@@ -135,7 +136,7 @@ const lineProblem = (body: string, command: string): Refused | null => {
     return refused('the first line must be `/canary COMMAND`, or `/canary COMMAND ROLLOUT-ID`, and nothing else');
   }
   if (!COMMENT_COMMANDS.includes(line.name)) {
-    return refused(`there is no command \`${line.name}\`; known: ${COMMENT_COMMANDS.join(', ')}`);
+    return refused(`unknown command \`${line.name}\`. Valid commands: ${COMMENT_COMMANDS.join(', ')}`);
   }
   if (line.name !== command) {
     return refused(`the comment asks for \`${line.name}\`, but the workflow passed \`command: ${plain(command, 20)}\``);
@@ -159,14 +160,14 @@ const isSame = (now: CommentRead, then: CommentRead): boolean =>
 /** Why a proven comment cannot steer this rollout, as a sentence; null: it can. */
 export const fitsRollout = (proof: Proof, { plan, startedAt, asked }: Rollout): string | null => {
   const { pullRequest, repository } = plan.run;
-  if (pullRequest === null) return 'the rollout belongs to no pull request; steer it from the workflow by hand';
+  if (pullRequest === null) return 'the rollout has no pull request. Run the workflow manually to control it';
   const isOurs = repository?.toLowerCase() === proof.repository.toLowerCase() && pullRequest === proof.pullRequest;
   if (!isOurs) {
-    return `the rollout belongs to pull request ${plain(repository ?? '', 140)}#${pullRequest}; only comments there can steer it`;
+    return `the rollout belongs to pull request ${plain(repository ?? '', 140)}#${pullRequest}, and only comments there can control it`;
   }
   if (proof.rolloutId !== null && proof.rolloutId !== plan.target.rolloutId) {
     return `the open rollout is \`${plan.target.rolloutId}\`, not \`${proof.rolloutId}\``;
   }
-  if (proof.createdAt <= startedAt) return 'the comment is older than the rollout; write a new one';
-  return asked.some(({ id }) => id === proof.id) ? 'this comment was acted on already; write a new one' : null;
+  if (proof.createdAt <= startedAt) return 'the comment is older than the rollout. Write a new one';
+  return asked.some(({ id }) => id === proof.id) ? 'this comment was already processed. Write a new one' : null;
 };

@@ -249,7 +249,7 @@ const networkMessage = (error: unknown): { readonly message: string; readonly is
   const late = chain.find((link) => link instanceof Error && link.name === 'TimeoutError');
   if (late instanceof Error) return { message: late.message, isLate: true };
   const code = chain.map((link) => textAt(link, 'code')).find((text) => text !== null);
-  return { message: code ?? (error instanceof Error ? error.message : 'no answer'), isLate: false };
+  return { message: code ?? (error instanceof Error ? error.message : 'no response'), isLate: false };
 };
 
 /** One warning for a reporter in a whole run, and no more requests once it is clear that none can work. */
@@ -281,19 +281,19 @@ export const createTrouble = (what: string, permission: string, warn: (text: str
 export const problemText = ({ kind, status, message, retryAt }: GitHubProblem, permission: string): string => {
   switch (kind) {
     case 'forbidden':
-      return `GitHub answered 403 (${message}); the job needs \`permissions: ${permission}\``;
+      return `GitHub returned 403 (${message}). The job needs \`permissions: ${permission}\``;
     case 'unauthorised':
-      return `GitHub does not accept the token (401, ${message}); a GitHub App token expires after 1 h, \`GITHUB_TOKEN\` after 24 h at most`;
+      return `GitHub rejected the token (401, ${message}). A GitHub App token expires after 1h, \`GITHUB_TOKEN\` after 24h at most`;
     case 'not-found':
-      return `GitHub answered ${status ?? 404} (${message}); does the token reach this repository with \`permissions: ${permission}\`?`;
+      return `GitHub returned ${status ?? 404} (${message}). Check that the token can access this repository with \`permissions: ${permission}\``;
     case 'rate-limited': {
       const said = status === null ? '' : ` (${status}, ${message})`;
       return `GitHub's rate limit is reached${said}${retryAt === undefined ? '' : ` until ${formatTime(retryAt)}`}`;
     }
     case 'invalid':
     case 'server':
-      return `GitHub answered ${status ?? ''} (${message})`;
+      return `GitHub returned ${status ?? ''} (${message})`;
     case 'unreachable':
-      return `GitHub was not reached (${message})`;
+      return `GitHub is unreachable (${message})`;
   }
 };

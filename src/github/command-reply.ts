@@ -37,7 +37,7 @@ export const openThread = ({ client, context, command, cluster, now, warn }: Thr
   if (client === null || repository === null || event === null || event.action === 'deleted') return SILENT;
   const { id, issue, author } = event.comment;
   if (id === null || issue === null || author.type !== 'User') return SILENT;
-  const trouble = createTrouble('answer the comment', 'pull-requests: write', warn);
+  const trouble = createTrouble('reply to the comment', 'pull-requests: write', warn);
   const where = { owner: repository.owner, repo: repository.name };
   const send = async (route: string, parameters: Readonly<Record<string, unknown>>): Promise<void> => {
     if (trouble.isHopeless()) return;
@@ -85,7 +85,14 @@ interface Asked {
 const answerTo = (outcome: Outcome, asked: Asked, now: Ms): string | null => {
   if (outcome.kind === 'rejected') return toMarkdown(refusalLine(outcome.reason.text, asked));
   if (outcome.kind !== 'accepted' || asked.command !== 'status') return null;
-  return renderComment(outcome, { now, journal: [], pods: [], podLines: false, cluster: asked.cluster });
+  return renderComment(outcome, {
+    now,
+    journal: [],
+    pods: [],
+    podLines: false,
+    cluster: asked.cluster,
+    actionUrl: asked.context.actionUrl,
+  });
 };
 
 /** Begins with no slash: it must not look like a command to anybody's workflow. */
@@ -94,7 +101,7 @@ const refusalLine = (why: string, { command, context, cluster }: Asked): Inline 
   const where = cluster === null ? '' : ` in ${cluster}`;
   const who = comment?.comment.author.login ?? '';
   const details = runUrl === null ? say`` : say` (${link('details', runUrl)})`;
-  return say`👎 ${code(`/canary ${command}`)} by ${code(who)}: nothing was done${where}: ${linked(why, workflowUrl)}.${details}`;
+  return say`👎 ${code(`/canary ${command}`)} by ${code(who)} was refused${where}: ${linked(why, workflowUrl)}.${details}`;
 };
 
 /** The address of our own workflow is the only one that becomes a link. */

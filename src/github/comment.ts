@@ -59,7 +59,8 @@ export const createCommentReporter = (options: CommentOptions): CommentReporter 
     const [now, cluster] = [options.now(), options.target.cluster ?? null];
     await last.submit({
       target,
-      render: (others) => renderComment(situation, { ...extras, now, podLines, cluster, others }),
+      render: (others) =>
+        renderComment(situation, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
       isOnlyIfNew: isLockHeld(situation),
       isRejection: situation.kind === 'rejected',
       isLast: situation.kind !== 'running',
@@ -113,7 +114,7 @@ const createWriter = (options: CommentOptions): Writer => {
   return { submit: latestOnly(write), url: () => comment?.url ?? null };
 };
 
-export const NO_PULL_REQUEST = '`comment: true`, but no pull request has this commit.';
+export const NO_PULL_REQUEST = '`comment: true` is set, but no pull request contains this commit.';
 
 export const findPlace = async (
   client: GitHubClient,

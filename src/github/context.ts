@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { shortHash } from '../kube/objects/fencing-tokens.ts';
 import type { Environment } from '../ports/host.ts';
+import { actionUrlOf } from '../report/docs-links.ts';
 import type { Run } from '../rollout/model/plan.ts';
 import { attemptIn, type RunAttempt, type RunOrder } from '../rollout/model/run-order.ts';
 import type { GitHubClient } from './client.ts';
@@ -28,6 +29,8 @@ export interface RunContext extends RunAttempt {
   /** null: the event is not about a comment on an issue or a pull request. */
   readonly comment: CommentEvent | null;
   readonly cause: Cause;
+  /** The action's own files at the ref that runs, for links to the manual. */
+  readonly actionUrl: string | null;
   readonly apiUrl: string;
   readonly workspace: string | null;
   readonly temporary: string | null;
@@ -54,6 +57,7 @@ export const readContext = (environment: Environment): RunContext => {
     workflowUrl: workflowUrlOf(environment),
     comment: event === 'issue_comment' ? commentEventOf(payload) : null,
     cause: causeOf(event, payload),
+    actionUrl: actionUrlOf(environment),
     apiUrl: nonEmpty(environment['GITHUB_API_URL']) ?? 'https://api.github.com',
     workspace: nonEmpty(environment['GITHUB_WORKSPACE']),
     temporary: nonEmpty(environment['RUNNER_TEMP']),

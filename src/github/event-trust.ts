@@ -93,7 +93,9 @@ const causeOfRun = (run: unknown): Cause => {
   const person = authorOf(field(run, 'actor'));
   if (WRITERS.has(event) || person.login === MERGE_QUEUE) return WRITER;
   const isLongChain = event === 'workflow_run';
-  const what = isLongChain ? 'what began this chain of runs' : `\`${event}\`, which began the run before`;
+  const what = isLongChain
+    ? 'the event that started this chain of runs'
+    : `\`${event}\`, which started the previous run`;
   return {
     kind: 'anybody',
     what,

@@ -39,7 +39,7 @@ export const permissionOf = async (
   const role = textAt(answer.value, 'role_name') ?? base;
   if (!WRITING.has(base) || READING.has(role)) return { kind: 'may-not', role: plain(role, 60) };
   const isSame = numberAt(answer.value, 'user', 'id') === person.id;
-  return isSame ? { kind: 'may' } : { kind: 'unknown', why: 'GitHub answered about somebody else' };
+  return isSame ? { kind: 'may' } : { kind: 'unknown', why: 'GitHub returned a different user' };
 };
 
 /** Why somebody does not count as one who may write, as a clause; null: they may. */
@@ -49,8 +49,8 @@ export const lackOf = (permission: Permission, login: string): string | null => 
     case 'may':
       return null;
     case 'may-not':
-      return `${who} has the role \`${permission.role}\` in this repository; it takes \`write\` or more`;
+      return `${who} has the role \`${permission.role}\` in this repository, and needs \`write\` or higher`;
     case 'unknown':
-      return `GitHub did not say whether ${who} may write to this repository (${permission.why})`;
+      return `could not verify that ${who} has write access to this repository (${permission.why})`;
   }
 };

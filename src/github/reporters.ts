@@ -101,7 +101,7 @@ export const buildReporters = (parts: Parts): Reporters => {
   const wantsStatus = settings.commitStatus !== 'false';
   if (!wantsComment && !wantsStatus) return without;
   if (client === null || context.repository === null) {
-    warn('Without `github-token` there is no pull request comment and no commit status.');
+    warn('`github-token` is not set, so the pull request comment and the commit status are skipped.');
     return without;
   }
   const shared = {
@@ -222,7 +222,10 @@ export const createSummaryReporter = (options: SummaryOptions): SummaryReporter 
   let again = (): Promise<void> => Promise.resolve();
   const show = (situation: Situation, extras: Pick<Extras, 'journal' | 'pods'>): Promise<void> => {
     const now = options.now();
-    again = () => submit(renderSummary(situation, { ...extras, now, podLines, cluster, others }));
+    again = () =>
+      submit(
+        renderSummary(situation, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
+      );
     return again();
   };
   return {

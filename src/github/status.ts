@@ -11,7 +11,7 @@ import { type RunContext, resolveContext } from './context.ts';
 import { field, numberAt, textAt } from './json.ts';
 import { latestOnly } from './latest-only.ts';
 import { type ClusterSnapshot, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
-import { statusText, withoutSubject } from './status-text.ts';
+import { failureIn, statusText, withoutSubject } from './status-text.ts';
 
 export interface StatusOptions extends ClusterSnapshot {
   readonly client: GitHubClient;
@@ -130,9 +130,7 @@ export const withStatus = (runUrl: string, standing: ControllerStatus): string =
 const standingBy = (state: string | null, text: string): ControllerStatus => {
   if (state === 'success') return 'done';
   if (state === 'error') return 'halted';
-  if (state !== 'failure') return 'running';
-  if (/^(?:nothing was touched|refused):/.test(text)) return 'rejected';
-  return /^\S+(?: \+\d+)? aborted /.test(text) ? 'aborted' : 'rolled-back';
+  return state === 'failure' ? failureIn(text) : 'running';
 };
 
 export const statusSeen = (status: unknown): CommitStatusRead => {

@@ -102,6 +102,6 @@ export const createWaits = (limits: WaitLimits = WAIT_LIMITS, now: () => Ms = ()
 };
 
 const textOf = (waitedMs: Ms): string =>
-  waitedMs <= 0 ? 'it said nothing before, and is not waited for again' : `no answer within ${round(waitedMs)} s`;
+  waitedMs <= 0 ? 'skipped after an earlier request timed out' : `no response within ${round(waitedMs)}s`;
 
 const round = (ms: Ms): number => Math.round(ms / 100) / 10;

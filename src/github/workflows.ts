@@ -54,13 +54,13 @@ export const PERMISSION = 'actions: write';
 
 /** What keeps a run from running: github/docs@1509b28, workflow-run-statuses.md. */
 const WAITS: Readonly<Record<string, string>> = {
-  requested: 'no runner has taken it yet',
-  queued: 'no runner has taken it yet',
-  pending: 'another run of its concurrency group is before it',
-  waiting: 'it waits for an approval, or for another rule of its environment',
+  requested: 'it is waiting for a runner',
+  queued: 'it is waiting for a runner',
+  pending: 'it is queued behind another run in its concurrency group',
+  waiting: 'it is waiting for an approval or another protection rule of its environment',
 };
 
-const NOT_SHOWN = 'its run is not found: none has the input check-id in its run-name';
+const NOT_SHOWN = 'its run was not found, because no run has the input check-id in its run-name';
 
 export const createWorkflows = (options: WorkflowsOptions): Workflows => {
   const { client, repository, serverUrl, apiUrl } = options;
@@ -223,7 +223,7 @@ const createFinder = ({ client, repository, ref, parse }: FinderOptions): Finder
       // Whoever has the right hears that there is no such ref (422).
       const { problem } = tried.ok ? { problem: null } : tried;
       const isRefused = problem?.kind === 'forbidden' || problem?.kind === 'unauthorised';
-      return isRefused ? `GitHub answered ${problem.status ?? ''} (${problem.message})` : null;
+      return isRefused ? `GitHub returned ${problem.status ?? ''} (${problem.message})` : null;
     },
   };
 };

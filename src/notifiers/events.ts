@@ -16,8 +16,8 @@ const eventOf = ({ facts }: Notification, { key, kind, at, text, calls, step }: 
 
 export const events: Receiver = {
   name: 'events',
-  title: 'the webhook for events',
-  advice: 'check `events-webhook` and `events-headers`',
+  title: 'the events webhook',
+  advice: 'Check `events-webhook` and `events-headers`',
   open: ({ values: { 'events-webhook': url }, headers: { 'events-headers': given = [] } }) => {
     if (url === undefined) return null;
     const options = { headers: given, type: 'application/cloudevents+json; charset=utf-8' };

@@ -27,7 +27,7 @@ const annotationOf = (notification: Notification, event: ReleaseEvent): object =
     tags: [...tagsOf(notification.facts), ...more.map((pair) => pair.join(':'))],
     text:
       htmlText(event.text) +
-      (runUrl === null ? '' : ` · <a href="${htmlText(runUrl).replaceAll('"', '%22')}">the run</a>`),
+      (runUrl === null ? '' : ` · <a href="${htmlText(runUrl).replaceAll('"', '%22')}">Report</a>`),
   };
 };
 
@@ -37,7 +37,7 @@ const BEYOND_THE_ROOT = /(?<!\/)(?:\/(?:d\/[^?]*|dashboards|api(?:\/annotations)
 export const grafana: Receiver = {
   name: 'grafana',
   title: 'Grafana',
-  advice: 'check `grafana-url`, and that `grafana-token` is of a service account that may create annotations',
+  advice: 'Check `grafana-url`, and that `grafana-token` belongs to a service account that can create annotations',
   open: ({ values: { 'grafana-url': address, 'grafana-token': token } }) => {
     if (address === undefined || token === undefined) return null;
     const url = below(address.replace(BEYOND_THE_ROOT, ''), 'api/annotations');
@@ -48,7 +48,7 @@ export const grafana: Receiver = {
           const { id } = jsonFields(await outbox.post(url, annotationOf(notification, event), { headers }));
           if (id === undefined)
             throw new DeliveryError(
-              "the answer is not Grafana's; is there a login page before `grafana-url`?",
+              'the response is not from Grafana. Check whether `grafana-url` is behind a login page',
               'refused',
             );
         });

@@ -45,7 +45,7 @@ const reachOf = (parts: Parts): Reach => {
     return notify === null ? [] : [{ receiver, notify }];
   });
   const complain = ({ name, title }: Receiver, why: string): void =>
-    once(name, `Could not tell ${title}: ${why}. The release is not affected.`);
+    once(name, `Could not notify ${title}: ${why}. The release is not affected.`);
   return { receivers, http: parts.http, clock: parts.clock, complain };
 };
 
@@ -93,7 +93,7 @@ export const openReceivers = (parts: Parts): (Reporter & Notifier) | null => {
   };
   const report = async (rollout: Rollout): Promise<void> => notify({ kind: 'running', rollout }, parts, audienceOf);
   return {
-    name: 'news for chats and dashboards',
+    name: 'notifications',
     turned: (rollout) => audienceOf(rollout).doing(activitiesOf(rollout)),
     withMemos: (store) => withMemos(store, audienceOf, noMemos),
     memos: (rollout) => audienceOf(rollout).memos(),

@@ -16,14 +16,14 @@ const changeOf = (facts: Facts, event: ReleaseEvent): object => {
       timestamp: new Date(event.at).toISOString(),
       custom_details: isEnd(event) ? { ...details, reason } : details,
     },
-    links: runUrl === null ? [] : [{ href: runUrl, text: 'The run of the workflow' }],
+    links: runUrl === null ? [] : [{ href: runUrl, text: 'Workflow run' }],
   };
 };
 
 export const pagerDuty: Receiver = {
   name: 'pagerduty',
   title: 'PagerDuty',
-  advice: 'see that `pagerduty-key` is the integration key of a service, and `pagerduty-url` of its region',
+  advice: 'Check that `pagerduty-key` is the integration key of a service, and that `pagerduty-url` matches its region',
   open: ({ values: { 'pagerduty-key': key, 'pagerduty-url': address = 'https://events.pagerduty.com' } }) => {
     if (key === undefined) return null;
     // Its page shows the address for alerts beside that for changes.

@@ -54,14 +54,14 @@ const payloadOf = (whole: Message, mention: string | undefined): object =>
   });
 
 const NO_PREVIEWS = { unfurl_links: false, unfurl_media: false } as const;
-const TOKEN_ADVICE = 'give the Bot User OAuth Token of an installed app as `slack-token`';
+const TOKEN_ADVICE = 'Set `slack-token` to the Bot User OAuth Token of an installed app';
 const ADVICE: readonly (readonly [errors: RegExp, next: string])[] = [
-  [/^not_in_channel$/, 'invite the app to the channel: `/invite @APP`'],
+  [/^not_in_channel$/, 'Invite the app to the channel: `/invite @APP`'],
   [
     /^(?:channel_not_found|is_archived)$/,
-    'give the ID of an open channel as `slack-channel`, and invite the app to it',
+    'Set `slack-channel` to the ID of an active channel, and invite the app to it',
   ],
-  [/^missing_scope$/, 'give the app the scope `chat:write`, and install it again'],
+  [/^missing_scope$/, 'Add the scope `chat:write` to the app, and reinstall it'],
   [/auth|token|account/, TOKEN_ADVICE],
 ];
 const PASSING = /^(?:rate_?limited|service_unavailable|internal_error|fatal_error|request_timeout)$/;
@@ -72,9 +72,9 @@ const accepted = (answer: Fields): Fields => {
   if (answer['ok'] === true) return answer;
   const error = /^[a-z_]{1,50}$/.exec(textOf(answer['error']) ?? '')?.[0];
   if (error === undefined)
-    throw new DeliveryError("the answer is not one of Slack's API; check `slack-url`", 'refused');
+    throw new DeliveryError('the response is not from the Slack API. Check `slack-url`', 'refused');
   const next = ADVICE.find(([errors]) => errors.test(error))?.[1];
-  const message = `it answered \`${error}\`${next === undefined ? '' : `; ${next}`}`;
+  const message = `the API returned \`${error}\`${next === undefined ? '' : `. ${next}`}`;
   throw new DeliveryError(message, PASSING.test(error) ? 'passing' : 'refused');
 };
 
@@ -120,8 +120,8 @@ export const slack: Receiver = {
 
 export const slackWebhook: Receiver = {
   name: 'slack-webhook',
-  title: "Slack's webhook",
-  advice: 'see that `slack-webhook` is an incoming webhook that still exists, of a channel that is open',
+  title: 'the Slack webhook',
+  advice: 'Check that the incoming webhook in `slack-webhook` still exists, and that its channel is not archived',
   open: ({ values: { 'slack-webhook': url, 'slack-mention': mention } }) => {
     if (url === undefined) return null;
     return inOneMessage({

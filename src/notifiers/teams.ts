@@ -40,7 +40,7 @@ const cardOf = ({ headline, blocks }: Message): object => ({
 export const teams: Receiver = {
   name: 'teams',
   title: 'Teams',
-  advice: 'see that the flow is on, that anyone may trigger it, and that `teams-webhook` is its whole address',
+  advice: 'Check that the flow is turned on, that anyone can trigger it, and that `teams-webhook` is its full URL',
   open: ({ values: { 'teams-webhook': url } }) => {
     if (url === undefined) return null;
     const send = async (outbox: Outbox, message: Message, action: string, messageId?: string): Promise<string> => {

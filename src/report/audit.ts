@@ -19,8 +19,8 @@ export const auditSection = ({ asked, startedAt }: Rollout): Section | null => {
   const shown =
     missing <= 0
       ? lines(asked)
-      : [...lines(asked.slice(0, FIRST)), `- … ${missing} left out …`, ...lines(asked.slice(-LAST))];
-  return section(say`What was asked of it (${asked.length})`, [shown.length === 0 ? null : shown.join('\n')]);
+      : [...lines(asked.slice(0, FIRST)), `- … ${missing} omitted …`, ...lines(asked.slice(-LAST))];
+  return section(say`Commands (${asked.length})`, [shown.length === 0 ? null : shown.join('\n')]);
 };
 
 const line = ({ at, name, by, refused }: Asked, startedAt: Ms): string => {
@@ -30,4 +30,4 @@ const line = ({ at, name, by, refused }: Asked, startedAt: Ms): string => {
 
 /** As whoever wrote the command gave it; a command written by hand has no name. */
 export const actorName = (by: string | null): string =>
-  by === null ? 'somebody with access to the cluster' : cut(by, BY_LIMIT);
+  by === null ? 'someone with cluster access' : cut(by, BY_LIMIT);

@@ -3,8 +3,8 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import { COMMENT_LIMIT } from './document.ts';
 import { cut } from './escape.ts';
 import { code, type Inline, NOTHING, runLink, say, toMarkdown } from './inline.ts';
-import { whatNowLine } from './pod-diagnostics.ts';
 import { statusOf } from './result.ts';
+import { SEE_ROLLED_BACK } from './rollback.ts';
 import { type Situation, wasAborted } from './subject.ts';
 
 /** How a release stands in one cluster, the worst first. `state`: of its commit status. */
@@ -15,7 +15,7 @@ export const STANDINGS = {
   rejected: { sign: '🚫', words: 'refused', state: 'failure' },
   aborted: { sign: '⏹️', words: 'aborted', state: 'failure' },
   waiting: { sign: '🟠', words: 'waiting', state: 'pending' },
-  running: { sign: '🟡', words: 'under way', state: 'pending' },
+  running: { sign: '🟡', words: 'in progress', state: 'pending' },
   'not-started': { sign: '⚪', words: 'not started', state: 'pending' },
   done: { sign: '🟢', words: 'done', state: 'success' },
 } as const;
@@ -92,14 +92,14 @@ const tableOf = (rows: readonly ClusterRow[], isWhole: (row: ClusterRow) => bool
       (isWhole(row) ? runLink(row.runUrl ?? '') : null) ?? NOTHING,
     ].map(toMarkdown),
   );
-  const header = ['', ...(hasWaves ? ['wave'] : []), 'cluster', 'how it stands', 'report'];
+  const header = ['', ...(hasWaves ? ['Wave'] : []), 'Cluster', 'Status', 'Report'];
   return markdownTable([header, ...lines], { alignDelimiters: false });
 };
 
 const isBad = ({ standing }: ClusterRow): boolean => ['failure', 'error'].includes(STANDINGS[standing].state);
 
 const MIXED =
-  'Clusters that are done keep the new version; `command: rollback` takes it back there. The report of each run has its numbers, and what to do next.';
+  'Clusters that are done keep the new version. Use `command: rollback` to revert them. The report of each run has its metrics and next steps.';
 
 /**
  * The comment of all clusters, without its marker. Nothing but the rows goes into it, not even the time: every job must make
@@ -114,7 +114,7 @@ export const renderClusters = (report: ClustersReport): string => {
       toMarkdown(say`${code(`${namespace}/${deployment}`)} · commit ${code(commit.slice(0, 7))}`),
       tableOf(rows, isWhole),
       ...(isMixed ? [MIXED] : []),
-      ...(rows.some(({ standing }) => standing === 'rolled-back') ? [whatNowLine()] : []),
+      ...(rows.some(({ standing }) => standing === 'rolled-back') ? [SEE_ROLLED_BACK] : []),
     ].join('\n\n')}\n`;
   const fitting = [() => true, isBad].map(withRows).find((text) => text.length <= COMMENT_LIMIT.maximum);
   return fitting ?? withRows(() => false);

@@ -33,7 +33,7 @@ export const kubectlLine = (target: Target, ...words: readonly string[]): string
 
 /** What a job does, or several do, with the canary at the end: one that was made goes, the user's own is given back. */
 export const canaryEnds = ({ pair }: Target, jobs: 'one' | 'several'): string => {
-  const [end, object] = pair === null ? ['remove', 'the canary'] : ['give', 'the canary back'];
+  const [end, object] = pair === null ? ['remove', 'the canary'] : ['restore', 'the canary Deployment'];
   return `${end}${jobs === 'one' ? 's' : ''} ${object}`;
 };
 
@@ -56,20 +56,20 @@ export const commandsLine = (rollout: Rollout): string | null => {
   const others = isWaiting ? (['resume', 'promote'] as const) : (['pause', 'promote'] as const);
   const kubectl = annotateLine(target, 'abort');
   const parts: readonly Inline[] = [
-    say`Stop it: ${ways(rollout, 'abort')}`,
+    say`To abort: ${ways(rollout, 'abort')}`,
     ...others.map((command) => say`${WORDS[command]}: ${code(command)}`),
-    ...(kubectl === null ? [] : [say`without GitHub: ${code(kubectl)}`]),
+    ...(kubectl === null ? [] : [say`to abort with kubectl: ${code(kubectl)}`]),
   ];
   return `<sub>${toMarkdown(joined(parts, ' · '))}</sub>`;
 };
 
-const WORDS = { pause: 'hold it', resume: 'go on', promote: 'skip what is left' } as const;
+const WORDS = { pause: 'to pause', resume: 'to continue', promote: 'to skip the remaining steps' } as const;
 
 /** For a rollout that was left: what a person can do next, and the line that needs no GitHub. */
 export const leftBlocks = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'left') return [];
   const { target } = rollout.plan;
-  const inputs = say`${code(`deployment: ${target.deployment}`)}, ${code(`namespace: ${target.namespace}`)}, and the cluster${rollout.plan.metrics.length === 0 ? say`` : say` and ${code(rollout.plan.metrics.some(({ store }) => store !== undefined) ? 'store' : 'prometheus')}`} as for the release`;
+  const inputs = say`${code(`deployment: ${target.deployment}`)}, ${code(`namespace: ${target.namespace}`)}, and the cluster${rollout.plan.metrics.length === 0 ? say`` : say` and ${code(rollout.plan.metrics.some(({ store }) => store !== undefined) ? 'store' : 'prometheus')}`} settings of the release`;
   const choices = rollout.committedAt === null ? PAUSED : AT_DEPLOY;
   const lines = choices.map(([command, what]) => `- ${toMarkdown(say`${what}: ${ways(rollout, command)}`)}`);
   // A line written by hand has no sender: where only some may approve, it is refused.
@@ -77,21 +77,21 @@ export const leftBlocks = (rollout: Rollout): readonly string[] => {
     .map(([command]) => (accepts(rollout, command) ? annotateLine(target, command) : null))
     .filter((line) => line !== null);
   return [
-    `**What to do next** (a job's inputs are ${toMarkdown(inputs)}):\n${lines.join('\n')}`,
+    `**What to do next** (the job needs ${toMarkdown(inputs)}):\n${lines.join('\n')}`,
     commands.length === 0
       ? ''
-      : `Without GitHub: ${commands.length === 1 ? 'this' : 'one of these'}, and the next sweep or run acts on it, as no job is running now.\n\n${markdownFence(commands.join('\n'), 'sh')}`,
+      : `With kubectl, run ${commands.length === 1 ? 'this command' : 'one of these commands'}. No job is running, so it takes effect at the next sweep or run.\n\n${markdownFence(commands.join('\n'), 'sh')}`,
   ];
 };
 
 const PAUSED = [
-  ['resume', 'Go on from here'],
-  ['promote', 'Skip the steps that are left, still verified'],
-  ['abort', 'Give it up, all traffic back'],
+  ['resume', 'Continue'],
+  ['promote', 'Skip the remaining steps and promote'],
+  ['abort', 'Abort and roll back'],
 ] as const;
 
 const AT_DEPLOY = [
-  ['resume', 'When the deploy step has run'],
+  ['resume', 'Continue after your deploy step'],
   ['promote', 'Let the rollout update stable itself'],
-  ['abort', 'Give it up; stable is read first, and must be ready on the old version'],
+  ['abort', 'Abort (stable must be ready with the old version)'],
 ] as const;

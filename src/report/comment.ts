@@ -8,7 +8,7 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { auditSection } from './audit.ts';
 import { commandsLine, leftBlocks } from './commands.ts';
-import { decisionSection, journalSection, podSection, warningSection } from './details.ts';
+import { decisionSection, journalSection, podSection, savedNotesSection, warningSection } from './details.ts';
 import { COMMENT_LIMIT, type Document, render, type Section, SUMMARY_LIMIT, section } from './document.ts';
 import { markdownFence } from './escape.ts';
 import { followedDecision, followedSections } from './external/sections.ts';
@@ -18,10 +18,11 @@ import { code, joined, prose, say, strong, toMarkdown } from './inline.ts';
 import { type OtherCluster, otherClusterSection } from './other-cluster.ts';
 import { overviewSections } from './overview.ts';
 import { planSections } from './plan.ts';
-import { diagnosticsSections, whatNowLine } from './pod-diagnostics.ts';
+import { diagnosticsSections } from './pod-diagnostics.ts';
 import { previewLine } from './preview.ts';
 import { findingSections, rejectedSections } from './rejected.ts';
 import { responseSection } from './responses.ts';
+import { SEE_ROLLED_BACK } from './rollback.ts';
 import { dryRunLines, storyLines, subjectLine } from './sections.ts';
 import { rolloutOf, type Situation } from './subject.ts';
 import { stepTable } from './table.ts';
@@ -35,6 +36,8 @@ export interface Extras {
   readonly podLines: boolean;
   /** What this run calls the cluster; absent: nothing. A rollout knows its own. */
   readonly cluster?: string | null;
+  /** The URL of the action's own files, for links to the manual; absent: unknown. */
+  readonly actionUrl?: string | null;
   /** Reports on the same Deployment of another cluster. */
   readonly others?: readonly OtherCluster[];
 }
@@ -48,6 +51,7 @@ export const renderSummary = (situation: Situation, extras: Extras): string =>
   render(document(situation, extras), 'unfolded', SUMMARY_LIMIT);
 
 const document = (situation: Situation, extras: Extras): Document => ({
+  actionUrl: extras.actionUrl ?? null,
   headline: headlineMarkdown(situation, extras.now, extras.cluster),
   sections: [otherClusterSection(extras.others ?? []), ...sections(situation, extras)].filter((part) => part !== null),
 });
@@ -58,10 +62,12 @@ const sections = (situation: Situation, extras: Extras): readonly (Section | nul
   if (rollout?.plan.engine !== undefined)
     return [
       ...followedSections(rollout, rollout.plan.engine, extras.now),
+      section(null, [rollout.phase === 'rolled-back' ? SEE_ROLLED_BACK : null]),
       ...diagnosticsSections(rollout, signs, extras.podLines),
       warningSection(rollout.warnings),
       auditSection(rollout),
       podSection(extras.pods, extras.podLines),
+      savedNotesSection(rollout),
       followedDecision(rollout),
       journalSection(extras.journal),
     ];
@@ -79,7 +85,7 @@ const nextBlock = (reason: ReasonCode): string | null => {
   return next === null ? null : toMarkdown(say`${strong(say`What to do next`)}: ${prose(next)}.`);
 };
 
-/** Of its pods only those that never became ready have something to say. */
+/** Only pods that never became ready are reported. */
 const firstSections = (
   { findings, role, subject, status, reason }: Situation & { readonly kind: 'first-release' },
   { pods, podLines }: Extras,
@@ -89,11 +95,11 @@ const firstSections = (
   ]),
   section(null, [
     status === 'planned' || status === 'promoted' ? null : nextBlock(reason.code),
-    status === 'rolled-back' ? whatNowLine() : null,
+    status === 'rolled-back' ? SEE_ROLLED_BACK : null,
   ]),
   ...findingSections(findings),
-  podSection(pods, podLines, 'its pods'),
-  role === null ? null : section(say`Rights it needs`, [markdownFence(role, 'yaml')]),
+  podSection(pods, podLines, 'Pod'),
+  role === null ? null : section(say`RBAC permissions`, [markdownFence(role, 'yaml')]),
 ];
 
 const rolloutSections = (
@@ -123,6 +129,7 @@ const rolloutSections = (
   auditSection(rollout),
   podSection(extras.pods, extras.podLines),
   workflowSection(rollout),
+  savedNotesSection(rollout),
   decisionSection(rollout),
   journalSection(extras.journal),
 ];

@@ -2,6 +2,7 @@
 
 import { markdownTable } from 'markdown-table';
 import { calibrationOf, type EvidenceSpec } from '../analysis/verdict.ts';
+import { withRuleId } from '../findings/finding.ts';
 import { refText } from '../kube/objects/objects.ts';
 import { previewObjects } from '../kube/objects/preview-objects.ts';
 import type { Entry } from '../rollout/model/journal.ts';
@@ -15,8 +16,9 @@ import { consoleLines } from './console.ts';
 import { type Section, section } from './document.ts';
 import { cut, markdownFence } from './escape.ts';
 import { code, type Inline, joined, prose, say, toMarkdown } from './inline.ts';
-import { clockTime } from './numbers.ts';
+import { clockTime, instant } from './numbers.ts';
 import { directScrapeLine } from './pod-diagnostics.ts';
+import { isPromql, queryBlocks } from './queries.ts';
 import { adviceBlock } from './rejected.ts';
 import { routeNames, VERIFICATION_LEVELS } from './subject.ts';
 
@@ -25,11 +27,7 @@ const POD_LINES = 20;
 const WARNING_LIMIT = 20;
 
 /** `withLines`: the user allowed the pods' output here; else only their state is reported. */
-export const podSection = (
-  pods: readonly PodNote[],
-  withLines: boolean,
-  whose = "the canary's pods",
-): Section | null => {
+export const podSection = (pods: readonly PodNote[], withLines: boolean, whose = 'Canary pod'): Section | null => {
   const shown = pods.slice(0, POD_LIMIT).flatMap((pod) => {
     const lines = pod.lines.slice(-POD_LINES).map((line) => cut(line, 1_000));
     const title = toMarkdown(
@@ -38,24 +36,32 @@ export const podSection = (
     return withLines && lines.length > 0 ? [title, markdownFence(lines.join('\n'))] : [title];
   });
   const more = pods.length > POD_LIMIT ? `and ${pods.length - POD_LIMIT} more pods` : null;
-  return section(say`What ${whose} said`, [...shown, more]);
+  return section(say`${whose} ${withLines ? 'logs' : 'status'}`, [...shown, more]);
 };
 
-/** A warning of one line; an object, an input or a command that follows it is to be pasted. */
+/** A warning is one line. Any further lines are a snippet to paste, as `warningText` writes it. */
 export const warningSection = (warnings: readonly string[]): Section | null => {
   const shown = warnings.slice(0, WARNING_LIMIT).flatMap((warning) => {
-    const [, text = warning, toPaste] =
-      /^([^\n]*)\n((?:#[^\n]*\n)*(?:apiVersion: |[a-z-]+: \|\n|kubectl )[\s\S]*)$/.exec(warning) ?? [];
-    return [`⚠️ ${toMarkdown(prose(text))}`, ...(toPaste === undefined ? [] : [adviceBlock(toPaste)])];
+    const [text = '', ...snippet] = warning.trim().split('\n');
+    return [`⚠️ ${toMarkdown(prose(text))}`, ...(snippet.length === 0 ? [] : [adviceBlock(snippet.join('\n'))])];
   });
   const more = warnings.length > WARNING_LIMIT ? `and ${warnings.length - WARNING_LIMIT} more warnings` : null;
   return section(null, [...shown, more]);
 };
 
+/** Pre-flight findings that are only information. */
+export const savedNotesSection = ({ findings = [] }: Rollout): Section | null =>
+  section(
+    say`Notes`,
+    findings
+      .filter((one) => 'severity' in one && one.severity === 'note')
+      .map(({ message, rule }) => toMarkdown(prose(withRuleId(message, rule)))),
+  );
+
 /** Router, times of every step, and of every metric the query, the limits and what each step saw. */
 export const decisionSection = (rollout: Rollout): Section | null => {
   const ahead = rollout.steps.length === 0 ? null : directScrapeLine(rollout.plan);
-  return section(say`How this was decided`, [
+  return section(say`Analysis details`, [
     toMarkdown(routerLine(rollout)),
     rollout.steps.length === 0 ? null : timesTable(rollout),
     ahead === null ? null : toMarkdown(ahead),
@@ -64,18 +70,28 @@ export const decisionSection = (rollout: Rollout): Section | null => {
   ]);
 };
 
-export const metricBlocks = (rollout: Rollout): readonly (string | null)[] =>
-  (rollout.steps.length === 0 ? [] : rollout.plan.metrics).flatMap((spec) => [
-    toMarkdown(metricTitle(spec, rollout.plan.judgement)),
-    markdownFence(queryText(spec), spec.store === undefined ? 'promql' : 'text'),
-    evidenceList(rollout, spec),
-  ]);
+export const metricBlocks = (rollout: Rollout): readonly (string | null)[] => {
+  const { metrics, judgement, target } = rollout.plan;
+  if (rollout.steps.length === 0) return [];
+  return [
+    metrics.some(isPromql) ? graphLine(rollout) : null,
+    ...metrics.flatMap((spec) => [
+      toMarkdown(metricTitle(spec, judgement)),
+      ...queryBlocks(spec, target),
+      evidenceList(rollout, spec),
+    ]),
+  ];
+};
+
+/** An instant query finds nothing once the canary is gone. */
+const graphLine = ({ startedAt, finishedAt }: Rollout): string =>
+  `To see the metrics, graph these queries in Prometheus from ${instant(startedAt, 0)}${finishedAt === null ? '' : ` to ${instant(finishedAt + 60_000, startedAt)}`}.`;
 
 const routerLine = (rollout: Rollout): Inline => {
   const { target, abilities } = rollout.plan;
   const routes = joined(routeNames(target).map(code), ', ');
-  const unit = abilities.unit === 'requests' ? 'splits requests' : 'splits by the number of pods';
-  return say`Router ${code(target.router)} (${unit}) on ${routes}; without traffic it can confirm a weight as ${VERIFICATION_LEVELS[abilities.rung]} (${abilities.rung}).`;
+  const unit = abilities.unit === 'requests' ? 'splits requests' : 'splits by replica count';
+  return say`Router ${code(target.router)} (${unit}) on ${routes}. Without traffic, a weight counts as applied once it is ${VERIFICATION_LEVELS[abilities.rung]}.`;
 };
 
 const timesTable = (rollout: Rollout): string => {
@@ -83,19 +99,19 @@ const timesTable = (rollout: Rollout): string => {
     formatWeight(step.weight),
     clockTime(step.startedAt),
     step.verifiedAt === null ? '' : clockTime(step.verifiedAt),
-    step.verification === null ? '' : `${VERIFICATION_LEVELS[step.verification]} (${step.verification})`,
+    step.verification === null ? '' : VERIFICATION_LEVELS[step.verification],
     step.endedAt === null ? '' : clockTime(step.endedAt),
   ]);
   const align = ['r', 'l', 'l', 'l', 'l'];
-  return markdownTable([['weight', 'begun (UTC)', 'verified', 'how', 'ended'], ...rows], {
+  return markdownTable([['Weight', 'Started (UTC)', 'Verified', 'Verification', 'Ended'], ...rows], {
     align,
     alignDelimiters: false,
   });
 };
 
 const metricTitle = (spec: MetricSpec, judgement: PlannedAnalysis): Inline => {
-  const dry = spec.dryRun || judgement.mode === 'dry-run' ? say`, dry run: it decides nothing` : say``;
-  const noData = say`, without data: ${spec.onNoData}`;
+  const dry = spec.dryRun || judgement.mode === 'dry-run' ? say` Dry run: it cannot trigger a rollback.` : say``;
+  const noData = say`. Missing data: ${code(`on-no-data: ${spec.onNoData}`)}.`;
   if (spec.kind !== 'measured') return say`${evidenceTitle(spec, judgement)}${noData}${dry}`;
   const limits = [
     ...(spec.min === null ? [] : [`at least ${formatNumber(spec.min, spec.unit ?? '')}`]),
@@ -114,33 +130,20 @@ const evidenceTitle = (spec: EvidenceSpec, judgement: PlannedAnalysis): Inline =
   const { phi, tolerance, bounds, history, learns } = calibrationOf(judgement, spec.name);
   const what =
     spec.kind === 'counted'
-      ? 'failed requests of both versions are compared'
-      : `requests slower than ${bounds.map((bound) => formatNumber(bound, spec.unit ?? '')).join(', ')} of both versions are compared`;
-  const rolledBack = `rolled back when it is ${judgement.rollbackOdds} times likelier that the new one is more than ${tolerance} times worse`;
+      ? "the canary's error rate is compared with stable's"
+      : `the canary's share of requests slower than ${bounds.map((bound) => formatNumber(bound, spec.unit ?? '')).join(', ')} is compared with stable's`;
+  const rolledBack = `Rollback threshold ${judgement.rollbackOdds}, tolerance ${tolerance}x`;
   const limits = [
     ...(spec.ceiling === null ? [] : [`ceiling ${formatRatio(spec.ceiling)}`]),
     ...(spec.floor === null ? [] : [`floor ${formatRatio(spec.floor)}`]),
   ].join(', ');
   const stable =
     history === null
-      ? 'stable had no history'
-      : `over ${formatDuration(history.ms)} before, stable had ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`;
+      ? 'Stable had no history'
+      : `In the ${formatDuration(history.ms)} before the rollout, stable served ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`;
   const overdispersion =
-    phi < 1.05 ? '' : `; its failures come in clumps, so evidence is divided by ${Number(phi.toPrecision(2))}`;
-  return say`${code(spec.name)}: ${what}; ${rolledBack}${limits === '' ? '' : `; ${limits}`}; ${stable}${overdispersion}${learns === true ? '; clumps are learnt while the steps run' : ''}`;
-};
-
-const queryText = (spec: MetricSpec): string => {
-  switch (spec.kind) {
-    case 'counted':
-      return [spec, ...(spec.canary === undefined ? [] : [spec.canary])]
-        .flatMap(({ requests, failures }) => [requests, failures])
-        .join('\n');
-    case 'latency':
-      return [spec.histogram, ...(spec.canaryHistogram === undefined ? [] : [spec.canaryHistogram])].join('\n');
-    case 'measured':
-      return spec.query;
-  }
+    phi < 1.05 ? '' : `. Its failures come in bursts, so each counts as 1/${Number(phi.toPrecision(2))}`;
+  return say`${code(spec.name)}: ${what}. ${rolledBack}${limits === '' ? '' : `, ${limits}`}. ${stable}${overdispersion}${learns === true ? '. The burst size is estimated during the rollout' : ''}`;
 };
 
 const evidenceList = (rollout: Rollout, spec: MetricSpec): string | null => {
@@ -168,12 +171,12 @@ const objectsLine = (rollout: Rollout): Inline => {
     ...target.routes.map(refText),
   ];
   const list = (names: readonly string[]): Inline => joined(names.map(code), ', ');
-  const ofItself = own.length === 0 ? say`` : say`Objects of the rollout itself: ${list(own)}. `;
-  return say`${ofItself}Yours that it may write: ${list(written)}.`;
+  const ofItself = own.length === 0 ? say`` : say`Resources created by the rollout: ${list(own)}. `;
+  return say`${ofItself}Existing resources that it may modify: ${list(written)}.`;
 };
 
-/** Every sentence of the run that was kept, with its time. */
+/** The saved log entries of the run, with their times. */
 export const journalSection = (journal: readonly Entry[]): Section | null => {
   if (journal.length === 0) return null;
-  return section(say`Everything that happened (UTC)`, [markdownFence(journal.flatMap(consoleLines).join('\n'))]);
+  return section(say`Event log (UTC)`, [markdownFence(journal.flatMap(consoleLines).join('\n'))]);
 };

@@ -1,9 +1,12 @@
+import { withDocsLinks } from './docs-links.ts';
 import { type Inline, toMarkdown } from './inline.ts';
 
 /** A report: what is always seen, then details that a comment folds and a summary shows. Bodies are Markdown, blocks apart by an empty line. */
 export interface Document {
   readonly headline: string;
   readonly sections: readonly Section[];
+  /** Where pages of the manual are linked to; null: they are not linked. */
+  readonly actionUrl: string | null;
 }
 
 export interface Section {
@@ -34,12 +37,13 @@ const unfolded = ({ title, body }: Section): string => (title === null ? body : 
 
 /** Whole sections only: one that does not fit is left out and named, so that no fence or tag is ever cut open. */
 export const render = (document: Document, details: 'folded' | 'unfolded', limit: Limit): string => {
-  const blocks = [document.headline];
+  const headline = withDocsLinks(document.headline, document.actionUrl);
+  const blocks = [headline];
   const missing: string[] = [];
   const room = limit.maximum - NOTICE_ROOM;
-  let used = limit.size(document.headline);
+  let used = limit.size(headline);
   for (const part of document.sections) {
-    const block = details === 'folded' ? folded(part) : unfolded(part);
+    const block = withDocsLinks(details === 'folded' ? folded(part) : unfolded(part), document.actionUrl);
     const size = limit.size(block) + 2;
     if (used + size > room) {
       missing.push(part.title === null ? 'the table' : toMarkdown(part.title));
@@ -48,8 +52,7 @@ export const render = (document: Document, details: 'folded' | 'unfolded', limit
     blocks.push(block);
     used += size;
   }
-  if (missing.length > 0)
-    blocks.push(`<sub>Left out, because the report would be too long: ${missing.join('; ')}.</sub>`);
+  if (missing.length > 0) blocks.push(`<sub>Omitted to fit GitHub's size limit: ${missing.join('; ')}.</sub>`);
   return `${blocks.join('\n\n')}\n`;
 };
 

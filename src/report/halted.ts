@@ -17,7 +17,7 @@ type Field = Autoscaler['fields'][number];
 const nameOf = ({ path }: Field): string =>
   (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
 
-const textOf = (value: Json): Inline => (value === null ? say`absent` : code(JSON.stringify(value)));
+const textOf = (value: Json): Inline => (value === null ? say`unset` : code(JSON.stringify(value)));
 
 /** That the autoscaler stays held while a rollout stands, with what it had; null without one. */
 const heldLine = ({ plan: { target } }: Rollout): Inline | null => {
@@ -27,7 +27,7 @@ const heldLine = ({ plan: { target } }: Rollout): Inline | null => {
   const fields = autoscaler.fields.map(
     (field) => say`${code(nameOf(field))} at ${textOf(field.held)} (before: ${textOf(field.was)})`,
   );
-  return say`${kind} ${code(name)} stays held until the rollout ends: ${joined(fields, ', ')}.`;
+  return say`${kind} ${code(name)} stays pinned until the rollout ends: ${joined(fields, ', ')}.`;
 };
 
 /** The same for one that was left on purpose: its autoscaler waits with it. */
@@ -74,7 +74,7 @@ export const haltedLines = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'halted') return [];
   if (rollout.reason?.code === 'lock-lost') {
     return [
-      `**What to do.** ${toMarkdown(say`Nothing here: this run writes nothing more, and the run that has the lock drives the rollout. ${code('command: status')} shows it.`)}`,
+      `**What to do.** ${toMarkdown(say`Nothing. This run has stopped, and the run that holds the lock continues the rollout. ${code('command: status')} shows its progress.`)}`,
     ];
   }
   if (rollout.plan.target.succeeds !== undefined) return haltedVersions(rollout, rollout.plan.target.succeeds);
@@ -82,19 +82,25 @@ export const haltedLines = (rollout: Rollout): readonly string[] => {
   const lines = [heldLine(rollout), ...advice]
     .flatMap((line) => (line === null ? [] : [`- ${toMarkdown(line)}`]))
     .join('\n');
-  return [`**What to do.** ${toMarkdown(first(rollout))}\n${lines}`, ...commandBlocks(rollout)];
+  return [`**What to do.** ${toMarkdown(deploymentsState(rollout))}\n${lines}`, ...commandBlocks(rollout)];
 };
 
-const first = (rollout: Rollout): Inline =>
+/** Which version serves, and what must not be deleted. */
+export const haltedState = (rollout: Rollout): Inline | null => {
+  const { succeeds } = rollout.plan.target;
+  return succeeds === undefined ? deploymentsState(rollout) : (stateOf(rollout, succeeds)[0] ?? null);
+};
+
+const deploymentsState = (rollout: Rollout): Inline =>
   rollout.committedAt === null && isStableGone(rollout, rollout.observation)
     ? say`Stable has no pods, so the canary keeps its traffic. Restore stable first.`
     : rollout.committedAt === null
-      ? say`Stable still runs the old version, and is the copy to rely on.`
+      ? say`Stable still runs the old version and is safe to use.`
       : knownWeight(rollout) === 0
         ? say`Stable has all traffic.`
         : isShared(rollout)
-          ? say`Both serve: the canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic, stable the rest, with the pods that its rolling update kept or brought up. Do not delete the canary's Deployment or Service, nor its entry in the route.`
-          : say`The canary serves: do not delete its Deployment or Service, nor its entry in the route, before stable is ready and has the traffic.`;
+          ? say`The canary has ${formatWeight(knownWeight(rollout) ?? 0)} of the traffic. Stable serves the rest with the pods of its unfinished rolling update. Do not delete the canary's Deployment, Service or route backend.`
+          : say`The canary is serving users. Do not delete its Deployment, Service or route backend until stable is ready and has the traffic.`;
 
 /** Stable was to be updated in place, and still has users. */
 const isShared = (rollout: Rollout): boolean => {
@@ -103,17 +109,17 @@ const isShared = (rollout: Rollout): boolean => {
 };
 
 const beforeCommit = (rollout: Rollout): readonly Inline[] => [
-  say`Look at the route: stable should have all the weight. Set it by hand where users are hurt; the rollout accepts that.`,
+  say`Check that the route sends 100% to stable. If users are affected, you can safely set the weight by hand.`,
   accepts(rollout, 'abort')
-    ? say`When the cause is mended: a job with ${code('command: abort')} and ${code(`deployment: ${rollout.plan.target.deployment}`)}, or the next run of the workflow. Both return what is left of the traffic and ${canaryEnds(rollout.plan.target, 'several')}.`
-    : say`When the cause is mended: a job with ${code('command: sweep')}, or the next run of the workflow. Both return what is left of the traffic and ${canaryEnds(rollout.plan.target, 'several')}.`,
+    ? say`After fixing the cause, run a job with ${code('command: abort')} and ${code(`deployment: ${rollout.plan.target.deployment}`)}, or rerun the workflow. Both return the remaining traffic to stable and ${canaryEnds(rollout.plan.target, 'several')}.`
+    : say`After fixing the cause, run a job with ${code('command: sweep')}, or rerun the workflow. Both return the remaining traffic to stable and ${canaryEnds(rollout.plan.target, 'several')}.`,
 ];
 
 /** Per cause: what was tried, and the two ways out. */
 const afterCommit = (rollout: Rollout): readonly Inline[] => {
   const { from, to } = versions(rollout.plan);
-  const promote = say`a job with ${code('command: promote')} and ${code(`deployment: ${rollout.plan.target.deployment}`)} (cluster and metrics as for the release)`;
-  const finish = say`compares stable with what was judged, returns the traffic to it in judged steps and ${canaryEnds(rollout.plan.target, 'one')}`;
+  const promote = say`a job with ${code('command: promote')} and ${code(`deployment: ${rollout.plan.target.deployment}`)} (with the cluster and metrics inputs of the release)`;
+  const finish = say`checks that stable runs the analysed version, shifts traffic back to it in analysed steps and ${canaryEnds(rollout.plan.target, 'one')}`;
   if (rollout.undoes)
     return [
       say`Undo: make stable ready with the old version or a fix, then run a job with ${code('command: abort')} again.`,
@@ -121,21 +127,21 @@ const afterCommit = (rollout: Rollout): readonly Inline[] => {
   switch (rollout.reason?.code) {
     case 'stable-not-updated':
       return [
-        say`Finish with your own deploy step: let it bring stable to the judged image (${to}), then ${code('command: resume')}.`,
-        say`Or finish without it: ${promote}. It updates stable itself, then ${finish}.`,
+        say`Finish with your own deploy step: update stable to the analysed image (${to}), then run ${code('command: resume')}.`,
+        say`Or finish without it: run ${promote}. It updates stable itself, then ${finish}.`,
         undo(rollout, from),
       ];
     case 'image-moved':
       return [
-        say`Stable pulled an image that is not the one that was judged, though it has the same name; so it ${isShared(rollout) ? 'should get' : 'gets'} no traffic.${analysedIds(rollout)}`,
-        say`Finish: let the name lead to the judged image again, restart stable's pods${isShared(rollout) ? '' : ' (they have no traffic)'}, then ${promote}.`,
-        say`If nobody has pushed the name again: two builds can be one image with two digests, which only nodes tell. Let the job list ${code('nodes')} (docs/guides/capacity.md), then ${code('command: promote')}.`,
+        say`Stable pulled a different image under the same tag as the analysed one, so it ${isShared(rollout) ? 'should get' : 'gets'} no traffic.${analysedIds(rollout)}`,
+        say`Finish: point the tag at the analysed image again, restart stable's pods${isShared(rollout) ? '' : ' (they have no traffic)'}, then run ${promote}.`,
+        say`If the tag was not pushed again, this may be one image with two digests, which only the nodes' image lists show. Allow the job to list ${code('nodes')} (docs/guides/capacity.md), then run ${code('command: promote')}.`,
         undo(rollout, from),
-        say`To keep it from happening again, release by digest or by tags that are never reused.`,
+        say`To prevent this, release by digest or with immutable tags.`,
       ];
     default:
       return [
-        say`Finish: fix the cause in the first line, then run ${promote}. It updates stable to ${to} where that is still to be done, ${finish}.`,
+        say`Finish: fix the cause named in the headline, then run ${promote}. It updates stable to ${to} if necessary, ${finish}.`,
         undo(rollout, from),
       ];
   }
@@ -143,18 +149,18 @@ const afterCommit = (rollout: Rollout): readonly Inline[] => {
 
 const analysedIds = ({ observation }: Rollout): Inline => {
   const ids = observation?.canary?.imageIds ?? [];
-  return ids.length === 0 ? say`` : say` Judged was ${joined(ids.map(code), ', ')}.`;
+  return ids.length === 0 ? say`` : say` The analysed image is ${joined(ids.map(code), ', ')}.`;
 };
 
 const undo = (rollout: Rollout, from: Inline): Inline => {
   const abort = say`a job with ${code('command: abort')}`;
   if (!accepts(rollout, 'abort')) return say`Undo: finish first, then run a job with ${code('command: rollback')}.`;
-  const fix = say`A release of a fixed version does the same first.`;
+  const fix = say`Releasing a fixed version also does this first.`;
   if (isOldStable(rollout))
-    return say`Undo: stable was not changed; ${abort} returns all traffic to it (${from}), once it is ready. ${fix}`;
+    return say`Undo: stable was not changed, so ${abort} returns all traffic to it (${from}), once it is ready. ${fix}`;
   return isDeployedByUser(rollout)
     ? say`Undo: deploy ${from} or a fix to stable, then run ${abort}. It returns all traffic to stable, once that is ready.`
-    : say`Undo: ${abort} reverts stable to ${from} and returns all traffic to it. A hotfix that stable has by then stays. ${fix}`;
+    : say`Undo: ${abort} reverts stable to ${from} and returns all traffic to it. A hotfix deployed to stable in the meantime is kept. ${fix}`;
 };
 
 // --- commands -------------------------------------------------------------------
@@ -169,7 +175,7 @@ const commandBlocks = (rollout: Rollout): readonly string[] => {
   const { target } = rollout.plan;
   const annotate = (command: 'promote' | 'abort'): string | null =>
     accepts(rollout, command)
-      ? commandGroup('the next sweep or run acts on it', [annotateLine(target, command)])
+      ? commandGroup('Takes effect at the next sweep or run', [annotateLine(target, command)])
       : null;
   const isCommitted = rollout.committedAt !== null;
   const stableBack = isCommitted && isDeployedByUser(rollout) ? stableBackGroup(rollout) : null;
@@ -177,7 +183,7 @@ const commandBlocks = (rollout: Rollout): readonly string[] => {
     ? block('Run each group only after the one before it has taken effect.', byHandGroups(rollout))
     : [];
   return [
-    ...block('**Inspect**', [commandGroup('look, nothing is written', inspectCommands(target))]),
+    ...block('**Inspect**', [commandGroup('Read-only', inspectCommands(target))]),
     ...block('**Finish**', [isCommitted ? annotate('promote') : null]),
     ...block('**Undo**', annotate('abort') === null ? [] : [stableBack, annotate('abort')]),
     ...byHand.map((text) => `<details><summary>Undo by hand, if no job can run</summary>\n\n${text}\n\n</details>`),
@@ -216,7 +222,7 @@ const giveBackCommands = (target: Target, { images, replicas }: Pair): readonly 
 };
 
 const stableBackGroup = (rollout: Rollout): string | null =>
-  isOldStable(rollout) ? null : commandGroup('revert stable to the old version', stableBackCommands(rollout));
+  isOldStable(rollout) ? null : commandGroup('Revert stable to the old version', stableBackCommands(rollout));
 
 const byHandGroups = (rollout: Rollout): readonly (string | null)[] => {
   const stableBack = stableBackGroup(rollout);
@@ -234,11 +240,11 @@ const byHandGroups = (rollout: Rollout): readonly (string | null)[] => {
   const state = stateName(deployment);
   return [
     stableBack,
-    commandGroup('then all weight to stable, and the entry of the canary out of the route', [
+    commandGroup('Send 100% to stable and remove the canary backend from the route', [
       ...routes.map((route) => kubectlLine(target, 'edit', kindOf(route), route.name)),
       ...madeWords(target).map((word) => kubectlLine(target, 'delete', word)),
     ]),
-    commandGroup('then, when the canary gets no request any more', [
+    commandGroup('Clean up once the canary gets no more requests', [
       ...back,
       ...(objects.length === 0 ? [] : [kubectlLine(target, 'delete', ...objects)]),
       ...releaseCommands(target),
@@ -267,7 +273,7 @@ const stableBackCommands = ({ plan }: Rollout): readonly (string | null)[] => {
 // --- what is where ----------------------------------------------------------------
 
 const arm = (name: string, status: ArmStatus | null): Inline => {
-  if (status === null) return say`${name}: not there`;
+  if (status === null) return say`${name}: not found`;
   const images = joined(
     status.images.map(({ image }) => code(versionOf(image))),
     ', ',
@@ -282,10 +288,10 @@ export const armLines = (rollout: Rollout): string | null => {
   if (observation === null) return null;
   const traffic =
     observation.traffic === null
-      ? say`route: ${prose(observation.trafficProblem ?? 'could not be read')}`
-      : say`route: ${formatWeight(observation.traffic.canary)} to the canary`;
-  const lines = [arm('stable', observation.stable), arm('canary', observation.canary), traffic];
-  return `Seen at ${formatTime(observation.at)}:\n${lines.map((line) => `- ${toMarkdown(line)}`).join('\n')}`;
+      ? say`Route: ${prose(observation.trafficProblem ?? 'could not be read')}`
+      : say`Route: ${formatWeight(observation.traffic.canary)} to the canary`;
+  const lines = [arm('Canary', observation.canary), arm('Stable', observation.stable), traffic];
+  return `State at ${formatTime(observation.at)}:\n${lines.map((line) => `- ${toMarkdown(line)}`).join('\n')}`;
 };
 
 /** Where the canary is the next stable: who serves, and what is left to be done. */
@@ -297,12 +303,12 @@ const stateOf = (rollout: Rollout, { stable, title }: RevisionStrategy): readonl
       : say`a job with ${code('command: sweep')}`;
   return rollout.committedAt === null
     ? [
-        say`${code(stable)} is the copy to rely on, and has its traffic by its name. The ${title} may still have the new version: do not let its traffic follow the latest one.`,
-        say`When the cause is mended: ${job('abort')}, or the next run of the workflow. Both deploy the old version again, and put the traffic's own form back when that is ready.`,
+        say`${code(stable)} is safe to use, and traffic is pinned to it by name. The ${title} may still have the new version, so do not route traffic to the latest revision.`,
+        say`After fixing the cause, run ${job('abort')}, or rerun the workflow. Both deploy the old version again, and restore the original traffic block once it is ready.`,
       ]
     : [
-        say`${code(target.canaryDeployment)} serves everybody, by its name. Only the traffic's own form is still to be put back.`,
-        say`When the cause is mended: ${job('promote')}, or the next run of the workflow.`,
+        say`${code(target.canaryDeployment)} serves all traffic, pinned by name. Only the original traffic block still has to be restored.`,
+        say`After fixing the cause, run ${job('promote')}, or rerun the workflow.`,
       ];
 };
 

@@ -68,14 +68,14 @@ export const harmOf = (rollout: Rollout): Harm | null => {
 export const harmLine = (rollout: Rollout): Inline | null => {
   if (rollout.traffic.firstAt === null) return null;
   const harm = harmOf(rollout);
-  if (harm === null) return say`How many user requests failed on the canary is not known: no metric counts them.`;
+  if (harm === null) return say`The number of failed user requests is unknown, because no metric counts them.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
   if (harm.unanswered !== null) {
     const count = `${formatCount(harm.unanswered)} user requests`;
     return rollout.reason?.cause === 'no-users'
-      ? say`${strong(say`How many user requests failed is not known`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
-      : say`${strong(say`About ${count} got no answer`)} from the canary. It counted ${requests} others, of which ${failures} failed.`;
+      ? say`${strong(say`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
+      : say`${strong(say`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
   }
   const failed = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
-  return say`${strong(say`${failed} failed`)} on the canary, of ${requests} that it had.`;
+  return say`${strong(say`${failed} failed`)} out of ${requests} sent to the canary.`;
 };

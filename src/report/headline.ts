@@ -39,14 +39,14 @@ import {
   wasAborted,
 } from './subject.ts';
 
-/** Of an end that no job saw, neither the weight nor the time is known. */
+/** If no job saw the release end, its last weight and its duration are unknown. */
 const endedAt = (rollout: Rollout, now: Ms): string => {
   if (rollout.followed?.wasWatched !== true) return '';
   const step = currentStep(rollout);
   return `${step === null ? '' : ` at ${formatWeight(step.weight)}`} after ${formatDuration(elapsed(rollout, now))}`;
 };
 
-/** The first line of a release that an engine carries out. `ofOurs`: why, where a metric of ours decided. */
+/** The headline of a release that Flagger or Argo Rollouts runs. `ofOurs`: the cause, if one of our metrics failed. */
 const followedLine = (rollout: Rollout, now: Ms, ofOurs: Inline): Inline => {
   const { plan, reason, step, followed } = rollout;
   const name = deploymentIn(plan.target.deployment, plan.run.cluster);
@@ -69,25 +69,25 @@ const followedLine = (rollout: Rollout, now: Ms, ofOurs: Inline): Inline => {
         ? say`⏹️ ${name}: ${to} aborted${endedAt(rollout, now)}${why}`
         : say`🔴 ${name}: ${to} rolled back${endedAt(rollout, now)}${why}`;
     case 'rolling-back':
-      return say`🔴 ${name}: rolling ${to} back${why} · waiting for ${title} to return the traffic`;
+      return say`🔴 ${name}: rolling back ${to}${why} · waiting for ${title} to shift traffic back`;
     case 'halted':
       return say`⛔ ${name}: ${to} halted: ${prose(reason?.text ?? '')}`;
     case 'left':
-      return say`🟠 ${name}: ${to} is under way without a job: ${does}`;
+      return say`🟠 ${name}: ${to} is in progress, and no job follows it: ${does}`;
     default:
       return say`${rollout.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${to}: ${does}`;
   }
 };
 
-/** The first thing that somebody should see to before the release; null: nothing. */
+/** The most important problem to fix before the release; null: none. */
 const planWarning = ({ plan, foresight, findings }: PlanDetails): string | null => {
   const { placebo = null, metrics = [] } = foresight ?? {};
   const deciding = metrics.filter(({ dryRun }) => !dryRun);
-  if (plan.metrics.length === 0 && !plan.engine) return 'but nothing judges it beyond the readiness of its pods';
+  if (plan.metrics.length === 0 && !plan.engine) return 'but only pod readiness is checked';
   if (placebo?.kind === 'replayed' && 30 * placebo.rolledBack > placebo.releases)
-    return 'but good releases would be rolled back by chance';
+    return 'but the backtest shows too many false positives';
   if (deciding.length > 0 && deciding.every((metric) => metric.kind === 'known' && metric.cost === null))
-    return 'but not even a total failure would be noticed';
+    return 'but not even a total failure would be detected';
   const warnings = findings.filter(({ severity }) => severity === 'warning').length;
   return warnings === 0 ? null : `with ${warnings === 1 ? '1 warning' : `${warnings} warnings`}`;
 };
@@ -120,10 +120,10 @@ export const plannedLine = (outcome: Outcome & { readonly kind: 'planned' }): In
   const deployment = deploymentIn(plan.target.deployment, plan.run.cluster);
   const risk = predictedRollback(outcome.details);
   if (risk !== null)
-    return say`⚠️ ${deployment}: plan: ${to} ${risk.isCertain ? 'would' : 'may'} be rolled back: ${RISK_TEXTS[risk.cause]}; nothing was written`;
+    return say`⚠️ ${deployment}: plan: ${to} ${risk.isCertain ? 'would' : 'may'} be rolled back: ${RISK_TEXTS[risk.cause]}; nothing was changed`;
   const warning = planWarning(outcome.details);
   const [sign, but] = warning === null ? ['🟢', ''] : ['⚠️', `, ${warning}`];
-  return say`${sign} ${deployment}: plan: ${to} can be released${but}: ${steps}, at least ${formatDuration(durationMs)}; nothing was written`;
+  return say`${sign} ${deployment}: plan: ${to} can be released${but}: ${steps}, at least ${formatDuration(durationMs)}; nothing was changed`;
 };
 
 /** The first line: it alone answers "is it fine?". `cluster`: its name, for what is no rollout yet. */
@@ -136,11 +136,11 @@ export const headline = (situation: Situation, now: Ms, cluster: string | null =
     case 'finished':
       return finishedLine(situation.rollout, now);
     case 'unchanged':
-      return unchangedLine(situation, sentence(situation.reason), cluster);
+      return unchangedLine(situation, sentence(situation.reason, now), cluster);
     case 'planned':
       return plannedLine(situation);
     case 'first-release':
-      return firstLine(situation, cluster);
+      return firstLine(situation, now, cluster);
     case 'accepted':
       return acceptedLine(situation, now, cluster);
     case 'rejected':
@@ -157,15 +157,8 @@ export const statusDescription = (situation: Situation, now: Ms, cluster: string
 
 const deploymentOf = ({ target, run }: Plan): Inline => deploymentIn(target.deployment, run.cluster);
 
-/** As a clause of the first line. A kind of the cluster keeps its capital. */
-const sentence = (reason: Reason): Inline =>
-  prose(
-    reason.text
-      .replace(/\.$/, '')
-      .replace(/^(?!Deployment|Service|Pod|Ingress|Namespace|Secret|Route)[A-Z](?=[a-z]* )/, (first) =>
-        first.toLowerCase(),
-      ),
-  );
+/** As a clause of the headline. */
+const sentence = (reason: Reason, now: Ms): Inline => linkedRuns(reason.text.replace(/\.$/, ''), now);
 
 const stepCount = (rollout: Rollout): string =>
   `step ${Math.max(1, rollout.step + 1)} of ${Math.max(rollout.plan.steps.length, rollout.step + 1)}`;
@@ -178,11 +171,11 @@ const runningLine = (rollout: Rollout, now: Ms): Inline => {
       return startingLine(rollout);
     case 'promoting':
       if (rollout.undoes) {
-        return say`🔴 ${deployment}: going back to ${from}${because(rollout, now)}${returning(rollout, from)}`;
+        return say`🔴 ${deployment}: rolling back to ${from}${because(rollout, now)}${returning(rollout, from)}`;
       }
       return say`🟡 ${deployment}: promoting ${to}: ${promoting(rollout)}`;
     case 'rolling-back':
-      return say`🔴 ${deployment}: rolling ${to} back${because(rollout, now)}${returning(rollout, from)}`;
+      return say`🔴 ${deployment}: rolling back ${to}${because(rollout, now)}${returning(rollout, from)}`;
     case 'progressing':
       return progressingLine(rollout, now);
     default:
@@ -194,8 +187,8 @@ const startingLine = (rollout: Rollout): Inline => {
   const { from, to } = versions(rollout.plan);
   const trouble = startTrouble(rollout);
   return trouble === null
-    ? say`🟡 ${deploymentOf(rollout.plan)}: starting ${to} beside ${from}, no traffic on it yet`
-    : say`🟠 ${deploymentOf(rollout.plan)}: ${to} does not start, and has no traffic: ${prose(trouble)}`;
+    ? say`🟡 ${deploymentOf(rollout.plan)}: starting canary ${to} next to ${from}, no traffic yet`
+    : say`🟠 ${deploymentOf(rollout.plan)}: ${to} is not starting and has no traffic: ${prose(trouble)}`;
 };
 
 const progressingLine = (rollout: Rollout, now: Ms): Inline => {
@@ -205,11 +198,11 @@ const progressingLine = (rollout: Rollout, now: Ms): Inline => {
   const weight = rollout.traffic.verified?.canary ?? 0;
   if (wait !== null) return say`🟠 ${deployment}: ${held(rollout, wait, weight, now)}`;
   if (rollout.checks)
-    return say`🟡 ${deployment}: ${share(weight)} of traffic on ${to}, paused; looking at its metrics once`;
+    return say`🟡 ${deployment}: ${share(weight)} of traffic on ${to}, paused; checking its metrics once`;
   if (countsCohort(rollout)) return say`🟡 ${deployment}: only the cohort is on ${to} · ${stepCount(rollout)}`;
   const wanted = rollout.traffic.wanted.canary;
   if (wanted !== weight) {
-    return say`🟡 ${deployment}: moving ${to} from ${share(weight)} to ${share(wanted)} of traffic · ${stepCount(rollout)}`;
+    return say`🟡 ${deployment}: shifting ${to} from ${share(weight)} to ${share(wanted)} of traffic · ${stepCount(rollout)}`;
   }
   return say`🟡 ${deployment}: ${share(weight)} of traffic on ${to}, ${health(rollout)} · ${stepCount(rollout)}`;
 };
@@ -220,7 +213,7 @@ const isUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending'
 const health = (rollout: Rollout): string => {
   const metrics = currentStep(rollout)?.metrics ?? [];
   if (rollout.plan.metrics.length === 0) return 'its pods are ready';
-  return metrics.every(isUnanalysed) ? 'waiting for the first numbers' : 'healthy so far';
+  return metrics.every(isUnanalysed) ? 'waiting for metrics' : 'healthy so far';
 };
 
 const held = (rollout: Rollout, wait: Wait, weight: BasisPoints, now: Ms): Inline => {
@@ -230,9 +223,9 @@ const held = (rollout: Rollout, wait: Wait, weight: BasisPoints, now: Ms): Inlin
     case 'evidence':
       return say`held at ${share(weight)}: ${prose(wait.why)}`;
     case 'paused':
-      return say`paused at ${share(weight)} ${pausedBy(wait.by)} · goes back at ${instant(holdEnd(rollout, wait.since), now)} unless resumed · ${stepCount(rollout)}`;
+      return say`paused at ${share(weight)} ${pausedBy(wait.by)} · rolls back at ${instant(holdEnd(rollout, wait.since), now)} unless resumed · ${stepCount(rollout)}`;
     case 'approval':
-      return say`waiting for approval at ${share(weight)}${isHealthy(rollout) ? ', healthy so far' : ''} · goes back at ${instant(approvalEnd(rollout, wait.since), now)} without it · ${stepCount(rollout)}`;
+      return say`waiting for approval at ${share(weight)}${isHealthy(rollout) ? ', healthy so far' : ''} · rolls back at ${instant(approvalEnd(rollout, wait.since), now)} unless approved · ${stepCount(rollout)}`;
   }
 };
 
@@ -252,27 +245,26 @@ const promoting = (rollout: Rollout): Inline => {
   const weight = knownWeight(rollout);
   const where = weight === null ? say`` : say`${share(weight)} of traffic on the canary, `;
   const { name } = rollout.stage;
-  if (WAITING_STAGES.has(name)) return say`${where}waiting for stable to run the judged image`;
-  if (STABLE_STAGES.has(name)) return say`${where}stable is being updated`;
-  if (isKeeping(name)) return say`${where}it stops there: the canary keeps what it can serve`;
-  if (RETURN_STAGES.has(name)) return say`${where}traffic returns to the updated stable`;
-  if (rollout.committedAt === null) return say`${where}preparing the update of stable`;
+  if (WAITING_STAGES.has(name)) return say`${where}waiting for stable to run the analysed image`;
+  if (STABLE_STAGES.has(name)) return say`${where}updating stable`;
+  if (isKeeping(name)) return say`${where}halting; the canary keeps the traffic that it can serve`;
+  if (RETURN_STAGES.has(name)) return say`${where}shifting traffic to the updated stable`;
+  if (rollout.committedAt === null) return say`${where}preparing to update stable`;
   return say`${where}cleaning up`;
 };
 
-/** The numbers of a metric stand below the first line. */
+/** The numbers of a failed metric are reported below the headline. */
 const because = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, now: Ms): Inline => {
   if (reason === null) return say``;
   if (reason.code === 'metric-failed' && reason.metric !== null)
     return say`: ${failedText(plan.metrics, reason.metric, reason.cause)}`;
-  const namesRun = reason.code === 'lock-lost' || /\/actions\/runs\/\d/.test(reason.text);
-  return namesRun ? say`: ${linkedRuns(reason.text, now)}` : say`: ${sentence(reason)}`;
+  return say`: ${sentence(reason, now)}`;
 };
 
 const returning = (rollout: Rollout, from: Inline): Inline => {
   if (rollout.traffic.firstAt === null) return say` · it never had traffic`;
   if (isReturned(rollout)) return say` · all traffic is on ${from} again`;
-  return say` · traffic is being returned to ${from}`;
+  return say` · shifting traffic back to ${from}`;
 };
 
 const finishedLine = (rollout: Rollout, now: Ms): Inline => {
@@ -311,7 +303,7 @@ const skipped = (rollout: Rollout): string => {
   return count === 1 ? ' · 1 step was skipped' : ` · ${count} steps were skipped`;
 };
 
-/** It waits for a person, and for how long. What it was like is known up to the end of the job only. */
+/** A rollout that waits for a person. Its health is known only up to the end of the job. */
 const leftLine = (rollout: Rollout, now: Ms): Inline => {
   const deployment = deploymentOf(rollout.plan);
   const { to } = versions(rollout.plan);
@@ -333,7 +325,7 @@ const leftLine = (rollout: Rollout, now: Ms): Inline => {
 const whereTraffic = (rollout: Rollout): Inline => {
   const { to } = versions(rollout.plan);
   const weight = knownWeight(rollout);
-  if (weight === null) return say`where the traffic is could not be confirmed`;
+  if (weight === null) return say`the traffic split could not be confirmed`;
   if (weight === ALL_TRAFFIC) return say`${allTrafficOf(rollout)} is on the canary (${to})`;
   if (weight === 0) return say`all traffic is on stable`;
   return say`${share(weight)} of traffic on ${to}, the rest on ${restOf(rollout)}`;
@@ -343,44 +335,42 @@ const whereTraffic = (rollout: Rollout): Inline => {
 const restOf = (rollout: Rollout): Inline => {
   if (rollout.committedAt === null || !isInPlace(rollout.plan) || isOldStable(rollout))
     return versions(rollout.plan).from;
-  return isNewStable(rollout) ? say`the updated stable` : say`stable, which is updated in part`;
+  return isNewStable(rollout) ? say`the updated stable` : say`the partly updated stable`;
 };
 
 const FIRST_ICONS = { 'rolled-back': '🔴', aborted: '⏹️', halted: '⛔' } as const;
 
-const firstLine = ({ status, subject, reason }: FirstRelease, cluster: string | null): Inline => {
+const firstLine = ({ status, subject, reason }: FirstRelease, now: Ms, cluster: string | null): Inline => {
   const deployment = deploymentIn(subject.deployment, cluster);
   if (status === 'planned')
-    return say`⚪ ${deployment}: plan: it does not exist yet and would be created, with nothing to compare it with; nothing was written`;
-  if (status === 'promoted')
-    return say`🟢 ${deployment}: first release: created and ready, with nothing to compare it with`;
-  return say`${FIRST_ICONS[status]} ${deployment}: first release: ${sentence(reason)}`;
+    return say`⚪ ${deployment}: plan: it does not exist yet and would be created without canary analysis; nothing was changed`;
+  if (status === 'promoted') return say`🟢 ${deployment}: first release: created and ready, without canary analysis`;
+  return say`${FIRST_ICONS[status]} ${deployment}: first release: ${sentence(reason, now)}`;
 };
 
 const rejectedLine = (outcome: Outcome & { readonly kind: 'rejected' }, now: Ms, cluster: string | null): Inline => {
   const name = deploymentIn(outcome.subject?.deployment ?? 'canary-rollout', cluster);
   const mistakes = outcome.findings.filter(hasPosition).length;
   if (mistakes > 0) {
-    return say`⚪ ${name}: nothing was touched: ${mistakes === 1 ? '1 mistake' : `${mistakes} mistakes`} in the configuration`;
+    return say`⚪ ${name}: nothing was touched: ${mistakes === 1 ? '1 error' : `${mistakes} errors`} in the configuration`;
   }
-  if (outcome.reason.code === 'command-refused') return say`⚪ ${name}: refused: ${sentence(outcome.reason)}`;
-  const why = outcome.reason.code === 'lock-held' ? linkedRuns(outcome.reason.text, now) : sentence(outcome.reason);
-  return say`⚪ ${name}: nothing was touched: ${why}`;
+  if (outcome.reason.code === 'command-refused') return say`⚪ ${name}: refused: ${sentence(outcome.reason, now)}`;
+  return say`⚪ ${name}: nothing was touched: ${sentence(outcome.reason, now)}`;
 };
 
 const CAUSES: Readonly<Record<Cause, string>> = {
   'client-errors': '3xx or 4xx where stable succeeds',
-  unanswered: 'requests get no answer',
-  'no-users': 'the canary answers no user',
+  unanswered: 'requests get no response',
+  'no-users': 'the canary serves no users',
   'per-route': 'one route fails',
-  overload: 'both versions got worse',
+  overload: 'both versions degraded',
 };
 
 /** For the first line. Requests that were slow were answered, and a measured value is no request. */
 const failedText = (specs: readonly MetricSpec[], name: string, cause?: Cause): Inline => {
   if (cause !== undefined) return say`${CAUSES[cause]} (${code(name)})`;
   const kind = specs.find((spec) => spec.name === name)?.kind;
-  if (kind === undefined && name === PODS) return say`its pods do not stay up`;
-  if (kind === 'latency') return say`too many slow requests (${code(name)})`;
-  return kind === 'counted' ? say`too many failed requests (${code(name)})` : say`${code(name)} is beyond its limit`;
+  if (kind === undefined && name === PODS) return say`its pods keep restarting or failing probes`;
+  if (kind === 'latency') return say`latency too high (${code(name)})`;
+  return kind === 'counted' ? say`error rate too high (${code(name)})` : say`${code(name)} is outside its threshold`;
 };

@@ -11,14 +11,14 @@ export interface Inline {
 /** `ours` is written in this repository and free of markup; every other text is hostile. */
 type Part =
   | { readonly kind: 'ours'; readonly text: string }
-  | { readonly kind: 'text'; readonly text: string }
+  | { readonly kind: 'text'; readonly text: string; readonly limit?: number }
   | { readonly kind: 'code'; readonly text: string }
   | { readonly kind: 'strong'; readonly inner: Inline }
   | { readonly kind: 'link'; readonly text: string; readonly url: string };
 
 const inline = (parts: readonly Part[]): Inline => ({ kind: 'inline', parts });
 
-/** A sentence: what stands in the template is ours, strings put in are hostile text. */
+/** A sentence. The template is trusted; interpolated strings are escaped. */
 export const say = (strings: TemplateStringsArray, ...values: readonly (string | number | Inline)[]): Inline =>
   inline(
     strings.flatMap((text, index): readonly Part[] => {
@@ -39,14 +39,17 @@ export const joined = (parts: readonly Inline[], separator: string): Inline =>
     parts.flatMap((part, index) => (index === 0 ? part.parts : [{ kind: 'ours', text: separator }, ...part.parts])),
   );
 
-/** A message of ours or of another system, where backticks mark code. */
-export const prose = (message: string): Inline => {
+/** A message of ours or of another system, where backticks mark code. `limit`: of each stretch of text. */
+export const prose = (message: string, limit?: number): Inline =>
+  withCode(message, (text) => [{ kind: 'text', text, ...(limit !== undefined && { limit }) }]);
+
+const withCode = (message: string, partsOf: (text: string) => readonly Part[]): Inline => {
   const pieces = message.split('`');
-  if (pieces.length % 2 === 0) return inline([{ kind: 'text', text: message }]);
+  if (pieces.length % 2 === 0) return inline(partsOf(message));
   return inline(
     pieces.flatMap((text, index): readonly Part[] => {
       if (text === '') return [];
-      return [{ kind: index % 2 === 1 ? 'code' : 'text', text }];
+      return index % 2 === 1 ? [{ kind: 'code', text }] : partsOf(text);
     }),
   );
 };
@@ -56,10 +59,12 @@ const RUN_OR_INSTANT =
   /(https:\/\/[A-Za-z0-9.:-]+\/[\w.-]+\/[\w.-]+\/actions\/runs\/(\d{1,20})(?:\/attempts\/\d{1,6})?(?![^\s,.;)]))|\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
 
 /**
- * A message that may name runs by their address: each of these becomes a link. No other address does: the text comes
+ * Like `prose`, and the URL of a workflow run becomes a link. No other URL does, because the text comes
  * from the cluster. Instants are shortened to the minute.
  */
-export const linkedRuns = (message: string, now: Ms): Inline => {
+export const linkedRuns = (message: string, now: Ms): Inline => withCode(message, (text) => runParts(text, now));
+
+const runParts = (message: string, now: Ms): readonly Part[] => {
   const parts: Part[] = [];
   let end = 0;
   for (const match of message.matchAll(RUN_OR_INSTANT)) {
@@ -73,7 +78,7 @@ export const linkedRuns = (message: string, now: Ms): Inline => {
     end = match.index + found.length;
   }
   if (end < message.length) parts.push({ kind: 'text', text: message.slice(end) });
-  return inline(parts);
+  return parts;
 };
 
 /** A run by the number in its address; null where the address is not one of a run. */
@@ -94,7 +99,7 @@ const partToMarkdown = (part: Part): string => {
     case 'ours':
       return part.text;
     case 'text':
-      return edges(part.text, markdownText);
+      return edges(part.text, (text) => markdownText(text, part.limit));
     case 'code':
       return markdownCode(part.text);
     case 'strong':
@@ -115,6 +120,7 @@ const partToPlain = (part: Part): string => {
     case 'strong':
       return toPlain(part.inner);
     case 'text':
+      return edges(part.text, (text) => plain(text, part.limit));
     case 'code':
     case 'link':
       return edges(part.text, plain);

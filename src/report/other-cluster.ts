@@ -11,16 +11,16 @@ export type OtherCluster = {
   | { readonly kind: 'status'; readonly taken: string; readonly own: string }
 );
 
-const FACT = 'is released in another cluster too, or was in this namespace before it was made anew';
+const FACT = 'is also released in another cluster, or its namespace was recreated';
 
 const where = (other: OtherCluster): Inline => {
   if (other.kind === 'status')
-    return say`That one has the commit status ${code(other.taken)}, this one ${code(other.own)}.`;
-  const comment = 'a comment of its own';
-  return say`That one has ${other.url === null ? comment : link(comment, other.url)}.`;
+    return say`The other release has the commit status ${code(other.taken)}, this one ${code(other.own)}.`;
+  const comment = 'its own comment';
+  return say`The other release has ${other.url === null ? comment : link(comment, other.url)}.`;
 };
 
-const REMEDY = say`To see which is which, give each cluster a name in its workflow: ${code('cluster-name: NAME')}`;
+const REMEDY = say`To tell them apart, name each cluster in its workflow: ${code('cluster-name: NAME')}`;
 
 /** For whoever reads one report and must not take it for the only one. */
 export const otherClusterSection = (others: readonly OtherCluster[]): Section | null => {
@@ -36,6 +36,6 @@ export const otherClusterWarning = (other: OtherCluster): string => {
   const place =
     other.kind === 'status'
       ? `has the commit status \`${other.taken}\`; this one's is \`${other.own}\``
-      : `has a comment of its own${other.url === null ? '' : `: ${other.url}`}`;
-  return `${other.deployment} ${FACT}. That one ${place}. To see which is which, give each cluster a name in its workflow: \`cluster-name: NAME\``;
+      : `has its own comment${other.url === null ? '' : `: ${other.url}`}`;
+  return `${other.deployment} ${FACT}. The other release ${place}. To tell them apart, name each cluster in its workflow: \`cluster-name: NAME\``;
 };

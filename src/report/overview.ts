@@ -11,7 +11,7 @@ import { type Section, section } from './document.ts';
 import { releaseStatusText } from './external/describe.ts';
 import { code, type Inline, joined, linkedRuns, NOTHING, prose, runLink, say, toMarkdown } from './inline.ts';
 import { instant, isoTime } from './numbers.ts';
-import { whatNowLine } from './pod-diagnostics.ts';
+import { SEE_ROLLED_BACK } from './rollback.ts';
 import {
   approvalEnd,
   deploymentIn,
@@ -101,20 +101,20 @@ export const acceptedLine = (
   if (reason.code === 'listed') {
     if (first === undefined) return say`⚪ no rollout is open${inCluster}`;
     const others = rollouts.filter(isAbandoned).length;
-    const abandoned = others === 0 ? '' : `, ${others} of them driven by nobody`;
+    const abandoned = others === 0 ? '' : `, ${others} of them orphaned`;
     return rollouts.length === 1
       ? say`${sign(first)} ${nameOf(first, cluster)}: ${phaseText(first, now)}`
       : say`${others === 0 ? '⚪' : '⚠️'} ${many}${inCluster}${abandoned}`;
   }
   if (reason.code === 'swept' || reason.code === 'sweep-failed') {
     const bad = rollouts.filter((entry) => entry.failed).length;
-    if (failed) return say`⛔ sweep${inCluster}: ${bad} of ${many} could not be made safe`;
+    if (failed) return say`⛔ sweep${inCluster}: ${bad} of ${many} could not be recovered`;
     return first === undefined
       ? say`🟢 sweep${inCluster}: no rollout is open`
       : say`🟢 sweep${inCluster}: ${many}, all safe`;
   }
   const name = rollouts.length === 1 && first !== undefined ? say`${nameOf(first, cluster)}: ` : say``;
-  return say`⚪ ${name}${linkedRuns(reason.text.replace(/\.$/, '').replaceAll('`', ''), now)}`;
+  return say`⚪ ${name}${linkedRuns(reason.text.replace(/\.$/, ''), now)}`;
 };
 
 /** A state that cannot be read does not tell its cluster's name. */
@@ -134,13 +134,13 @@ export const overviewSections = ({ reason, rollouts }: Accepted, now: Ms): reado
   const hasNotes = sorted.some(({ note }) => note !== null);
   const header = [
     '',
-    'deployment',
-    'what it does',
-    'weight',
-    'step',
-    'version',
-    'driven by',
-    ...(hasNotes ? ['what was done'] : []),
+    'Deployment',
+    'Status',
+    'Weight',
+    'Step',
+    'Version',
+    'Run',
+    ...(hasNotes ? ['Action taken'] : []),
   ];
   const rows = sorted
     .slice(0, ROWS)
@@ -158,8 +158,8 @@ export const overviewSections = ({ reason, rollouts }: Accepted, now: Ms): reado
     );
   const more = sorted.length > ROWS ? `and ${sorted.length - ROWS} more` : null;
   const align = ['c', 'l', 'l', 'r', 'r', 'l', 'l', ...(hasNotes ? ['l'] : [])];
-  const handed = reason.code === 'handed-over' ? 'The report of that run says what comes of it.' : null;
-  const whatNow = rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back') ? whatNowLine() : null;
+  const handed = reason.code === 'handed-over' ? 'The report of that run shows the outcome.' : null;
+  const whatNow = rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back') ? SEE_ROLLED_BACK : null;
   return [section(null, [markdownTable([header, ...rows], { align, alignDelimiters: false }), more, handed, whatNow])];
 };
 
@@ -203,12 +203,12 @@ export const phaseText = (entry: RolloutEntry, now: Ms): Inline => {
   if (rollout.plan.engine !== undefined) return say`${prose(releaseStatusText(rollout))}${because(rollout)}`;
   switch (rollout.phase) {
     case 'preparing':
-      return say`starting the canary, no traffic on it yet`;
+      return say`starting the canary, no traffic yet`;
     case 'progressing':
       return progressing(rollout, now);
     case 'promoting':
-      if (rollout.undoes) return say`going back to the old version${because(rollout)}`;
-      return say`promoting${rollout.stage.name === 'await-stable' ? ', waiting for stable to run the judged image' : ''}`;
+      if (rollout.undoes) return say`rolling back to the old version${because(rollout)}`;
+      return say`promoting${rollout.stage.name === 'await-stable' ? ', waiting for stable to run the analysed image' : ''}`;
     case 'rolling-back':
       return say`rolling back${because(rollout)}`;
     case 'promoted':
@@ -273,20 +273,20 @@ export const versionCell = (rollout: Rollout | null): Inline => {
 const driver = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): Inline => {
   const run = runUrl === null ? null : (runLink(runUrl) ?? say`${runUrl}`);
   if (rollout?.plan.engine !== undefined) return say`${rollout.plan.engine.title}`;
-  if (lock === 'held') return run ?? say`a run without an address`;
+  if (lock === 'held') return run ?? say`a run without a URL`;
   const last = run === null ? say`` : say` (last: ${run})`;
   switch (rollout?.phase) {
     case 'promoted':
     case 'rolled-back':
       return NOTHING;
     case 'left':
-      return say`nobody, on purpose${last}`;
+      return say`none (paused)${last}`;
     case 'halted':
-      return say`nobody: it needs a person${last}`;
+      return say`none (needs manual action)${last}`;
     case undefined:
-      return say`nobody${last}`;
+      return say`none${last}`;
     default:
-      return say`nobody since ${instant(rollout?.savedAt ?? now, now)}${last}`;
+      return say`orphaned since ${instant(rollout?.savedAt ?? now, now)}${last}`;
   }
 };
 

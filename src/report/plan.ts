@@ -30,6 +30,7 @@ import { code, type Inline, joined, link, say, strong, toMarkdown } from './inli
 import { measured } from './numbers.ts';
 import { directScrapeLine, podsPlanLine } from './pod-diagnostics.ts';
 import { previewPlanLine } from './preview.ts';
+import { isPromql, queriesOf } from './queries.ts';
 import { findingSections } from './rejected.ts';
 import { extraTrafficText, routeNames, versions } from './subject.ts';
 import { plannedWorkflows } from './workflows.ts';
@@ -44,13 +45,12 @@ type UnknownMetric = Exclude<MetricForecast, Known>;
 
 const isKnown = (metric: MetricForecast): metric is KnownMetric => metric.kind === 'known';
 
-/** What stable's past tells about a plan: false alarms, what each step can see, what a total failure costs, what would be better. */
+/** The forecast from stable's history: false positives, what each step can detect, what a total failure costs, what would be better. */
 const forecastSections = (plan: Plan, foresight: Forecast | null): readonly (Section | null)[] => {
   if (foresight === null) return [];
   const known = foresight.metrics.filter(isKnown);
   const past = pastText(Math.max(0, ...known.map(({ ms }) => ms)));
-  const title =
-    known.length === 0 ? say`No past to foresee from` : say`What stable's last ${past} tell about this plan`;
+  const title = known.length === 0 ? say`No history to forecast from` : say`Forecast from the last ${past} of stable`;
   const left = foresight.metrics.length - LISTED;
   const lines: readonly Inline[] = [
     ...(foresight.placebo === null ? [] : backtestLines(foresight.placebo, known)),
@@ -73,40 +73,37 @@ const backtestLines = (placebo: Backtest, known: readonly KnownMetric[]): readon
   if (placebo.kind === 'impossible')
     return [
       placebo.why === 'pods'
-        ? say`False alarms cannot be counted: stable has one pod, or its series have no label ${code('pod')}, so there is none to compare it with.`
-        : say`False alarms cannot be counted: there was no time as long as the plan with traffic on two pods.`,
+        ? say`No backtest: it compares stable's pods with each other, but stable has one pod or its series have no ${code('pod')} label.`
+        : say`No backtest: the history has no period as long as the rollout with traffic on two pods.`,
     ];
   const { releases, rolledBack, held, pods, windowMs } = placebo;
   const how = `each of ${pods} pods in turn as the canary, for ${formatDuration(windowMs)} at a time`;
   const isTooMany = 30 * rolledBack > releases;
-  const rolled = isTooMany
-    ? say`${strong(say`${rolledBack} would have been rolled back`)} by chance (more than 1 in 30)`
-    : say`${rolledBack} would have been rolled back`;
-  const few = releases < 30 ? say` Too few to tell whether it is 1 in 30.` : say``;
+  const result = say`${rolledBack} of ${formatCount(releases)} A/A runs would have been rolled back`;
+  const rolled = isTooMany ? say`${strong(result)} (more than 1 in 30)` : result;
+  const few = releases < 30 ? say` That is too few runs to confirm a false positive rate below 1 in 30.` : say``;
   const loud = Object.entries(placebo.byMetric).filter(([, count]) => count > 0);
   const dry = new Set(known.filter(({ dryRun }) => dryRun).map(({ name }) => name));
-  const who = loud.map(
-    ([name, count]) => say`${code(name)} in ${count}${dry.has(name) ? ' (it does not decide)' : ''}`,
-  );
-  const against = who.length === 0 ? say`` : say` What spoke against them: ${joined(who, ', ')}.`;
+  const who = loud.map(([name, count]) => say`${code(name)} in ${count}${dry.has(name) ? ' (dry run)' : ''}`);
+  const against = who.length === 0 ? say`` : say` Failed metrics: ${joined(who, ', ')}.`;
   return [
-    say`${isTooMany ? '⚠️ ' : ''}Of ${formatCount(releases)} pretended releases of nothing new, ${rolled} and ${held} more held for a while (${how}).${against}${few}`,
+    say`${isTooMany ? '⚠️ ' : ''}Backtest: ${rolled}, and ${held} more held temporarily (${how}).${against}${few}`,
     ...(isTooMany ? [remedyLine(placebo.remedies, known)] : []),
   ];
 };
 
 const remedyLine = (remedies: readonly Remedy[], known: readonly KnownMetric[]): Inline => {
   if (remedies.length === 0)
-    return say`Nothing that was tried brings that below 1 in 30: its failures differ too much from pod to pod. Let the metric only report (${code('dry-run: true')}) until they do not.`;
-  const tried = remedies.map((remedy) => say`${remedyText(remedy, known)}: ${remedy.rolledBack} left`);
-  return say`What would have helped: ${joined(tried, '; ')}.`;
+    return say`No tested setting brings that below 1 in 30, because failure rates differ too much between pods. Set ${code('dry-run: true')} on the metric until they even out.`;
+  const tried = remedies.map((remedy) => say`${remedyText(remedy, known)} (${remedy.rolledBack} rolled back)`);
+  return say`Settings that would have helped: ${joined(tried, '; ')}.`;
 };
 
 const remedyText = (remedy: Remedy, known: readonly KnownMetric[]): Inline => {
   if (remedy.kind === 'strict') return say`${code('odds: strict')}`;
   if (remedy.kind === 'floor') return say`${code(`floor: ${percentText(remedy.floor)}`)} for ${code(remedy.metric)}`;
   const found = known.find(({ name }) => name === remedy.metric)?.phi ?? 1;
-  return say`failures of ${code(remedy.metric)} taken for clumps of ${digits(remedy.phi)} (found: ${digits(found)})`;
+  return say`a burst size of ${digits(remedy.phi)} instead of ${digits(found)} for ${code(remedy.metric)}`;
 };
 
 // --- each metric ------------------------------------------------------------------
@@ -119,25 +116,25 @@ const metricLine = (metric: MetricForecast, { askedMs }: Forecast): Inline => {
 
 const clumpText = ({ phi, tolerance, rates }: KnownMetric): Inline => {
   if (rates.every(({ failures }) => failures === 0)) return say``;
-  const [what, verb] = rates[0]?.bound === null ? ['Failures', 'fail'] : ['Slow ones', 'be slow'];
+  const [what, verb] = rates[0]?.bound === null ? ['Failures', 'fail'] : ['Slow requests', 'be slow'];
   const overdispersion =
     phi < 1.05
-      ? say`${what} come one by one`
-      : say`${what} come in clumps of about ${digits(phi)}, so evidence counts 1/${digits(phi)}`;
-  return say` ${overdispersion}; the canary may ${verb} ${formatNumber(tolerance, '')} times as often.`;
+      ? say`${what} are independent`
+      : say`${what} come in bursts of about ${digits(phi)}, so each counts as 1/${digits(phi)}`;
+  return say` ${overdispersion}. The canary may ${verb} up to ${formatNumber(tolerance, '')}x as often as stable.`;
 };
 
 const unknownText = ({ why }: UnknownMetric, askedMs: Ms): Inline => {
   const wanted = formatDuration(askedMs);
   switch (why.kind) {
     case 'error':
-      return say`its past could not be read: ${why.message}.`;
+      return say`its history could not be read: ${why.message}.`;
     case 'idle':
       return say`it had no requests in the last ${wanted}.`;
     case 'bounds':
-      return say`stable's latency shows no bound that is worth judging; set ${code('bound')}.`;
+      return say`no histogram bucket separates stable's fast and slow requests. Set ${code('bound')}.`;
     case 'empty':
-      return say`nobody kept its past. Pods that are scraped keep none; a metrics store (${code('prometheus')}) that holds stable's last ${wanted} would tell how often this plan raises a false alarm and what it can see.`;
+      return say`no history is available, and direct scrapes have none. With ${code('prometheus')} holding stable's last ${wanted}, the plan shows its false positive rate and what it can detect.`;
   }
 };
 
@@ -145,7 +142,7 @@ const rateText = ({ rates, unit, requests, ms }: KnownMetric): Inline => {
   const [main] = rates;
   const isCounted = main?.bound === null;
   if (rates.every(({ failures }) => failures === 0))
-    return say`none of ${formatCount(requests)} ${isCounted ? 'failed' : 'was too slow'} in ${pastText(ms)}, so that only a total failure can be foretold.`;
+    return say`none of ${formatCount(requests)} ${isCounted ? 'failed' : 'was too slow'} in ${pastText(ms)}, so only a total failure can be forecast.`;
   if (isCounted) return say`of which ${formatRatio(main.failureRatio)} fail.`;
   const slow = rates.map(
     ({ bound, failureRatio }) => say`${formatRatio(failureRatio)} slower than ${measured(bound ?? 0, unit)}`,
@@ -155,7 +152,7 @@ const rateText = ({ rates, unit, requests, ms }: KnownMetric): Inline => {
 
 const costText = ({ cost, rates }: KnownMetric): Inline => {
   const bad = rates[0]?.bound === null ? 'fails every request' : 'is too slow in every request';
-  if (cost === null) return say`Not even a release that ${bad} would be noticed.`;
+  if (cost === null) return say`Not even a release that ${bad} would be detected.`;
   const most =
     formatCount(cost.mostRequests) === formatCount(cost.requests) ? '' : `, at most ${formatCount(cost.mostRequests)}`;
   return say`A release that ${bad} would cost about ${costOf(cost)}${most}.`;
@@ -178,7 +175,12 @@ const sightTable = (known: readonly KnownMetric[]): string => {
   const whole = ['', 'whole plan', formatDuration(steps.reduce((sum, { ms }) => sum + ms, 0))];
   return markdownTable(
     [
-      ['step', 'weight', 'held', ...columns.map(({ name }) => toMarkdown(say`seen by ${code(cut(name, NAME_LIMIT))}`))],
+      [
+        'Step',
+        'Weight',
+        'Duration',
+        ...columns.map(({ name }) => toMarkdown(say`Detected by ${code(cut(name, NAME_LIMIT))}`)),
+      ],
       ...rows,
       [...whole, ...columns.map((metric) => sightText(metric.whole))],
     ],
@@ -186,7 +188,7 @@ const sightTable = (known: readonly KnownMetric[]): string => {
   );
 };
 
-/** The smallest that is seen, what may be, and what is not: `5x in 30 s, 3x perhaps, 2x not`. */
+/** The smallest regression that is detected, may be, and is missed: `5x in 30s, 3x maybe, 2x missed`. */
 const sightText = (sights: readonly Detection[]): string => {
   const sure = sights.find(({ isSure, ms }) => isSure && ms !== null);
   const smaller = sights.slice(0, sure === undefined ? sights.length : sights.indexOf(sure));
@@ -194,12 +196,12 @@ const sightText = (sights: readonly Detection[]): string => {
   const missed = smaller.findLast(({ ms }) => ms === null);
   return [
     sure === undefined ? null : `${worseText(sure.worse)} in ${formatDuration(sure.ms ?? 0)}`,
-    perhaps === undefined ? null : `${worseText(perhaps.worse)} perhaps`,
+    perhaps === undefined ? null : `${worseText(perhaps.worse)} maybe`,
     missed === undefined
       ? null
       : missed.worse === 'all'
         ? 'not even a total failure'
-        : `${worseText(missed.worse)} not`,
+        : `${worseText(missed.worse)} missed`,
   ]
     .filter((part) => part !== null)
     .join(', ');
@@ -210,8 +212,8 @@ const worseText = (worse: Worse): string => (worse === 'all' ? 'total failure' :
 const legend = (known: readonly KnownMetric[]): string => {
   const left = known.length - COLUMNS;
   const more =
-    left > 0 ? ` ${left} more ${left === 1 ? 'metric is' : 'metrics are'} judged but not in this table.` : '';
-  return `<sub>"2x in 40 s": of releases that fail twice as often as stable from the first request of that step on, half are rolled back within 40 s, and 9 of 10 before the step ends. "perhaps": about half of them before it ends. "whole plan": bad from its start on.${more}</sub>`;
+    left > 0 ? ` ${left} more ${left === 1 ? 'metric is' : 'metrics are'} analysed but not in this table.` : '';
+  return `<sub>"2x in 40s": if a release fails twice as often as stable from the start of that step, it is rolled back within 40s in half of the cases, and within the step in 9 of 10. "maybe": within the step in about half. "whole plan": the regression is there from the first step.${more}</sub>`;
 };
 
 // --- advice -----------------------------------------------------------------------
@@ -221,14 +223,14 @@ const adviceLine = (plan: Plan, advice: Advice): Inline => {
     case 'first-weight':
       return say`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${saving(advice.now, advice.better)}.`;
     case 'interval': {
-      const now = advice.now === null ? say`nothing but a total failure is` : say`only ${advice.now}x is`;
+      const now = advice.now === null ? say`only a total failure is` : say`only ${advice.now}x is`;
       const whole = plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs * advice.times, 0);
-      return say`${longer(plan, advice)} (${formatDuration(whole)} in all) would make sure that ${advice.better}x is seen; now ${now}.`;
+      return say`${longer(plan, advice)} (${formatDuration(whole)} in total) would reliably detect a ${advice.better}x regression. Now ${now} detected.`;
     }
     case 'little-traffic':
-      return say`There is too little traffic to be sure of seeing ${advice.worse}x, however long the steps are within reason. What this plan protects from is a total failure.`;
+      return say`There is too little traffic to reliably detect a ${advice.worse}x regression with steps of any practical length. This plan protects against a total failure.`;
     case 'sooner':
-      return say`Reading the pods' own counters every second (${code('scrape')}) would cut the cost of a total failure ${saving(advice.now, advice.better)}.`;
+      return say`Scraping the pods directly every second (${code('scrape')}) would cut the cost of a total failure ${saving(advice.now, advice.better)}.`;
   }
 };
 
@@ -263,7 +265,7 @@ const metricsSection = ({ metrics, target, judgement }: Plan): Section | null =>
     ...(left.has('pods') ? [say`${code('{{pods}}')} becomes a regular expression for the version's pods.`] : []),
     ...(left.has('window') ? [say`${code('{{window}}')} becomes the time since the weight was verified.`] : []),
   ];
-  return section(say`Queries and limits`, [
+  return section(say`Queries and thresholds`, [
     ...blocks.flatMap(({ metric, queries }) => {
       const limits = metric.kind === 'measured' ? measuredLimits(metric) : evidenceLimits(metric);
       const mode = metric.dryRun || judgement.mode === 'dry-run' ? [say`dry run`] : [];
@@ -276,9 +278,7 @@ const metricsSection = ({ metrics, target, judgement }: Plan): Section | null =>
   ]);
 };
 
-const isPromql = ({ store, endpoint }: MetricSpec): boolean => store === undefined && endpoint === undefined;
-
-const percent = (ratio: number): string => `${rounded(100 * ratio)} %`;
+const percent = (ratio: number): string => `${rounded(100 * ratio)}%`;
 
 /** Not rounded for display: this is the number that is compared. */
 const measuredLimits = (metric: MeasuredSpec): readonly Inline[] => {
@@ -301,13 +301,6 @@ const evidenceLimits = (metric: CountedSpec | LatencySpec): readonly Inline[] =>
   ...(metric.ceiling === null ? [] : [say`ceiling ${percent(metric.ceiling)}`]),
   ...(metric.floor === null ? [] : [say`floor ${percent(metric.floor)}`]),
 ];
-
-const queriesOf = (metric: MetricSpec, arm: Arm): Readonly<Record<string, string>> => {
-  if (metric.kind === 'measured') return { query: metric.query };
-  if (metric.kind === 'latency') return { histogram: (arm === 'canary' && metric.canaryHistogram) || metric.histogram };
-  const { requests, failures } = (arm === 'canary' && metric.canary) || metric;
-  return { requests, failures };
-};
 
 /** Other providers escape the names by the rules of their own languages, so their queries keep the placeholders. */
 const queriesText = (metric: MetricSpec, target: Target): string => {
@@ -340,7 +333,7 @@ const FIRST_POLLS = 2;
 const withProviderText = (plan: Plan, step: number): string => {
   if (toldAfter(plan, step) === 0) return '';
   const least = heldAtLeast(plan, step);
-  return `; with the store's delay ${formatDuration(least)} to ${formatDuration(least + bucketSlack(plan))}`;
+  return ` (${formatDuration(least)} to ${formatDuration(least + bucketSlack(plan))} with the provider's delay)`;
 };
 
 /** How late a store is, and what a release costs there. */
@@ -351,10 +344,10 @@ const providerLines = (plan: Plan, durationMs: Ms): readonly string[] => {
   const all = requests * (FIRST_POLLS + Math.ceil((durationMs + slackInAll(plan)) / bucketMs));
   const waits =
     awaitedProvider(plan) === null
-      ? 'No step waits for it, because none of its metrics decides.'
-      : 'Each step waits for the data of its end, and a bad release keeps its share at least that long.';
+      ? 'No step waits for it, because none of its metrics can trigger a rollback.'
+      : 'Each step waits for its last bucket, so a bad release keeps its traffic at least that long.';
   return [
-    say`${code(`store: ${name}`)} counts in buckets of ${formatDuration(bucketMs)}, each trusted ${formatDuration(delayMs)} after its end. ${waits}`,
+    say`${code(`store: ${name}`)} counts in buckets of ${formatDuration(bucketMs)}, each read ${formatDuration(delayMs)} after it ends. ${waits}`,
     say`It gets ${formatCount(requests)} ${requests === 1 ? 'request' : 'requests'} every ${formatDuration(bucketMs)}: about ${formatCount(all)} for this release.`,
   ].map(toMarkdown);
 };
@@ -365,18 +358,18 @@ export const planSections = (details: PlanDetails): readonly (Section | null)[] 
   ...findingSections(details.findings),
   section(null, [stepTable(details.plan)]),
   section(null, [
-    `At least ${formatDuration(details.durationMs)} when all is well${details.peak === null ? '' : `, up to ${peakText(details.peak)}`}.`,
+    `A healthy release takes at least ${formatDuration(details.durationMs)}${details.peak === null ? '' : ` and runs up to ${peakText(details.peak)}`}.`,
     ...providerLines(details.plan, details.durationMs),
     ...policyLines(details.plan),
   ]),
   metricsSection(details.plan),
   ...forecastSections(details.plan, details.foresight),
-  section(say`What would be written`, [touchTable(details)]),
-  section(say`Rights it needs`, [markdownFence(details.role, 'yaml')]),
+  section(say`Planned changes`, [touchTable(details)]),
+  section(say`RBAC permissions`, [markdownFence(details.role, 'yaml')]),
   details.watchdogRole === null
     ? null
-    : section(say`Rights of the watchdog`, [
-        'Its service account needs these; the action never creates them.',
+    : section(say`RBAC permissions of the watchdog`, [
+        'Its ServiceAccount needs these permissions. The action does not create them.',
         markdownFence(details.watchdogRole, 'yaml'),
       ]),
 ];
@@ -388,7 +381,7 @@ const peakText = ({ pods, cpu, memory }: Peak): string => {
     ...(memory === null ? [] : [formatAmount('memory', memory)]),
   ];
   const asked = requests.length === 0 ? 'which request no CPU or memory' : `which request ${requests.join(' and ')}`;
-  return `${pods} pods of stable and canary at a time, ${asked}`;
+  return `${pods} canary and stable pods at a time, ${asked}`;
 };
 
 const subject = ({ target, run, fromImages, ...plan }: Plan): string => {
@@ -396,7 +389,7 @@ const subject = ({ target, run, fromImages, ...plan }: Plan): string => {
   const parts: Inline[] = [
     say`${code(`${target.namespace}/${target.deployment}`)}`,
     say`${from} → ${to}`,
-    say`by ${joined(routeNames(target).map(code), ', ')}`,
+    say`via ${joined(routeNames(target).map(code), ', ')}`,
   ];
   if (run.url !== null) parts.push(link(`run ${run.id}`, run.url));
   return toMarkdown(joined(parts, ' · '));
@@ -407,18 +400,18 @@ const policyLines = (plan: Plan): readonly string[] => {
   if (plan.engine !== undefined) return [toMarkdown(controllerLine(plan, plan.engine))];
   const { conduct, steps, watchdog } = plan;
   const { until, holdMs, approval } = conduct;
-  const hold = say`${code('resume')} goes on; after ${formatDuration(holdMs)} without it (${code('hold')})`;
+  const hold = say`${code('resume')} continues the rollout. After ${formatDuration(holdMs)} without it (${code('hold')})`;
   const names = joined(approval.approvers.slice(0, 20).map(code), ', ');
-  const who = approval.approvers.length === 0 ? say`whoever may send commands` : names;
+  const who = approval.approvers.length === 0 ? say`anyone who can send commands` : names;
   const lines = [
     until?.kind === 'weight'
-      ? say`The job ends as ${code('paused')} after the step at ${formatWeight(until.weight)}. ${hold} it is rolled back by whoever looks first.`
+      ? say`The job ends as ${code('paused')} after the step at ${formatWeight(until.weight)}. ${hold}, the next sweep or run rolls it back.`
       : null,
     until?.kind === 'promotion'
-      ? say`The job ends as ${code('paused')} with ${allOfPlan(plan)} on the canary, and stable is yours to update. ${hold}, whoever looks first reads stable: it is finished, returned to, or left to a person.`
+      ? say`The job ends as ${code('paused')} with ${allOfPlan(plan)} on the canary, and your deploy step updates stable. ${hold}, the next sweep or run finishes, rolls back or halts it, depending on the state of stable.`
       : null,
     steps.some((step) => step.approval)
-      ? say`An approval may be given by ${who}, within ${formatDuration(approval.timeoutMs)}; without one it is rolled back.`
+      ? say`Approvers: ${who}. Without approval within ${formatDuration(approval.timeoutMs)}, the release is rolled back.`
       : null,
     directScrapeLine(plan),
     podsPlanLine(plan),
@@ -428,15 +421,15 @@ const policyLines = (plan: Plan): readonly string[] => {
     ...plannedWorkflows(plan),
     watchdog === null
       ? null
-      : say`A Job in the cluster returns the traffic when the run gives no sign of life for ${formatDuration(watchdog.afterMs)}.`,
+      : say`A watchdog Job returns traffic to stable if the runner's heartbeat stops for ${formatDuration(watchdog.afterMs)}.`,
   ];
   return lines.filter((line) => line !== null).map(toMarkdown);
 };
 
 const smokeLine = ({ smoke = [], abilities }: Plan): Inline | null => {
   if (smoke.length === 0) return null;
-  const first = abilities.unit === 'requests' ? 'Before its first user, and again at' : 'At';
-  return say`${first} each weight, the canary has to answer ${joined(
+  const first = abilities.unit === 'requests' ? 'Before it gets traffic, and again at' : 'At';
+  return say`${first} each weight, the canary must pass ${joined(
     smoke.map(({ path }) => code(path)),
     ', ',
   )} (${code('checks')}).`;
@@ -461,7 +454,13 @@ const stepTable = (plan: Plan): string => {
     ...(hasPods ? [String(step.canaryReplicas)] : []),
     ...(hasApproval ? [step.approval ? 'needed' : ''] : []),
   ]);
-  const header = ['step', 'weight', 'held', ...(hasPods ? ['canary pods'] : []), ...(hasApproval ? ['approval'] : [])];
+  const header = [
+    'Step',
+    'Weight',
+    'Duration',
+    ...(hasPods ? ['Canary pods'] : []),
+    ...(hasApproval ? ['Approval'] : []),
+  ];
   return markdownTable([header, ...rows], {
     align: ['r', 'r', 'r', ...(hasPods ? ['r'] : []), ...(hasApproval ? ['l'] : [])],
     alignDelimiters: false,
@@ -471,7 +470,7 @@ const stepTable = (plan: Plan): string => {
 const touchTable = (details: PlanDetails): string =>
   markdownTable(
     [
-      ['object', 'what', 'fields'],
+      ['Resource', 'Action', 'Fields'],
       ...details.touches.map(({ object, action, fields }) => [
         toMarkdown(say`${code(object)}`),
         action,

@@ -8,17 +8,17 @@ const cohortText = ({ kind, name, value }: Cohort): Inline =>
   kind === 'header' ? say`the header ${code(`${name}: ${value}`)}` : say`the cookie ${code(`${name}=${value}`)}`;
 
 const evidence = (isOwn: boolean): string =>
-  isOwn ? 'What they send is no evidence.' : 'What they send counts as evidence, like the requests of users.';
+  isOwn ? 'These requests are excluded from the analysis.' : 'These requests are analysed like user traffic.';
 
 const cohortLine = (cohort: Cohort): Inline =>
-  say`The cohort is every request with ${cohortText(cohort)} (${code('match')}). Chosen users are no random sample: the numbers of their step are shown, and only a total failure decides.`;
+  say`The cohort is every request with ${cohortText(cohort)} (${code('match')}). A cohort is not a random sample, so its metrics are shown but only a total failure triggers a rollback.`;
 
 /** Who will get the new version before the others; null: nobody. */
 export const previewPlanLine = ({ target: { preview } }: Plan): Inline | null => {
   if (preview === undefined) return null;
   return preview.match === true
     ? cohortLine(preview.cohort)
-    : say`From before the first weight on, requests with ${cohortText(preview.cohort)} get the new version (${code('preview')}). ${evidence(preview.own !== null)}`;
+    : say`Starting before the first step, requests with ${cohortText(preview.cohort)} get the new version (${code('preview')}). ${evidence(preview.own !== null)}`;
 };
 
 /** Also while no job runs, where the last one left it so. */
@@ -32,8 +32,7 @@ export const previewLine = (rollout: Rollout): string | null => {
   if (preview === undefined || !isOpen(rollout)) return null;
   // Many sites lead from http to https.
   const line = `curl -L ${curlOption(preview.cohort)} ${preview.address ?? 'HOST'}`;
-  const where =
-    preview.address === undefined ? say`, with the address of your site in place of ${code('HOST')}` : say``;
+  const where = preview.address === undefined ? say`, replacing ${code('HOST')} with your site's address` : say``;
   return toMarkdown(
     say`${strong(say`Try the new version`)}: ${code(line)}${where}. Any request with ${cohortText(preview.cohort)} gets it.`,
   );

@@ -17,11 +17,11 @@ export const rejectedSections = (outcome: Outcome & { readonly kind: 'rejected' 
   section(null, configBlocks(outcome.findings.filter(hasPosition))),
   ...findingSections(outcome.findings.filter((one) => !hasPosition(one))),
   section(null, [outcome.reason.code === 'lock-held' ? LOCK_HELD : null]),
-  section(null, [`<sub>${toMarkdown(say`reason code ${code(outcome.reason.code)}`)}</sub>`]),
+  section(null, [`<sub>${toMarkdown(say`Reason code ${code(outcome.reason.code)}`)}</sub>`]),
 ];
 
 const LOCK_HELD =
-  'To wait for the other run, set `lock-wait`. To see or steer it: a job with `command: status`, `pause`, `promote` or `abort`, outside of the concurrency group of the releases.';
+  'To wait for the other run, set `lock-wait`. To inspect or control it, run a job with `command: status`, `pause`, `promote` or `abort` outside the concurrency group of the releases.';
 
 const configBlocks = (issues: readonly ConfigFinding[]): readonly (string | null)[] => {
   if (issues.length === 0) return [];
@@ -30,21 +30,28 @@ const configBlocks = (issues: readonly ConfigFinding[]): readonly (string | null
     return [toMarkdown(say`${code(issue.where)}${path}`), toMarkdown(prose(withRuleId(issue.message, issue.rule)))];
   });
   const more = issues.length > ISSUES ? `and ${issues.length - ISSUES} more` : null;
-  return [markdownTable([['where', 'what'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), more];
+  return [markdownTable([['Location', 'Error'], ...rows], { align: ['l', 'l'], alignDelimiters: false }), more];
 };
 
-/** Errors first. What is to be pasted stands in a fence. */
+/** Errors first, then warnings. Notes are folded. */
 export const findingSections = (findings: readonly Finding[]): readonly (Section | null)[] => {
   const sorted = [
     ...findings.filter(({ severity }) => severity === 'error'),
     ...findings.filter(({ severity }) => severity === 'warning'),
   ];
   const more = sorted.length > FINDINGS ? section(null, [`and ${sorted.length - FINDINGS} more findings`]) : null;
-  return [...sorted.slice(0, FINDINGS).map((finding) => section(null, findingBlocks(finding))), more];
+  const notes = findings.filter(({ severity }) => severity === 'note').slice(0, FINDINGS);
+  return [
+    ...sorted.slice(0, FINDINGS).map((finding) => section(null, findingBlocks(finding))),
+    more,
+    section(say`Notes`, notes.flatMap(findingBlocks)),
+  ];
 };
 
+const SIGNS: Readonly<Record<Finding['severity'], string>> = { error: '❌', warning: '⚠️', note: 'ℹ️' };
+
 const findingBlocks = (finding: Finding): readonly (string | null)[] => {
-  const sign = finding.severity === 'error' ? '❌' : '⚠️';
+  const sign = SIGNS[finding.severity];
   const isNamed = finding.where === '' || finding.message.startsWith(finding.where);
   const where = isNamed ? say`` : say`${code(finding.where)}: `;
   const { text, toPaste } = adviceOf(finding);

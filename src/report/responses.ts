@@ -18,7 +18,7 @@ import {
 } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { LatencySpec } from '../rollout/model/spec.ts';
-import { formatCount, formatNumber, formatRatio } from '../util/format.ts';
+import { formatCount, formatNumber, formatRate, formatRatio } from '../util/format.ts';
 import type { Arm } from '../util/units.ts';
 import { type Section, section } from './document.ts';
 import { code, type Inline, joined, say, strong, toMarkdown } from './inline.ts';
@@ -37,7 +37,7 @@ const statusMix = (counts: Counts): string => {
     .sort((a, b) => b.count - a.count)
     .slice(0, MOST_STATUSES)
     .map(({ status, count }) => {
-      const name = isUnanswered(status) ? `${status} (no answer)` : status;
+      const name = isUnanswered(status) ? `${status} (no response)` : status;
       return `${formatRatio(count / totalOf(counts, REQUESTS))} ${name}`;
     })
     .join(', ');
@@ -46,29 +46,68 @@ const statusMix = (counts: Counts): string => {
 const statusLine = ({ canary, stable }: Arms): Inline | null =>
   statusMix(canary) === ''
     ? null
-    : say`${strong(say`Statuses`)}: canary ${statusMix(canary)} · stable ${statusMix(stable) || 'none'}`;
+    : say`${strong(say`Status codes`)}: canary ${statusMix(canary)} · stable ${statusMix(stable) || 'none'}`;
 
-const errorsOn = (counts: Counts, route: string): number =>
+type Count = (counts: Counts, route: string) => number;
+
+const failuresOn: Count = (counts, route) => countIn(counts, FAILED, route);
+const errorsOn: Count = (counts, route) =>
   totalIn(counts, (what, own) => own === route && (what === FAILED || isClientError(what)));
 
-/** Routes on which the canary has far more errors than stable's rate explains. A route that only the canary has is among them. */
-const routesLine = ({ canary, stable }: Arms): Inline | null => {
-  const rateOn = (counts: Counts, route: string): number =>
-    errorsOn(counts, route) / Math.max(1, countIn(counts, REQUESTS, route));
+/** Routes with at least `least` more canary errors than twice stable's rate explains, worst first. */
+const worstRoutes = ({ canary, stable }: Arms, count: Count, least: number): readonly Inline[] => {
+  const requests: Count = (counts, route) => countIn(counts, REQUESTS, route);
   const text = (counts: Counts, route: string): string =>
-    countIn(counts, REQUESTS, route) === 0
-      ? 'no requests'
-      : `${formatRatio(rateOn(counts, route))} (${formatCount(errorsOn(counts, route))}/${formatCount(countIn(counts, REQUESTS, route))})`;
-  const worst = routesIn(canary)
+    requests(counts, route) === 0 ? 'no requests' : formatRate(count(counts, route), requests(counts, route));
+  const expected = (route: string): number =>
+    (count(stable, route) / Math.max(1, requests(stable, route))) * requests(canary, route);
+  return routesIn(canary)
+    .map((route) => ({ route, excess: count(canary, route) - 2 * expected(route) }))
+    .filter(({ route, excess }) => route !== '' && excess >= least)
+    .sort((a, b) => b.excess - a.excess)
+    .map(({ route }) => say`${code(route)} canary ${text(canary, route)}, stable ${text(stable, route)}`);
+};
+
+/** Routes whose mean latency on the canary is clearly higher, by the time that users lost. */
+const slowestRoutes = ({ canary, stable }: Arms, ms: number): readonly Inline[] => {
+  const mean: Count = (counts, route) => (ms * countIn(counts, SUM, route)) / countIn(counts, REQUESTS, route);
+  const text = (value: number): string => formatNumber(Number(value.toPrecision(2)), 'ms');
+  return routesIn(canary)
     .map((route) => ({
       route,
-      excess: errorsOn(canary, route) - 2 * rateOn(stable, route) * countIn(canary, REQUESTS, route),
+      own: mean(canary, route),
+      usual: mean(stable, route),
+      requests: countIn(canary, REQUESTS, route),
     }))
-    .filter(({ route, excess }) => route !== '' && excess >= 3)
-    .sort((a, b) => b.excess - a.excess)
-    .slice(0, MOST_ROUTES)
-    .map(({ route }) => say`${code(route)} canary ${text(canary, route)}, stable ${text(stable, route)}`);
-  return worst.length === 0 ? null : say`${strong(say`Worst routes`)}, by 3xx, 4xx and 5xx: ${joined(worst, ' · ')}`;
+    .filter(({ route, own, usual }) => route !== '' && own >= MATTERS.factor * usual && own - usual >= MATTERS.ms)
+    .sort((a, b) => (b.own - b.usual) * b.requests - (a.own - a.usual) * a.requests)
+    .map(({ route, own, usual }) => say`${code(route)} mean latency canary ${text(own)}, stable ${text(usual)}`);
+};
+
+const listed = (routes: readonly Inline[]): Inline => {
+  const more = routes.length > MOST_ROUTES ? [say`and ${routes.length - MOST_ROUTES} more`] : [];
+  return joined([...routes.slice(0, MOST_ROUTES), ...more], ' · ');
+};
+
+/** The routes on which the metric that caused a rollback is worse; null: it compares no requests, or none failed. */
+export const affectedRoutes = ({ reason, plan, metrics }: Rollout): Inline | null => {
+  const spec = plan.metrics.find(({ name }) => name === reason?.metric);
+  if (reason?.code !== 'metric-failed' || spec === undefined || spec.kind === 'measured') return null;
+  if (reason.cause === 'unanswered' || reason.cause === 'no-users')
+    return say`Unknown, because requests without a response are not counted by route.`;
+  const counts = metrics.find(({ name }) => name === spec.name)?.counts;
+  if (counts === undefined || routesIn(counts.canary).every((route) => route === ''))
+    return say`Unknown, because the series of ${code(spec.name)} are not broken down by route.`;
+  const routes =
+    spec.kind === 'latency'
+      ? slowestRoutes(counts, msPerUnit(spec) ?? 0)
+      : worstRoutes(counts, reason.cause === 'client-errors' ? errorsOn : failuresOn, 0.5);
+  return routes.length === 0 ? say`No route stands out.` : listed(routes);
+};
+
+const routesLine = (arms: Arms): Inline | null => {
+  const worst = worstRoutes(arms, errorsOn, 3);
+  return worst.length === 0 ? null : say`${strong(say`Worst routes`)}, by 3xx, 4xx and 5xx: ${listed(worst)}`;
 };
 
 /** As `histogram_quantile` interpolates, but for the first and the last bucket, of which only one end is known. */
@@ -109,7 +148,7 @@ const latencyLines = (
   return [
     say`${strong(say`Latency`)}: canary ${latencyText(canary, ms)} · stable ${latencyText(stable, ms)}`,
     isFaster && phase === 'promoted'
-      ? say`⚠️ The canary is much faster than stable. A cache explains that, and so do empty responses: check what it returns.`
+      ? say`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,
     isSlower
       ? say`⚠️ The canary's mean latency is clearly higher. The histogram cannot tell whether that lasts, or its buckets are too wide to show it.`
@@ -121,14 +160,14 @@ const differ = (answered: number, due: number): boolean =>
   Math.abs(answered - due) >= Math.max(ENOUGH, 4 * Math.sqrt(due));
 
 const answeredText = (answered: number, due: number): string =>
-  `${formatCount(answered)} requests where its weight should bring about ${formatCount(due)}`;
+  `${formatCount(answered)} requests instead of about ${formatCount(due)}`;
 
 const tooFewLine = ({ plan, reason }: Rollout, { traffic, isPartial }: MetricState): Inline | null => {
   if (traffic === undefined || isPartial === true || reason?.cause === 'unanswered' || reason?.cause === 'no-users')
     return null;
   const { answered, due } = answeredAndDue(traffic, plan);
   return differ(answered, due) && answered < 0.75 * due
-    ? say`⚠️ The canary answered ${answeredText(answered, due)}. The others bypass the route, stay on stable by a session or a connection, or get no answer.`
+    ? say`⚠️ The canary served ${answeredText(answered, due)}. The others bypass the route, stay on stable through sticky sessions or keep-alive connections, or get no response.`
     : null;
 };
 
@@ -152,7 +191,7 @@ const tooManyLine = ({ phase }: Rollout, { responses = [], isPartial }: MetricSt
   );
   return found === undefined
     ? null
-    : say`⚠️ The canary answered ${answeredText(found.answered, found.due)}${found.where}. One client that keeps its connection to it may have caused the failures.`;
+    : say`⚠️ The canary served ${answeredText(found.answered, found.due)}${found.where}. A single client with a keep-alive connection may have caused the failures.`;
 };
 
 /** Of the first counted metric that has statuses or routes, and of the first latency. */
@@ -164,10 +203,12 @@ export const responseSection = (rollout: Rollout): Section | null => {
   });
   const counted = all.find(({ spec }) => spec.kind === 'counted' && spec.signals !== undefined);
   const timed = all.find(({ spec }) => spec.kind === 'latency');
+  const hasRoutes = rollout.phase === 'rolled-back' && rollout.reason?.metric === counted?.spec.name;
   const lines = [
-    ...(counted === undefined ? [] : [statusLine(counted.counts), routesLine(counted.counts)]),
+    ...(counted === undefined ? [] : [statusLine(counted.counts), hasRoutes ? null : routesLine(counted.counts)]),
     ...(timed?.spec.kind === 'latency' ? latencyLines(rollout, timed.spec, timed.metric) : []),
     counted === undefined ? null : (tooFewLine(rollout, counted.metric) ?? tooManyLine(rollout, counted.metric)),
   ].filter((line) => line !== null);
-  return section(null, [lines.map((line) => `- ${toMarkdown(line)}`).join('\n')]);
+  // Another bullet than that of the list above it, or Markdown would join the two.
+  return section(null, [lines.map((line) => `* ${toMarkdown(line)}`).join('\n')]);
 };

@@ -194,7 +194,7 @@ const harmPart = (rollout: Rollout | null): ResultJson['harm'] => {
 
 const findingsOf = (outcome: Outcome): readonly ResultFinding[] => {
   if (outcome.kind === 'finished')
-    return (outcome.rollout.findings ?? []).map((one) => ({ ...one, severity: 'warning' }));
+    return (outcome.rollout.findings ?? []).map((one) => ({ severity: 'warning', ...one }));
   if (outcome.kind === 'accepted') return [];
   return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
 };

@@ -88,11 +88,11 @@ export const routeNames = ({ router, routes }: Target): readonly string[] =>
   routes.length === 0 ? [router] : routes.map((ref) => `${routeWord(router, ref)}/${ref.name}`);
 
 export const VERIFICATION_LEVELS: Readonly<Record<VerificationLevel, string>> = {
-  V0: 'written in the route',
+  V0: 'written to the route',
   V1: 'accepted by the router',
   V2: 'applied by the data plane',
-  V3: 'seen in traffic',
-  V4: 'the old path is empty',
+  V3: 'confirmed by metrics',
+  V4: 'confirmed drained',
 };
 
 export const currentStep = (rollout: Rollout): StepRecord | null => rollout.steps.at(-1) ?? null;
@@ -133,7 +133,7 @@ export const mostPressing = (waits: readonly Wait[]): Wait | null =>
 const ABORTS: ReadonlySet<string> = new Set(['cancelled', 'aborted-by-user']);
 export const wasAborted = (rollout: Rollout): boolean => ABORTS.has(rollout.reason?.code ?? '');
 
-/** When a pause ends by going back. */
+/** When a pause expires and the rollout is rolled back. */
 export const holdEnd = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.holdMs;
 export const approvalEnd = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.approval.timeoutMs;
 
@@ -150,7 +150,7 @@ const sameImages = (observed: readonly ContainerImage[], wanted: readonly Contai
     observed.some((other) => other.container === container && isSameImage(other.image, image)),
   );
 
-/** Stable was last seen with every judged image, and nothing older beside it. A whole template may keep the images. */
+/** Stable was last seen with every analysed image, and nothing older beside it. A whole template may keep the images. */
 export const isNewStable = (rollout: Rollout): boolean => {
   const { observation, plan } = rollout;
   const isChanged = plan.target.template === null || !isOldStable(rollout);
@@ -168,4 +168,4 @@ export const isLatency = (specs: readonly MetricSpec[], name: string | null): bo
 
 /** What the canary gets beside its share. */
 export const extraTrafficText = ({ mirror = 0, match }: Partial<PlannedStep>): string =>
-  match === true ? ', the cohort' : mirror === 0 ? '' : `, copies of ${formatWeight(mirror)}`;
+  match === true ? ', the cohort' : mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;

@@ -18,11 +18,11 @@ export const stepTable = (rollout: Rollout): string => {
   const metrics = rollout.plan.metrics.slice(0, COLUMNS);
   const header = [
     '',
-    'weight',
-    'share of requests',
-    'held',
-    ...metrics.map(({ name, kind }) => toMarkdown(say`${cut(name, NAME_LIMIT)}: ${COVERS[kind]}canary · stable`)),
-    'verdict',
+    'Weight',
+    'Observed share',
+    'Duration',
+    ...metrics.map(({ name, kind }) => toMarkdown(say`${cut(name, NAME_LIMIT)}${COVERS[kind]}: canary · stable`)),
+    'Verdict',
   ];
   const length = Math.max(rollout.plan.steps.length, rollout.steps.length);
   const rows = Array.from({ length }, (_, index) => {
@@ -40,12 +40,12 @@ export const stepTable = (rollout: Rollout): string => {
 
 /** What the percentages of a metric are of: a measured one has a unit of its own. */
 const COVERS: Readonly<Record<MetricSpec['kind'], string>> = {
-  counted: 'failed on ',
-  latency: 'too slow on ',
+  counted: ' (error rate)',
+  latency: ' (slow requests)',
   measured: '',
 };
 
-/** Too little was seen to judge by: that is nothing against the version. */
+/** Too little data to analyse, which is no evidence against the version. */
 const isUnjudged = ({ reason }: Rollout, { verdict }: StepRecord): boolean =>
   verdict === 'failed' && reason?.code === 'metric-no-data';
 
@@ -55,7 +55,7 @@ const cellText = (markdown: string): string => markdown.replace(/(?<=\d) (?=[%\d
 /** A step that has not begun: its weight, and what it will wait for. */
 const plannedCells = (rollout: Rollout, planned: PlannedStep | null, metrics: number): readonly Inline[] => {
   const sign = rollout.skipsSteps ? say`⏭️` : NOTHING;
-  const verdict = rollout.skipsSteps ? say`skipped` : planned?.approval === true ? say`will need an approval` : NOTHING;
+  const verdict = rollout.skipsSteps ? say`skipped` : planned?.approval === true ? say`needs approval` : NOTHING;
   const between = Array.from({ length: 2 + metrics }, () => NOTHING);
   return [sign, weightCell(planned, null), ...between, verdict];
 };
@@ -75,12 +75,12 @@ const recordCells = (
     heldCell(record),
     ...metrics.map((spec) => armsCell(record.metrics.find(({ name }) => name === spec.name) ?? null)),
     isUnjudged(rollout, record)
-      ? say`not judged: too little data`
+      ? say`not analysed: too little data`
       : verdictCell(record, wait, approver(rollout, record, planned), rollout.plan.metrics),
   ];
 };
 
-/** A rollout that was left waits for nothing that a job could tell of: it is paused. */
+/** A rollout without a running job has no waits, and counts as paused. */
 const waitKind = ({ phase, waits }: Rollout): Wait['kind'] | null =>
   phase === 'left' ? 'paused' : (mostPressing(waits)?.kind ?? null);
 
@@ -156,7 +156,7 @@ const verdictCell = (
       return say`skipped`;
     case 'passed': {
       const ignored = named('ignored');
-      return ignored === null ? say`passed${approved}` : say`passed, ${ignored} not judged${approved}`;
+      return ignored === null ? say`passed${approved}` : say`passed, ${ignored} not analysed${approved}`;
     }
     case 'running':
       return wait === null ? runningVerdict(record) : say`${WAITS[wait]}`;
@@ -172,12 +172,12 @@ const failedWord = (specs: readonly MetricSpec[], { metrics }: StepRecord): stri
 const runningVerdict = (record: StepRecord): Inline => {
   if (record.verifiedAt === null) return say`waiting for the router`;
   if (record.metrics.some(({ verdict }) => verdict === 'pending')) return say`measuring`;
-  return record.metrics.length === 0 ? say`running` : say`good so far`;
+  return record.metrics.length === 0 ? say`running` : say`healthy so far`;
 };
 
 const WAITS: Readonly<Record<Wait['kind'], string>> = {
   'no-data': 'held: no data',
-  evidence: 'held: too little to judge',
+  evidence: 'held: inconclusive',
   paused: 'paused',
   approval: 'waiting for approval',
 };

@@ -11,10 +11,10 @@ import { isoTime } from './numbers.ts';
 /** Which workflows will be started, when, and how long each is waited for. */
 export const plannedWorkflows = ({ workflows = [], abilities }: Plan): readonly Inline[] =>
   workflows.map(({ file, at, withinMs, ref }) => {
-    const first = abilities.unit === 'requests' ? 'before its first user' : 'at the first weight';
+    const first = abilities.unit === 'requests' ? 'before the canary gets traffic' : 'at the first weight';
     const again = at === 'start' ? '' : ', and again at each weight';
     const where = isJob({ file }) ? NOTHING : say` on ${code(ref)}`;
-    return say`The ${testKind({ file })} ${code(file)} is started${where} ${first}${again}; the canary has to pass it within ${formatDuration(withinMs)} (${code('checks')}).`;
+    return say`The ${testKind({ file })} ${code(file)} is started${where} ${first}${again}. It must pass within ${formatDuration(withinMs)} (${code('checks')}).`;
   });
 
 const weightOf = ({ plan }: Rollout, { step }: AskedWorkflow): number => plan.steps[step]?.weight ?? 0;
@@ -23,12 +23,12 @@ const jobName = ({ plan }: Rollout, { file, step }: AskedWorkflow): string => ch
 
 const STATES: Readonly<Record<AskedWorkflow['state'], string>> = {
   asked: 'not started yet',
-  started: 'under way',
-  unheard: 'under way, as far as is known',
+  started: 'running',
+  unheard: 'running (status unavailable)',
   passed: 'passed',
   failed: 'failed',
   unasked: 'could not be started',
-  dropped: 'cancelled, because nothing waited for it any more',
+  dropped: 'cancelled, no longer needed',
 };
 
 /** The run is a link where its address is one of a run: the state is hostile. */
@@ -41,7 +41,7 @@ export const testingLines = ({ workflows = [], phase }: Rollout): readonly strin
     .map((one) => {
       const run = one.run === null ? NOTHING : say` (${linkOf(one)})`;
       const why = one.why === null ? NOTHING : say`: ${prose(one.why)}`;
-      return toMarkdown(say`The ${testKind(one)} ${code(one.file)} tests the canary${run}${why}.`);
+      return toMarkdown(say`The ${testKind(one)} ${code(one.file)} is testing the canary${run}${why}.`);
     });
 
 /** Every workflow that was asked for, with its run. */
@@ -55,8 +55,8 @@ export const workflowSection = (rollout: Rollout): Section | null => {
     one.endedAt === null ? '' : formatDuration(one.endedAt - one.askedAt),
     toMarkdown(isJob(one) ? say`${code(jobName(rollout, one))}` : linkOf(one)),
   ]);
-  const [title, column] = workflows.some(isJob) ? ['Checks', 'check'] : ['Workflows', 'workflow'];
-  const table = markdownTable([['weight', column, 'result', 'took', 'run'], ...rows], {
+  const [title, column] = workflows.some(isJob) ? ['Checks', 'Check'] : ['Workflows', 'Workflow'];
+  const table = markdownTable([['Weight', column, 'Result', 'Duration', 'Run'], ...rows], {
     align: ['r', 'l', 'l', 'r', 'l'],
     alignDelimiters: false,
   });

@@ -10,6 +10,7 @@ import type { RunContext } from '../../github/context.ts';
 import { textAt } from '../../github/json.ts';
 import { nameOf } from '../../github/report-target.ts';
 import { type CommitStatusRead, readStatuses, targetIn } from '../../github/status.ts';
+import { isInterim } from '../../github/status-text.ts';
 import { shortHash } from '../../kube/objects/fencing-tokens.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { STANDINGS, situationOf, statusOfRelease } from '../../report/clusters.ts';
@@ -43,7 +44,7 @@ const nearestExisting = (path: string): string => (existsSync(path) ? path : nea
 const makeFolder = (workspace: string, folder: string): string => {
   const path = join(workspace, folder);
   const inside = relative(realpathSync(workspace), realpathSync(nearestExisting(path)));
-  if (inside.split(sep)[0] === '..' || isAbsolute(inside)) throw new Error('it leads out of the workspace');
+  if (inside.split(sep)[0] === '..' || isAbsolute(inside)) throw new Error('it is outside the workspace');
   mkdirSync(path, { recursive: true });
   return path;
 };
@@ -98,7 +99,7 @@ const onDisk = <Value>(folder: string, act: () => Value): Result<Value, Outcome>
     return ok(act());
   } catch (error) {
     const why = errorText(error);
-    const message = `the page cannot be written into ${quote(folder)}: ${why}; name another folder`;
+    const message = `Cannot write the status page to ${quote(folder)}: ${why}. Choose another folder`;
     return problem(misconfigured([findingAt('invalid-input', atInput('page'), message)]));
   }
 };
@@ -119,7 +120,7 @@ export const writePage = async (job: PageJob, outcome: Outcome): Promise<Outcome
     replaceFile(path, 'index.html', renderPage({ ...readSnapshots(path), history, expected: job.expected }));
   });
   if (!written.ok) return written.problem;
-  job.info(`the page is in ${job.folder}/index.html`);
+  job.info(`Status page written to ${job.folder}/index.html`);
   return outcome;
 };
 
@@ -141,7 +142,7 @@ const openOf = (entry: RolloutEntry, now: Ms): Open => {
     namespace,
     deployment,
     standing: (rollout === null || isLost ? null : statusOfRelease(situationOf(rollout))) ?? 'halted',
-    text: `${isLost ? 'no run drives it; last: ' : ''}${toPlain(phaseText(entry, now))}`,
+    text: `${isLost ? 'orphaned; last status: ' : ''}${toPlain(phaseText(entry, now))}`,
     runUrl,
     versions: toPlain(versionCell(rollout)),
     percent: share === null ? null : share / 100,
@@ -155,7 +156,7 @@ const podsNote = (stable: Deployment): string => {
   // A ReplicaSet has no strategy, and no pods of another version.
   const isWhole =
     Object.keys(stable.strategy).length === 0 ? stable.status.ready >= stable.replicas : isRolledOut(stable);
-  return isWhole ? '' : ' (not all pods)';
+  return isWhole ? '' : ' (not fully rolled out)';
 };
 
 const READ_MS = 60_000;
@@ -189,7 +190,7 @@ const collectSnapshot = async (
   const isAsked = (one: Named): boolean =>
     ['*', one.namespace].includes(namespace) && [null, one.deployment].includes(spec.deployment);
   const stable = await readStable(cluster, [...open, ...elsewhere, ...history.rollouts].filter(isAsked));
-  const unread = `Some versions in ${name} were not read; may its account \`get\` \`deployments\`?`;
+  const unread = `Some versions in ${name} could not be read. Check that the ServiceAccount can \`get\` \`deployments\`.`;
   return { ...base, open, stable, problems: stable.some(({ version }) => version === null) ? [unread] : [] };
 };
 
@@ -197,11 +198,11 @@ const collectSnapshot = async (
 const COMMITS = 30;
 const PULLS = 10;
 
-/** A run says that it goes back, and then that it went; only its last word is the end. */
+/** A run reports "rolling back" and then "rolled back". Only its last status is an outcome. */
 const endsAmong = (newestFirst: readonly CommitStatusRead[]): readonly CommitStatusRead[] =>
   [...Map.groupBy(newestFirst, ({ context }) => context).values()].flatMap((own) =>
     own.filter(({ standing, text, runUrl }, index) => {
-      if (STANDINGS[standing].state === 'pending' || /^(?:rolling|going back|nothing to do)\b/.test(text)) return false;
+      if (STANDINGS[standing].state === 'pending' || isInterim(text)) return false;
       const next = own[index - 1];
       return next?.standing !== standing || next.runUrl !== runUrl;
     }),

@@ -88,10 +88,10 @@ const recordOf = (
  */
 const whyNot = (problem: GitHubProblem, isServer: boolean): string => {
   if (problem.kind !== 'not-found') return problemText(problem, 'artifact-metadata: write');
-  const answered = `GitHub answered 404 (${problem.message})`;
+  const answered = `GitHub returned 404 (${problem.message})`;
   return isServer
-    ? `${answered}; GitHub Enterprise Server up to 3.19 has no deployment records, so remove \`deployment-record\`. A later version needs a repository of an organisation, and may need an attestation of the image`
-    : `${answered}; records need a repository of an organisation, and may need an attestation of the image`;
+    ? `${answered}. GitHub Enterprise Server up to 3.19 has no deployment records, so remove \`deployment-record\`. A later version needs a repository owned by an organisation, and may need an attestation of the image`
+    : `${answered}. Deployment records need a repository owned by an organisation, and may need an attestation of the image`;
 };
 
 /** Within what a cancelled job has left. */
@@ -101,15 +101,18 @@ const record = async (ended: Ended | null, { client, cluster, isServer, info, wa
   const reached = cluster();
   if (ended?.place.isRecorded !== true || reached === null) return;
   const fail = (why: string): void =>
-    warn(`No deployment record of ${ended.namespace}/${ended.deployment}: ${why}. The rollout is not affected.`);
+    warn(
+      `Could not write the deployment record of ${ended.namespace}/${ended.deployment}: ${why}. The rollout is not affected.`,
+    );
   if (client === null || ended.place.repository === null) return fail('it needs `github-token`');
   const read = await readRunning(reached, ended, AbortSignal.timeout(READ_MS));
-  if (read.kind !== 'ok') return fail(`what it runs could not be read (${read.message})`);
+  if (read.kind !== 'ok') return fail(`its images could not be read (${read.message})`);
   const send = async (one: Running): Promise<void> => {
-    if (one.digest === null) return fail(`no node tells the digest of ${one.image}; release it as \`IMAGE@sha256:…\``);
+    if (one.digest === null)
+      return fail(`no node reports the digest of ${one.image}. Release it as \`IMAGE@sha256:…\``);
     const answer = await client.call('POST /orgs/{org}/artifacts/metadata/deployment-record', recordOf(ended, one));
     if (!answer.ok) return fail(whyNot(answer.problem, isServer));
-    info(`deployment record: ${ended.place.environment} runs ${repositoryOf(one.image)}@${one.digest}`);
+    info(`Deployment record: ${ended.place.environment} runs ${repositoryOf(one.image)}@${one.digest}`);
   };
   await Promise.all(read.value.filter(ended.isReleased).map(send));
 };

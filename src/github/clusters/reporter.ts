@@ -10,6 +10,7 @@ import {
   statusOfRelease,
   worstOf,
 } from '../../report/clusters.ts';
+import { withDocsLinks } from '../../report/docs-links.ts';
 import { markerText } from '../../report/escape.ts';
 import { statusDescription } from '../../report/headline.ts';
 import { toPlain } from '../../report/inline.ts';
@@ -228,12 +229,12 @@ const createComment = ({ client, comment, warn, commented }: WriterOptions, shar
 };
 
 const RESTLESS =
-  'Other clusters had news whenever this job wrote the report of all: it may be behind. The commit status of each is right.';
+  'The combined report may be out of date, because other clusters kept updating while this job wrote it. The commit status of each cluster is current.';
 
 /** For one cluster's row on one commit. */
 const createWriter = (options: WriterOptions, place: RunContext, shared: Shared): ((turn: Turn) => Promise<void>) => {
   const { client, warn } = options;
-  const trouble = createTrouble('report beside the other clusters', 'statuses: write', warn);
+  const trouble = createTrouble('update the report of all clusters', 'statuses: write', warn);
   const write = createComment(options, shared);
   let context = place;
   let written = '';
@@ -244,7 +245,8 @@ const createWriter = (options: WriterOptions, place: RunContext, shared: Shared)
     const { repository, sha } = context;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
-    const published = await publish({ client, commit, shared, comment: (text) => write(context, text, isLast) }, word);
+    const comment: Board['comment'] = (text) => write(context, withDocsLinks(text, context.actionUrl), isLast);
+    const published = await publish({ client, commit, shared, comment }, word);
     written = published.ok && published.value ? word.line : '';
     if (published.ok) return isLast && !published.value ? trouble.say(RESTLESS) : undefined;
     trouble.meet(published.problem);

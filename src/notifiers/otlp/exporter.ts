@@ -12,7 +12,7 @@ import { below } from '../shared/address.ts';
 import { DeliveryError } from '../shared/outbox.ts';
 import { toProtobuf } from './protobuf.ts';
 
-export const ADVICE = 'see that OTEL_EXPORTER_OTLP_ENDPOINT takes OTLP over HTTP, and check OTEL_EXPORTER_OTLP_HEADERS';
+export const ADVICE = 'Check OTEL_EXPORTER_OTLP_HEADERS, and that OTEL_EXPORTER_OTLP_ENDPOINT accepts OTLP over HTTP';
 
 export type Attributes = Readonly<Record<string, string | number | null | undefined>>;
 
@@ -77,9 +77,13 @@ const RULES: readonly (readonly [key: string, isRight: (value: string) => boolea
     (word) => /^http\/(?:protobuf|json)$/i.test(word),
     'must be `http/protobuf` or `http/json` for this step, with the port for HTTP, usually 4318',
   ],
-  ['HEADERS', (text) => pairsOf(text).every(isHeader), 'must be `name=value`, with commas between several'],
-  ['CERTIFICATE', (path) => textIn(path) !== null, 'must name a file that can be read'],
-  ['CLIENT_KEY', () => false, 'is not supported: log in by a header, or send to a collector beside the runner'],
+  ['HEADERS', (text) => pairsOf(text).every(isHeader), 'must be `name=value`, separated by commas'],
+  ['CERTIFICATE', (path) => textIn(path) !== null, 'must name a readable file'],
+  [
+    'CLIENT_KEY',
+    () => false,
+    'is not supported. Authenticate with a header, or export to a collector next to the runner',
+  ],
 ];
 
 const isOff = ({ environment }: Given, signal: Signal): boolean =>
@@ -117,7 +121,9 @@ export const exporterOf = (given: Given, signal: Signal): Export | null => {
   if (endpoint.value === '' || isOff(given, signal)) return null;
   const broken = RULES.filter(([key, isRight]) => option(key).value !== '' && !isRight(option(key).value));
   for (const [key, , expected] of broken)
-    given.warn(`Nothing is sent by OTLP: ${option(key).name} ${expected}. OTEL_SDK_DISABLED=true turns it off.`);
+    given.warn(
+      `OTLP export is disabled, because ${option(key).name} ${expected}. Set OTEL_SDK_DISABLED=true to silence this warning.`,
+    );
   if (broken.length > 0) return null;
   const url = endpoint.isOwn ? endpoint.value : below(endpoint.value, `v1/${signal}`);
   const isJson = /json/i.test(option('PROTOCOL').value);
@@ -133,6 +139,6 @@ export const exporterOf = (given: Given, signal: Signal): Export | null => {
     const request = requestOf(given, signal, items);
     const bytes = isJson ? Buffer.from(JSON.stringify(request)) : toProtobuf(request);
     if (isPartlyRejected(await outbox.post(url, isZipped ? gzipSync(bytes) : bytes, options)))
-      throw new DeliveryError('it rejected a part of them; its log says why', 'refused');
+      throw new DeliveryError('it rejected part of the data. Check its logs', 'refused');
   };
 };

@@ -25,12 +25,12 @@ const gaugesOf = (notification: Notification): readonly Gauge[] => {
   const took = notification.moments.filter(isEnd).map(({ at }): Point => [(at - startOf(notification)) / 1000, how]);
   return [
     ['weight', '%', 'Share of users on the new version', [[weight]]],
-    ['step', '{step}', 'The step, from 1', [[steps.length]]],
+    ['step', '{step}', 'Current step, starting at 1', [[steps.length]]],
     ['value', '', 'Ratio of failed or slow requests, or the measured value', ofArms((metric, arm) => metric[arm])],
-    ['evidence', '', 'How many times likelier the counts are if the new version is worse', evidence],
-    ['requests', '{request}', 'Requests that the canary had in this rollout', [[harm.canaryRequests]]],
-    ['failures', '{request}', 'Requests that the canary failed in this rollout', [[harm.canaryFailures]]],
-    ['duration', 's', 'From the start of the rollout to its end', took],
+    ['evidence', '', 'Evidence score: likelihood ratio of a regression', evidence],
+    ['requests', '{request}', 'Canary requests in this rollout', [[harm.canaryRequests]]],
+    ['failures', '{request}', 'Failed canary requests in this rollout', [[harm.canaryFailures]]],
+    ['duration', 's', 'Duration of the rollout', took],
   ];
 };
 
@@ -50,8 +50,8 @@ const metricsOf = (notification: Notification): readonly object[] =>
 
 export const otlpMetrics: Receiver = {
   name: 'metrics',
-  title: 'the collector of metrics',
-  advice: `${ADVICE}; OTEL_METRICS_EXPORTER=none sends no metrics`,
+  title: 'the OTLP metrics endpoint',
+  advice: `${ADVICE}. Set OTEL_METRICS_EXPORTER=none to disable metrics`,
   open: (given) => {
     const send = exporterOf(given, 'metrics');
     return send === null ? null : (notification, outbox) => send(metricsOf(notification), outbox);

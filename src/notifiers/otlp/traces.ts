@@ -136,8 +136,8 @@ const notifierOf =
 
 export const otlpTraces: Receiver = {
   name: 'traces',
-  title: 'the collector of traces',
-  advice: `${ADVICE}; OTEL_TRACES_EXPORTER=none sends no traces`,
+  title: 'the OTLP traces endpoint',
+  advice: `${ADVICE}. Set OTEL_TRACES_EXPORTER=none to disable traces`,
   open: (given) => {
     const send = exporterOf(given, 'traces');
     return send === null ? null : notifierOf(send, parentIn(given));

@@ -119,7 +119,7 @@ const attempt = async (
     state.why = null;
     state.pausedUntil = state.until === null ? clock.now() + PACE_MS : 0;
   } catch (error) {
-    if (!(error instanceof DeliveryError)) return complain('its message could not be made; please report it');
+    if (!(error instanceof DeliveryError)) return complain('the message could not be built. Please report this bug');
     if (error.trouble === 'refused') return complain(error.message);
     state.next ??= deliver;
     state.why = error.message;
@@ -162,6 +162,6 @@ const createDeliveryQueue = (clock: Clock, stopped: AbortSignal, complain: (why:
     },
     idle: async () => state.running ?? undefined,
     behind: () =>
-      state.next === null && state.running === null ? null : (state.why ?? 'no answer before the job ended'),
+      state.next === null && state.running === null ? null : (state.why ?? 'no response before the job ended'),
   };
 };

@@ -31,7 +31,7 @@ const sealed = ({ secret }: Chat, { facts }: Notification, place: string): strin
 };
 
 const replyOf = ({ headline, facts }: Notification): Message => ({
-  headline: facts.runUrl === null ? headline : [...headline, words(' · '), words('the run', { url: facts.runUrl })],
+  headline: facts.runUrl === null ? headline : [...headline, words(' · '), words('Report', { url: facts.runUrl })],
   blocks: [],
   calls: true,
 });
@@ -69,7 +69,7 @@ export const inOneMessage =
     });
   };
 
-const SHORTENED: Block = { kind: 'lines', lines: [[words('The rest is in the summary of the run.')]] };
+const SHORTENED: Block = { kind: 'lines', lines: [[words('See the job summary for the rest.')]] };
 
 /** The payload of as much of a message as fits: its end goes first, line by line. */
 export const fitted = <Payload>(message: Message, bytes: number, payloadOf: (message: Message) => Payload): Payload => {

@@ -23,13 +23,13 @@ const LARGEST_BYTES = 1024 * 1024;
 const MOST_UNANSWERED = 2;
 
 const unreached = ({ message, cause }: HttpAnswer & { kind: 'unreachable' }, timeoutMs: Ms): DeliveryError => {
-  if (cause === 'timeout') return new DeliveryError(`no answer within ${timeoutMs / 1000} s`, 'unanswered');
+  if (cause === 'timeout') return new DeliveryError(`no response within ${timeoutMs / 1000}s`, 'unanswered');
   if (cause === 'certificate')
-    return new DeliveryError('its certificate is not trusted; name its authority in NODE_EXTRA_CA_CERTS', 'refused');
+    return new DeliveryError('its certificate is not trusted. Add its CA to NODE_EXTRA_CA_CERTS', 'refused');
   const code = /\bE[A-Z_]{4,20}\b/.exec(message)?.[0] ?? 'the connection failed';
   const isUnsent = /REFUSED|NOTFOUND|EAI_|UNREACH/.test(code);
   return new DeliveryError(
-    `it was not reached (${code}); see that the runner can reach it`,
+    `it is unreachable (${code}). Check that the runner can reach it`,
     isUnsent ? 'passing' : 'unanswered',
   );
 };
@@ -38,8 +38,8 @@ const bodyOf = (answer: HttpAnswer & { kind: 'answer' }, advice: string, passing
   const { status, retryAfterMs } = answer;
   if (status >= 200 && status < 300) return answer.body;
   const isTheirs = status === 408 || status === 429 || status >= 500;
-  const next = status < 400 ? 'redirects are not followed: give the final address' : advice;
-  const message = `it answered ${status}${isTheirs ? '' : `; ${next}`}`;
+  const next = status < 400 ? 'Redirects are not followed, so use the final URL' : advice;
+  const message = `HTTP ${status}${isTheirs ? '' : `. ${next}`}`;
   throw new DeliveryError(message, (passing?.includes(status) ?? isTheirs) ? 'passing' : 'refused', retryAfterMs ?? 0);
 };
 

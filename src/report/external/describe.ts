@@ -3,19 +3,19 @@ import type { Entry } from '../../rollout/model/journal.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 
-/** What the engine does, as a clause that names it. */
+/** What the controller is doing, as a clause that names it. */
 export const releaseStatusText = ({ plan, followed, paused }: Rollout): string => {
   const { phase, weight, wait, doing } = followed?.standing ?? UNNOTICED;
   const does = {
-    unnoticed: 'has not taken it up yet',
-    starting: 'starts the canary',
-    stepping: weight === null ? 'runs its analysis' : `holds ${formatWeight(weight)}`,
-    promoting: 'promotes it',
-    returning: 'returns the traffic to stable',
+    unnoticed: 'has not picked it up yet',
+    starting: 'is starting the canary',
+    stepping: weight === null ? 'is running its analysis' : `is at ${formatWeight(weight)}`,
+    promoting: 'is promoting it',
+    returning: 'is shifting traffic back to stable',
     promoted: 'has promoted it',
     'rolled-back': 'has rolled it back',
-    superseded: 'has another version to release',
-    stuck: 'does not get on',
+    superseded: 'is releasing another version',
+    stuck: 'is not making progress',
   }[phase];
   const waits = paused !== null ? `, paused by ${paused.by}` : wait === 'approval' ? ', waiting for approval' : '';
   return `${plan.engine?.title ?? ''} ${does}${waits}${doing === null ? '' : `: ${doing}`}`;
@@ -46,7 +46,7 @@ export const newsOf = (before: Rollout | null, after: Rollout): readonly Entry[]
     .map(
       ({ name, by, refused }): Line => ({
         level: 'info',
-        text: `${by ?? 'somebody with access to the cluster'} asked for ${name}${refused === null ? '' : `; refused: ${refused}`}`,
+        text: `${by ?? 'someone with cluster access'} requested ${name}${refused === null ? '' : `; refused: ${refused}`}`,
       }),
     );
   const fresh = factsOf(after).filter(({ text }) => !known.includes(text));

@@ -30,7 +30,7 @@ const checkTable = (checks: readonly ControllerCheck[], title: string): string |
     .slice(0, MOST_CHECKS)
     .map(({ verdict, name, explanation }) => [say`${ICONS[verdict]}`, code(name), prose(explanation)]);
   if (rows.length === 0) return null;
-  const head = [say``, say`check of ${title}`, say`what it says`];
+  const head = [say``, say`${title} check`, say`Result`];
   return markdownTable(
     [head, ...rows].map((row) => row.map(toMarkdown)),
     { align: ['c', 'l', 'l'], alignDelimiters: false },
@@ -45,8 +45,8 @@ export const controllerLine = ({ metrics }: Plan, { title, object }: PlannedCont
       : say` While a job follows it, ${joined(
           metrics.map(({ name }) => code(name)),
           ', ',
-        )} of the workflow can abort it.`;
-  return say`Steps and checks are those of ${code(refText(object))}, and ${title} carries them out.${ours}`;
+        )} from the workflow can also abort it.`;
+  return say`${title} runs the steps and checks of ${code(refText(object))}.${ours}`;
 };
 
 const next = (text: string | null): Inline | null =>
@@ -70,30 +70,30 @@ const story = (rollout: Rollout, { title }: PlannedController): readonly (Inline
       return rolledBack(rollout, title);
     case 'left':
       return [
-        say`A job with ${code('command: sweep')} brings its progress and its end here; one with ${code('command: resume')} follows it again.`,
+        say`A job with ${code('command: sweep')} updates this report. A job with ${code('command: resume')} follows the release again.`,
       ];
     case 'halted':
       return [
-        weight === null ? null : say`At the last look the canary had ${formatWeight(weight)} of the traffic.`,
-        doing === null ? null : say`Last seen: ${prose(doing)}.`,
+        weight === null ? null : say`At the last poll the canary had ${formatWeight(weight)} of the traffic.`,
+        doing === null ? null : say`Last status: ${prose(doing)}.`,
         next(
           phase === 'promoted'
-            ? 'Release the earlier image'
-            : `Mend what keeps ${title} from going on; a sweep reports what comes of it`,
+            ? 'Release the previous image'
+            : `Fix the problem that blocks ${title}. The next sweep reports the outcome`,
         ),
       ];
     default:
       return rollout.metrics.flatMap(({ name, noDataWhy }) =>
         noDataWhy === null || rollout.finishedAt !== null
           ? []
-          : [say`${code(name)} is not judged now: ${prose(noDataWhy)}.`],
+          : [say`${code(name)} is not being analysed: ${prose(noDataWhy)}.`],
       );
   }
 };
 
 const unwatchedLine = ({ unwatched: [gap], followed, phase }: Rollout, now: Ms): Inline | null => {
   if (followed?.wasWatched === false && (phase === 'promoted' || phase === 'rolled-back'))
-    return say`No job saw it end: that was found at ${instant(now, now)}${phase === 'promoted' ? '' : ', and it may have come further than is shown here'}.`;
+    return say`No job was following the release when it ended. The result was read at ${instant(now, now)}${phase === 'promoted' ? '' : ', and the release may have reached a later step than shown here'}.`;
   return gap === undefined ? null : say`No job followed it from ${instant(gap.from, now)} to ${instant(gap.to, now)}.`;
 };
 
@@ -104,10 +104,10 @@ const commandLine = (rollout: Rollout, { object }: PlannedController): string | 
   const { rolloutId } = rollout.plan.target;
   const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${groupOf(object)} ${object.name} --overwrite canary-rollout.github.io/command=${first}@${rolloutId}`;
   const parts = [
-    say`Steer it: ${ways(rollout, first)}`,
+    say`Commands: ${ways(rollout, first)}`,
     ...(others.length === 0 ? [] : [say`also ${joined(others.map(code), ', ')}`]),
     ...([object.namespace, object.name, rolloutId].every(isPlainName)
-      ? [say`without GitHub${rollout.finishedAt === null ? '' : ', at the next sweep'}: ${code(kubectl)}`]
+      ? [say`with kubectl${rollout.finishedAt === null ? '' : ', at the next sweep'}: ${code(kubectl)}`]
       : []),
   ];
   return `<sub>${toMarkdown(joined(parts, ' · '))}</sub>`;
@@ -123,7 +123,7 @@ const withoutJob = (rollout: Rollout): Rollout => ({
   })),
 });
 
-/** What is always seen of a release that an engine carries out. */
+/** What is always seen of a release that an external controller runs. */
 export const followedSections = (rollout: Rollout, engine: PlannedController, now: Ms): readonly (Section | null)[] => {
   const lines = [...story(rollout, engine), unwatchedLine(rollout, now), controllerLine(rollout.plan, engine)];
   const shown: Rollout = rollout.phase === 'left' ? withoutJob(rollout) : rollout;
@@ -140,4 +140,4 @@ export const followedSections = (rollout: Rollout, engine: PlannedController, no
 };
 
 export const followedDecision = (rollout: Rollout): Section | null =>
-  section(say`How this was judged`, metricBlocks(rollout));
+  section(say`Analysis details`, metricBlocks(rollout));

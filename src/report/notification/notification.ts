@@ -6,12 +6,13 @@ import type { Run } from '../../rollout/model/plan.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import { renderComment } from '../comment.ts';
 import { safeUrl } from '../escape.ts';
+import { headline as headlineOf } from '../headline.ts';
 import { type Inline, say, toPlain } from '../inline.ts';
 import { finalWeight, resultOf } from '../result.ts';
 import { deploymentIn, extraTrafficText, type Situation, versions, wasAborted } from '../subject.ts';
-import { shownOf } from './blocks.ts';
+import { lineOf } from './blocks.ts';
+import { firstReleaseLines, rolloutLines } from './chat-lines.ts';
 
 const started = (at: Ms, line: Inline): ReleaseEvent => ({
   key: 'started',
@@ -52,13 +53,13 @@ const rolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly Re
     return at === null ? [] : [{ key: `step-${step.number}`, kind: 'step', at, text, calls: false, step }];
   });
   return [
-    started(rollout.startedAt, say`${name}: starting ${to} beside ${from}`),
+    started(rollout.startedAt, say`${name}: starting canary ${to} next to ${from}`),
     ...steps,
     ...standing(rollout, headline, now),
   ];
 };
 
-/** An engine does not say since when it waits: each job would find another time. */
+/** An external controller does not say since when it waits: each job would find another time. */
 const followedWaits = ({ waits, step, asked }: Rollout, text: string): readonly ReleaseEvent[] =>
   waits.flatMap((wait): readonly ReleaseEvent[] => {
     if (wait.kind !== 'approval' && wait.kind !== 'paused') return [];
@@ -97,11 +98,14 @@ const standing = (rollout: Rollout, text: string, now: Ms): readonly ReleaseEven
 
 /** null: no release was begun, so nobody outside has anything to know. `run`: this one, for what does not know its own. */
 export const notificationOf = (situation: Situation, run: Run, now: Ms): Notification | null => {
-  const made = (facts: Facts, moments: (headline: string) => readonly ReleaseEvent[]): Notification => {
-    // Logs of pods stay where the repository's own rights guard them.
-    const extras = { now, journal: [], pods: [], podLines: false, cluster: facts.cluster };
-    const shown = shownOf(renderComment(situation, extras));
-    return { facts, ...shown, moments: moments(plainLine(shown.headline)), at: now };
+  const made = (
+    facts: Facts,
+    lines: readonly Inline[],
+    moments: (headline: string) => readonly ReleaseEvent[],
+  ): Notification => {
+    const headline = lineOf(headlineOf(situation, now, facts.cluster));
+    const blocks = [{ kind: 'lines', lines: lines.map(lineOf) }] as const;
+    return { facts, headline, blocks, moments: moments(plainLine(headline)), at: now };
   };
   switch (situation.kind) {
     case 'running':
@@ -109,10 +113,14 @@ export const notificationOf = (situation: Situation, run: Run, now: Ms): Notific
       // It may still end with nothing touched, and its message would stay open for ever.
       if (situation.rollout.followed?.standing.phase === 'unnoticed' && situation.rollout.finishedAt === null)
         return null;
-      return made(rolloutFacts(situation.rollout), (headline) => rolloutEvents(situation.rollout, headline, now));
+      return made(rolloutFacts(situation.rollout), rolloutLines(situation.rollout), (headline) =>
+        rolloutEvents(situation.rollout, headline, now),
+      );
     case 'first-release':
       if (situation.times === null) return null;
-      return made(factsOf(situation, run), (headline) => firstReleaseEvents(situation, run, headline));
+      return made(factsOf(situation, run), firstReleaseLines(situation, run), (headline) =>
+        firstReleaseEvents(situation, run, headline),
+      );
     default:
       return null;
   }

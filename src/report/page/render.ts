@@ -132,7 +132,7 @@ const itemOf = (one: Placed<Open> | Past, body: Html): Html => {
 
 const openItem = (one: Placed<Open>): Html => {
   const { versions, percent, step, savedAt, text, runUrl } = one;
-  const share = percent === null ? 'share not known' : `${percent} % on the new version`;
+  const share = percent === null ? 'weight unknown' : `${percent}% on the new version`;
   const bar = percent === null ? null : html`<progress max="100" value="${percent}" aria-label="${share}"></progress>`;
   const foot = footOf([step && `step ${step}`, savedAt === null ? null : timeOf(savedAt), runOf(runUrl)]);
   return itemOf(one, html`<p>${versions && `${versions} · `}${share}</p> ${bar} <p>${text}</p> ${foot}`);
@@ -147,7 +147,7 @@ const pastItem = (one: Past): Html =>
 const stableItem = ([name, all]: readonly [string, readonly Placed<Snapshot['stable'][number]>[]]): Html => {
   const differs = new Set(all.flatMap(({ version }) => version ?? [])).size > 1;
   const lines = all.map(
-    ({ cluster, version }) => html`<div><dt>${cluster}</dt> <dd>${version ?? 'not known'}</dd></div> `,
+    ({ cluster, version }) => html`<div><dt>${cluster}</dt> <dd>${version ?? 'unknown'}</dd></div> `,
   );
   const head = html`<div class="head"><h3>${name}</h3> ${differs ? html`<b>differs</b>` : null}</div>`;
   return html`<li class="${differs ? 'pending' : ''}">${head} <dl>${lines}</dl></li>\n`;
@@ -191,7 +191,7 @@ const titleOf = (open: readonly Open[], unread: number): string => {
   const none = unread === 0 ? 'No rollout is open' : 'No open rollout was seen';
   return [
     open.length === 0 ? none : count,
-    ...(halted === 0 ? [] : [`${halted} ${halted === 1 ? 'needs' : 'need'} a person`]),
+    ...(halted === 0 ? [] : [`${halted} ${halted === 1 ? 'needs' : 'need'} manual action`]),
     ...(unread === 0 ? [] : [`${unread} ${unread === 1 ? 'cluster was' : 'clusters were'} not read`]),
   ].join(', ');
 };
@@ -221,10 +221,10 @@ export const renderPage = ({ snapshots: found, history, expected, problems }: Pa
     title,
     html`<h1>${title}</h1>
 ${footOf([html`As of ${timeOf(at)}`, ...scopes])}
-<p id="old" class="notice" data-at="${at}" hidden>This is more than two hours old. Load the page again, or look at the workflow that writes it.</p>
+<p id="old" class="notice" data-at="${at}" hidden>This page is more than two hours old. Reload it, or check the workflow that writes it.</p>
 ${[...new Set(notices)].map((text) => html`<p class="notice">${text}</p>\n`)}
 <input id="filter" type="search" aria-label="Filter" placeholder="Filter by name, cluster or version" autocapitalize="none" hidden>
-<p id="none" class="soft" role="status" hidden>Nothing has all of these words.</p>
-${sectionOf('Open', 'cards', open.map(openItem))}${sectionOf('What stable runs', 'cards', [...stable].map(stableItem))}${pastSection(history)}`,
+<p id="none" class="soft" role="status" hidden>No matches.</p>
+${sectionOf('Open', 'cards', open.map(openItem))}${sectionOf('Stable versions', 'cards', [...stable].map(stableItem))}${pastSection(history)}`,
   );
 };

@@ -1,0 +1,35 @@
+// The report and the chat message of a default quick-start release that is rolled back. pictures.ts draws them.
+import { startReceivers } from '../../sandbox/receivers.ts';
+import { at } from '../harness/json.ts';
+import { assertOutcome } from './assertions.ts';
+import { PLATFORM } from './cluster.ts';
+import type { Scene } from './scene.ts';
+
+export const REPORT_TAG = 'fail50';
+
+/** The highest value of a query over the time of the release; NaN: it has no data. */
+const highest = async (scene: Scene, query: string, from: number, to: number): Promise<number> => {
+  const range = new URLSearchParams({ query, start: `${from / 1000}`, end: `${to / 1000}`, step: '5' });
+  const path = `/api/v1/namespaces/${PLATFORM}/services/prometheus:9090/proxy/api/v1/query_range?${range}`;
+  const points = at(JSON.parse(await scene.kubectl(['get', '--raw', path])), 'data', 'result', 0, 'values') ?? [];
+  const values = (points as readonly (readonly [number, string])[]).map(([, value]) => Number(value));
+  return values.some(Number.isFinite) ? Math.max(...values.filter(Number.isFinite)) : Number.NaN;
+};
+
+export const rollbackReport = async (scene: Scene): Promise<void> => {
+  const receivers = await startReceivers();
+  try {
+    const slack = Object.entries(receivers.inputs).filter(([name]) => /^slack-(token|channel|url)$/.test(name));
+    const release = await scene.release(REPORT_TAG, Object.fromEntries(slack));
+    assertOutcome(scene, release, 'rolled-back, metric-failed');
+    scene.keep('slack.json', JSON.stringify([...receivers.slack.values()]));
+    const { summary, startedAt } = release.run;
+    const queries = [...summary.matchAll(/^```promql\n([\s\S]*?)\n```$/gm)].map(([, query = '']) => query);
+    const values = await Promise.all(queries.map((query) => highest(scene, query, startedAt, Date.now())));
+    const [canary = 0, stable = 1] = values;
+    scene.claim('Prometheus has data for each query of the report', values.every(Number.isFinite), values.join(', '));
+    scene.claim('they show the failures on the canary only', canary > 0.2 && stable === 0, `${canary}, ${stable}`);
+  } finally {
+    await receivers.stop();
+  }
+};

@@ -1,0 +1,64 @@
+// The first screen of a rollback report: what failed, on which routes, the impact, where traffic is, what to do.
+import { nextStepAfter, ROLLED_BACK_PAGE } from '../findings/advice-by-reason.ts';
+import type { Rollout } from '../rollout/model/rollout.ts';
+import { formatTime } from '../util/format.ts';
+import { harmLine } from './harm.ts';
+import { code, type Inline, prose, say, strong, toMarkdown } from './inline.ts';
+import { exactDuration } from './numbers.ts';
+import { affectedRoutes } from './responses.ts';
+import { currentStep, isReturned, metricOf, returnedTo, VERIFICATION_LEVELS, wasAborted } from './subject.ts';
+
+export const SEE_ROLLED_BACK = `See ${ROLLED_BACK_PAGE}.`;
+
+/** A reason holds a verdict and, after a halt, what went wrong next. */
+const REASON_LIMIT = 1_200;
+
+/** The numbers of a failed metric; null for any other reason, which the headline states in full. */
+export const whatFailed = (rollout: Rollout): Inline | null => {
+  const { reason, phase } = rollout;
+  if (reason?.code !== 'metric-failed') return null;
+  const metric = metricOf(currentStep(rollout), reason.metric);
+  return metric?.verdict === 'failed' && phase !== 'halted'
+    ? say`${code(metric.name)}: ${prose(metric.explanation)}.`
+    : say`${prose(reason.text.replace(/\.$/, ''), REASON_LIMIT)}.`;
+};
+
+const trafficLine = (rollout: Rollout): Inline | null => {
+  const { traffic } = rollout;
+  const from = returnedTo(rollout);
+  if (traffic.firstAt === null) return say`All traffic is on ${from}. The canary never had traffic.`;
+  if (rollout.undoes)
+    return isReturned(rollout)
+      ? say`All traffic is on ${from}, returned in verified steps.`
+      : say`Traffic is returning to ${from} in verified steps.`;
+  if (traffic.wayBackDoneAt === null)
+    return traffic.wayBackSentAt === null
+      ? null
+      : say`The rollback to ${from} was sent at ${formatTime(traffic.wayBackSentAt)} and is not confirmed yet.`;
+  const start = currentStep(rollout)?.endedAt ?? traffic.wayBackSentAt;
+  const since = wasAborted(rollout) ? 'the abort' : 'the verdict';
+  const took = start === null ? '' : ` (${exactDuration(traffic.wayBackDoneAt - start)} after ${since})`;
+  const when = `${formatTime(traffic.wayBackDoneAt)}${took}`;
+  if (!isReturned(rollout)) return say`The rollback to ${from} was accepted at ${when} and is not confirmed yet.`;
+  const level = traffic.rung === null ? '' : `, ${VERIFICATION_LEVELS[traffic.rung]}`;
+  return say`All traffic is on ${from} again, returned at ${when}${level}.`;
+};
+
+/** There is nothing to do before the rollback has ended. */
+const nextLine = ({ phase, reason }: Rollout): Inline | null => {
+  if (phase !== 'rolled-back') return null;
+  const next = reason && nextStepAfter(reason);
+  return next === null ? say`${SEE_ROLLED_BACK}` : say`${prose(next)}. ${SEE_ROLLED_BACK}`;
+};
+
+/** A list, so that each answer starts a line wherever the report is rendered. */
+export const rollbackList = (rollout: Rollout): string =>
+  Object.entries({
+    'What failed': whatFailed(rollout),
+    Routes: affectedRoutes(rollout),
+    Impact: harmLine(rollout),
+    'Traffic now': trafficLine(rollout),
+    'What to do next': nextLine(rollout),
+  })
+    .flatMap(([label, line]) => (line === null ? [] : [`- ${toMarkdown(say`${strong(say`${label}`)}: ${line}`)}`]))
+    .join('\n');
