@@ -62,7 +62,7 @@ describe('the pull request comment', () => {
     await reporter.report(aRollout(), []);
 
     expect(store.comments).toHaveLength(250);
-    expect(store.comments[249]?.['body']).toContain('20 % of traffic');
+    expect(store.comments[249]?.['body']).toContain('20% of traffic');
   });
 
   test('of somebody else is never edited, though it holds the marker', async () => {

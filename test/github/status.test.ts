@@ -38,7 +38,7 @@ describe('the commit status', () => {
     expect(server.calls[0]?.body).toEqual({
       state: 'pending',
       context: 'canary-rollout/shop/checkout',
-      description: 'checkout: 20 % of traffic on 1.4.2, healthy so far · step 3 of 5',
+      description: 'checkout: 20% of traffic on 1.4.2, healthy so far · step 3 of 5',
       target_url: 'https://example.invalid/acme/shop/actions/runs/812/attempts/1',
     });
   });

@@ -99,7 +99,7 @@ const verdicts = (): readonly unknown[] => [
 ];
 
 const PROMOTED = '🟢 checkout: `1.4.2` serves all traffic';
-const ROLLED_BACK = '🔴 checkout: `1.4.2` rolled back at 20 %';
+const ROLLED_BACK = '🔴 checkout: `1.4.2` rolled back at 20%';
 
 describe('the same Deployment in two clusters without names', () => {
   test('has both verdicts on the pull request and the commit, though both runs began together', async () => {

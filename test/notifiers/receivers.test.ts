@@ -111,7 +111,7 @@ describe('the message in a chat', () => {
     answers.push(null, null, null);
     for (let tries = 0; tries < 4; tries += 1) await notify('running').catch(() => undefined);
 
-    expect([sent.length, warnings]).toEqual([2, ['no answer within 15 s']]);
+    expect([sent.length, warnings]).toEqual([2, ['no answer within 15s']]);
   });
 
   test.each([

@@ -42,7 +42,7 @@ export const opened = (receiver: Receiver, given: Partial<Given> = {}, memos = n
     send: async (_, url, body, options) => {
       sent.push({ url, body: String(body), options });
       const [answer = FINE] = answers.splice(0, 1);
-      if (answer === null) return { kind: 'unreachable', message: `${url}: no answer within 15 s`, cause: 'timeout' };
+      if (answer === null) return { kind: 'unreachable', message: `${url}: no answer within 15s`, cause: 'timeout' };
       return {
         kind: 'answer',
         status: typeof answer === 'number' ? answer : 200,

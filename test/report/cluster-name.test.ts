@@ -37,14 +37,14 @@ describe('the name of a cluster', () => {
         said(OPEN_STORIES['sweep-failed']?.situation),
       ].join('\n'),
     ).toMatchInlineSnapshot(`
-      "⚪ canary-rollout in eu-west: nothing was touched: 1 mistake in the configuration
+      "⚪ canary-rollout in eu-west: nothing was touched: 1 error in the configuration
       ⚪ checkout in eu-west: nothing was touched: no answer
       🟢 checkout in eu-west: nothing to do: it runs
-      🟢 checkout in eu-west: first release: created and ready, with nothing to compare it with
-      ⚠️ 7 open rollouts in eu-west, 2 of them driven by nobody
+      🟢 checkout in eu-west: first release: created and ready, without canary analysis
+      ⚠️ 7 open rollouts in eu-west, 2 of them orphaned
       ⚪ no rollout is open in eu-west
       🟢 sweep in eu-west: 4 open rollouts, all safe
-      ⛔ sweep in eu-west: 1 of 2 open rollouts could not be made safe"
+      ⛔ sweep in eu-west: 1 of 2 open rollouts could not be recovered"
     `);
   });
 

@@ -149,7 +149,7 @@ const STORIES: Readonly<Record<string, Forecast>> = {
   'no-past': foresight({ metrics: [unknown({ kind: 'empty' })], placebo: null }),
   'past-refused': foresight({
     metrics: [
-      unknown({ kind: 'error', message: 'no answer within 20 s' }),
+      unknown({ kind: 'error', message: 'no answer within 20s' }),
       unknown({ kind: 'idle' }),
       unknown({ kind: 'bounds' }),
     ],
@@ -164,7 +164,7 @@ describe('the foresight of a plan', () => {
     });
 
   test('is in the summary and on the console too', () => {
-    expect(renderSummary(planned(foresight()), extras)).toContain("**What stable's last 3 h tell");
+    expect(renderSummary(planned(foresight()), extras)).toContain("**What stable's last 3h tell");
   });
 
   test('intervals that differ are advised on in words', () => {

@@ -17,7 +17,7 @@ const commentWith = (changes: Partial<Target>): string => {
     stable: { ...arm, template: 'new', rolledOut: false },
     canary,
   });
-  const { situation, now } = finished(halted('promote-failed', 'waited 5 min for stable', { plan, observation }));
+  const { situation, now } = finished(halted('promote-failed', 'waited 5m for stable', { plan, observation }));
   return renderComment(situation, { now, journal: [], pods: [], podLines: true });
 };
 

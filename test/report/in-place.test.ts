@@ -14,7 +14,7 @@ const plan = aPlan({ promoteAt: 'last-step' });
 const half = { ...promoted.traffic, wanted: weightOnly(5_000), verified: weightOnly(5_000) };
 
 /** Stable could not be updated: its old pods and the canary serve. */
-const stuck = halted('promote-failed', 'waited 5 min for stable: `ImagePullBackOff` on 1 of 10 pods', {
+const stuck = halted('promote-failed', 'waited 5m for stable: `ImagePullBackOff` on 1 of 10 pods', {
   plan,
   traffic: half,
   observation: anObservation({

@@ -107,7 +107,7 @@ describe('size limits', () => {
 
     expect(list.length).toBeLessThanOrEqual(64_000);
     expect(list).toContain('and 300 more');
-    expect(spans).toContain('and 495 more times, 166 h 40 min in all');
+    expect(spans).toContain('and 495 more times, 166h40m in all');
   });
 
   test('no status description is longer than GitHub takes', () => {

@@ -47,8 +47,8 @@ export const left = aRollout({
   phase: 'left',
   reopensAs: 'progressing',
   untilReached: true,
-  paused: { by: 'until: 20 %', since: at('10:05:15') },
-  reason: { code: 'paused', text: 'the job ends here on purpose (`until: 20 %`)', metric: null },
+  paused: { by: 'until: 20%', since: at('10:05:15') },
+  reason: { code: 'paused', text: 'the job ends here on purpose (`until: 20%`)', metric: null },
   steps: [aStep(500, '10:02:10'), aStep(1000, '10:03:12'), aStep(2000, '10:04:14', { verdict: 'running' })],
   finishedAt: at('10:05:15'),
 });

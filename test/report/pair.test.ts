@@ -42,7 +42,7 @@ describe('the report of a pair', () => {
   test('never offers to delete it: where a person has to undo by hand, it gets its image and its replicas back', () => {
     const comment = commentOf(
       finished(
-        halted('promote-failed', 'waited 5 min for stable', {
+        halted('promote-failed', 'waited 5m for stable', {
           plan,
           observation: anObservation({
             restored: false,

@@ -151,8 +151,8 @@ describe('outputs', () => {
 
 describe('console lines', () => {
   test('one entry is one line with its time, and says its level in words', () => {
-    expect(consoleLines({ at: at('10:02:05'), group: 'g', level: 'info', text: 'weight 5 %' })).toEqual([
-      '10:02:05  weight 5 %',
+    expect(consoleLines({ at: at('10:02:05'), group: 'g', level: 'info', text: 'weight 5%' })).toEqual([
+      '10:02:05  weight 5%',
     ]);
     expect(consoleLines({ at: at('10:02:05'), group: 'g', level: 'warning', text: 'slow' })).toEqual([
       '10:02:05  warning: slow',

@@ -125,10 +125,10 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
   }),
   'hold-expired': finished({
     ...rolledBack,
-    reason: { code: 'hold-expired', text: 'paused by octocat, for longer than 1 h', metric: null },
+    reason: { code: 'hold-expired', text: 'paused by octocat, for longer than 1h', metric: null },
   }),
   'halted-promote-failed': finished(
-    halted('promote-failed', 'waited 5 min for stable: `ImagePullBackOff` on 1 of 10 pods', {
+    halted('promote-failed', 'waited 5m for stable: `ImagePullBackOff` on 1 of 10 pods', {
       observation: look({
         ...arm,
         template: 'new',
@@ -139,7 +139,7 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
     }),
   ),
   'halted-stable-not-updated': finished(
-    halted('stable-not-updated', 'waited 5 min for stable on the judged image', {
+    halted('stable-not-updated', 'waited 5m for stable on the judged image', {
       plan: atDeploy.plan,
       untilReached: true,
       stage: { ...promoted.stage, name: 'await-stable' },
@@ -157,7 +157,7 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
     reopensAs: 'rolling-back',
     reason: {
       code: 'metric-failed',
-      text: 'errors: too many; then: waited 2 min for the router to confirm 0 %',
+      text: 'errors: too many; then: waited 2m for the router to confirm 0%',
       metric: 'errors',
     },
     traffic: { ...rolledBack.traffic, verified: weightOnly(2000), wayBackDoneAt: null },
@@ -196,7 +196,7 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
         },
       ),
       entry('search', promoted, { note: 'promotion finished' }),
-      entry('catalogue', left, { note: 'judged over the last 15 min: good; it may wait until 11:05 UTC' }),
+      entry('catalogue', left, { note: 'judged over the last 15m: good; it may wait until 11:05 UTC' }),
     ]),
   },
   'sweep-failed': {
@@ -226,7 +226,7 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
     ),
   },
   'halted-rolling-back-a-promotion': finished(
-    halted('promote-failed', 'waited 5 min for stable', {
+    halted('promote-failed', 'waited 5m for stable', {
       plan: aPlan({ target: { ...aPlan().target, template: { spec: {} } } }),
       observation: look({ ...arm, template: 'new', rolledOut: false, ready: 9 }),
     }),

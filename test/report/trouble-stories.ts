@@ -19,7 +19,7 @@ export const TROUBLE_STORIES: Readonly<Record<string, Story>> = {
         metrics: [counted([0, 7], [0, 150], { verdict: 'pending', explanation: lack })],
       }),
     ],
-    reason: { code: 'metric-no-data', text: `could not be judged: errors: ${lack}, for 1 min`, metric: 'errors' },
+    reason: { code: 'metric-no-data', text: `could not be judged: errors: ${lack}, for 1m`, metric: 'errors' },
   }),
   'does-not-start': running(
     aRollout({

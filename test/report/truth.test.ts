@@ -40,7 +40,7 @@ describe('a report claims only what is known', () => {
       statusDescription({ kind: 'finished', rollout: aRollout({ phase: 'halted', traffic, reason, observation }) }, 0);
 
     expect(halted(anObservation({ traffic: weightOnly(1000) }))).toContain(
-      '10 % of traffic on 1.4.2, the rest on 1.4.1',
+      '10% of traffic on 1.4.2, the rest on 1.4.1',
     );
     expect(halted(null)).toContain('where the traffic is could not be confirmed');
   });
@@ -48,7 +48,7 @@ describe('a report claims only what is known', () => {
   test('traffic that was returned from after the point of no return had all been on the canary', () => {
     const undone = { ...rolledBack, committedAt: at('10:04:00'), undoes: true };
 
-    expect(statusDescription({ kind: 'finished', rollout: undone }, 0)).toContain('rolled back at 100 %');
+    expect(statusDescription({ kind: 'finished', rollout: undone }, 0)).toContain('rolled back at 100%');
   });
 
   test('who is not known to be healthy is not called so', () => {
