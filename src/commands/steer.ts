@@ -1,7 +1,7 @@
 import { missingProvider } from '../analysis/providers/planned-buckets.ts';
 import type { Sender } from '../ports/host.ts';
 import type { ListOpen, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
-import { refusal } from '../rollout/machine/commands.ts';
+import { refusal, refusalText } from '../rollout/machine/commands.ts';
 import { cannotEndThere } from '../rollout/machine/gates.ts';
 import { reopen } from '../rollout/machine/reopen.ts';
 import { type Command, type CommandName, stepCommandId, wasGiven } from '../rollout/model/command.ts';
@@ -109,7 +109,7 @@ export const steer = async (
   if (found.kind === 'none') return (await external()) ?? rejectedWith(input, 'no-rollout', noRollout(target));
   if (rollout !== null && found.lock !== null && wasGiven(rollout, name, run)) return reconcileHere(steering);
   const wrong = whyNot(steering, found.saved, found.lock !== null);
-  if (wrong !== null) return rejectedWith(input, 'command-refused', refusedText(wrong));
+  if (wrong !== null) return rejectedWith(input, 'command-refused', refusalText(wrong));
   return found.lock === null ? reconcileHere(steering) : hand(steering);
 };
 
@@ -138,8 +138,6 @@ const foreignText = (steering: Steer, rollout: Rollout): string | null =>
   isForeignTo(steering, rollout)
     ? `this job belongs to ${runText(steering.run)}, and the open rollout to ${runText(rollout.plan.run)}. To ${steering.name} that rollout, use its own run, a manual dispatch or a comment`
     : null;
-
-const refusedText = (why: string): string => `Command rejected: ${why}`;
 
 const rejectedWith = (input: Control, code: 'no-rollout' | 'command-refused' | 'lock-held', text: string): Released =>
   released(rejection(code, text, subjectOf(input)));
@@ -237,7 +235,7 @@ const answered = async (steering: Steer, until: Ms): Promise<Released | null> =>
     if (asked !== undefined && rollout !== null)
       return asked.refused === null
         ? accepted(steering, rollout, 'The run that controls the rollout has applied the command')
-        : rejectedWith(input, 'command-refused', refusedText(asked.refused));
+        : rejectedWith(input, 'command-refused', refusalText(asked.refused));
     await input.clock.sleepUntil(input.clock.now() + ANSWER_PAUSE_MS, input.cancelled).catch(() => undefined);
   }
   return null;
@@ -271,7 +269,7 @@ const reconcileHere = async (steering: Steer, isPending = false): Promise<Releas
 const openingOf = (steering: Steer, saved: Rollout, isPending: boolean): Opening | Declined => {
   const { input, name } = steering;
   const declined = whyNotReconcile(steering, saved);
-  if (declined !== null) return { declined: refusedText(declined) };
+  if (declined !== null) return { declined: refusalText(declined) };
   if (isRepeated(steering, saved)) return { why: null, checks: saved.phase === 'left' };
   const command = isPending || endsHalt(saved, name) ? null : commandOf(input, name);
   return { why: null, command, checks: name === 'pause', until: input.spec.until };

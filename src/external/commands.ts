@@ -2,6 +2,7 @@ import { refText } from '../kube/objects/objects.ts';
 import type { Sender } from '../ports/host.ts';
 import { checkRbac } from '../preflight/rbac.ts';
 import { releaseStatusText } from '../report/external/describe.ts';
+import { refusalText } from '../rollout/machine/commands.ts';
 import type { CommandName } from '../rollout/model/command.ts';
 import { isOver } from '../rollout/model/external.ts';
 import type { Outcome, RolloutEntry, Subject } from '../rollout/model/outcome.ts';
@@ -54,14 +55,14 @@ const whyNot = (input: FollowedControl, track: Track, name: CommandName): string
   if (mayNot !== null) return mayNot;
   const isUnwatched = name === 'resume' && track.note.leftAt !== null;
   if (isUnwatched && lackingInputs(input.source, track.note.metrics) !== null)
-    return 'no job follows this release, so this one has to, and its metrics need their source, such as `prometheus`';
+    return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
   // Of a release that goes on by itself, `resume` resumes the following.
   return requests.ok || (isUnwatched && statusIn(track).wait === null) ? null : requests.problem;
 };
 
 const handed = (track: Track, name: CommandName, failed = false): Outcome => ({
   kind: 'accepted',
-  reason: reasonOf('handed-over', `\`${name}\` was given: ${releaseStatusText(track.rollout)}`),
+  reason: reasonOf('handed-over', `Sent \`${name}\`. ${releaseStatusText(track.rollout)}`),
   rollouts: [entryOf(track)],
   failed,
 });
@@ -133,25 +134,27 @@ const steer = async (
   if (ended !== null) return ended;
   const isOwnOver = track === null || foreignText(input, track) !== null;
   if (isOwnOver && (name === 'resume' || name === 'promote') && wasPromoted(input, snapshot)) {
-    const reason = reasonOf('already-running', 'the release of this run was promoted already');
+    const reason = reasonOf('already-running', "This run's release is already promoted");
     return released({ kind: 'unchanged', reason, subject, findings: [] });
   }
   if (track === null)
     return released(
       rejection(
         'no-rollout',
-        `${snapshot.controller.title} has no release of ${refText(snapshot.ref)} under way`,
+        `${snapshot.controller.title} has no release of ${refText(snapshot.ref)} in progress`,
         subject,
       ),
     );
   const wrong = whyNot(input, track, name);
-  if (wrong !== null) return released(rejection('command-refused', wrong, subject));
+  if (wrong !== null) return released(rejection('command-refused', refusalText(wrong), subject));
   const { by, commandId: id, rolloutId, spec } = input;
   const isRepeat = name === 'resume' && isAtOwnGate(input, track, spec.until);
   const isNeeded = !isRepeat && requestsFor(track, statusIn(track), name).ok;
   const done = isNeeded ? await obey(input, track, { name, by, id, rolloutId, raw: name }) : track;
   const failed = done.note.asked.find((one) => one.id === id)?.refused ?? null;
-  return failed === null ? afterCommand(input, done, name) : released(rejection('command-refused', failed, subject));
+  return failed === null
+    ? afterCommand(input, done, name)
+    : released(rejection('command-refused', refusalText(failed), subject));
 };
 
 /** The job after one that ended with `until` wants the outcome, also where the controller was quicker. */

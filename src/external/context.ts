@@ -56,4 +56,4 @@ export const rest = (input: Following, ms: Ms): Promise<void> =>
   input.clock.sleepUntil(input.clock.now() + ms, untilCancel(input)).catch(() => undefined);
 
 export const say = ({ log, clock }: Following, text: string, level: 'info' | 'warning' = 'info'): void =>
-  log({ at: clock.now(), group: 'follow', level, text });
+  log({ at: clock.now(), group: 'Follow', level, text });

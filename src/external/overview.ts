@@ -23,15 +23,15 @@ const isOfThisRepository = ({ run }: Following, note: Note): boolean =>
 const sweepEnded = async (input: Following, track: Track): Promise<RolloutEntry> => {
   const { note } = track;
   if (!isOfThisRepository(input, note))
-    return entryOf(await tidy(input, track, true), 'its end is left to a sweep of its own repository');
+    return entryOf(await tidy(input, track, true), 'Finished. A sweep in its own repository reports the result');
   await notifyParting(input, track);
   const isReported = await input.reportOther(track.rollout);
   const isKept = !isReported && note.tries + 1 < MOST_TRIES;
   if (isKept) await saveNote(input, { ...track, note: { ...note, tries: note.tries + 1 } });
   const tidied = await tidy(input, track, isKept);
   const text = isReported
-    ? 'its end was reported'
-    : `its end could not be reported${isKept ? '; the next sweep tries again' : ''}`;
+    ? 'Finished. The result was reported'
+    : `Finished. The result could not be reported${isKept ? '. The next sweep tries again' : ''}`;
   const isTidy = tidied === track;
   return {
     ...entryOf(tidied, isTidy ? text : `${text}; ${tidied.rollout.warnings.at(-1)}`),
@@ -45,7 +45,7 @@ const sweepOne = async (input: Following, snapshot: PollResult, note: Note): Pro
   const track = await pressStop(input, await watchAnnotation(input, seen));
   const now = input.clock.now();
   const trouble = troubleOf(track, now - note.startedAt);
-  const goesOn = reasonOf('paused', `no job follows it; the release stays with ${snapshot.controller.title}`);
+  const goesOn = reasonOf('paused', `No job is following the release. ${snapshot.controller.title} continues it`);
   const rollout =
     trouble === null && track.rollout.phase === 'rolling-back'
       ? track.rollout
@@ -60,7 +60,9 @@ const sweepOne = async (input: Following, snapshot: PollResult, note: Note): Pro
     (await input.reportOther(rollout))
   )
     await saveNote(input, { snapshot, note: { ...track.note, told, steps: rollout.steps } });
-  return trouble === null ? entryOf(track) : { ...entryOf({ ...track, rollout }, 'it needs a person'), failed: true };
+  return trouble === null
+    ? entryOf(track)
+    : { ...entryOf({ ...track, rollout }, 'Manual action is required'), failed: true };
 };
 
 const visit = async (input: FollowedControl, found: PollResult): Promise<readonly RolloutEntry[]> => {
@@ -83,11 +85,11 @@ const unreadEntry = (namespace: string, deployment: string, note: string): Rollo
 const reasonFor = (isSweep: boolean, entries: readonly RolloutEntry[]): Reason => {
   const { length } = entries;
   const unsafe = entries.filter(({ failed }) => failed).length;
-  if (isSweep && unsafe > 0) return reasonOf('sweep-failed', `${unsafe} of ${length} could not be made safe`);
-  const some = length === 0 ? 'no rollout' : length === 1 ? '1 rollout' : `${length} rollouts`;
+  if (isSweep && unsafe > 0) return reasonOf('sweep-failed', `${unsafe} of ${length} rollouts could not be recovered`);
+  const some = length === 0 ? 'No rollout' : length === 1 ? '1 rollout' : `${length} rollouts`;
   return isSweep
-    ? reasonOf('swept', `${some} ${length > 1 ? 'were' : 'was'} looked at`)
-    : reasonOf('listed', `${some} ${length > 1 ? 'are' : 'is'} open`);
+    ? reasonOf('swept', `${some} ${length > 1 ? 'were' : 'was'} checked`)
+    : reasonOf('listed', `${some} ${length > 1 ? 'are' : 'is'} in progress`);
 };
 
 /** `status` and `sweep`, with the releases of controllers beside our own. */
@@ -101,7 +103,7 @@ export const withFollowed = async (input: FollowedControl, own: Released): Promi
   for (const { controller, problem } of unread)
     say(
       input,
-      `releases of ${controller.title} are not seen: ${problem.message}`,
+      `Could not list the releases of ${controller.title}: ${problem.message}`,
       problem.kind === 'forbidden' ? 'info' : 'warning',
     );
   const matching =
@@ -111,7 +113,8 @@ export const withFollowed = async (input: FollowedControl, own: Released): Promi
           (one) => one !== null,
         );
   if (matching.length === 0) return own;
-  if (outcome.kind === 'rejected') say(input, `only releases of engines are seen: ${outcome.reason.text}`, 'warning');
+  if (outcome.kind === 'rejected')
+    say(input, `Only Flagger and Argo Rollouts releases are listed. ${outcome.reason.text}`, 'warning');
   const ours = outcome.kind === 'accepted' ? outcome.rollouts : [];
   const rollouts = ours.filter(({ rollout }) => spec.deployment === null || rollout !== null);
   rollouts.push(...(await inBatches(matching, (snapshot) => visit(input, snapshot))).flat());

@@ -73,7 +73,7 @@ export const withPermissionHints = async (
     (one): Finding => ({
       ...one,
       severity: 'warning',
-      message: `if ${titles} releases it, that can be followed; but ${one.message}`,
+      message: `Could not check whether ${titles} manages this workload. ${one.message}`,
     }),
   );
   return released({ ...outcome, findings: [...findings, ...hints] });

@@ -51,15 +51,15 @@ const policyFindings = (
   return [
     ...(until === null
       ? []
-      : [finding('controller-until-weight', 'until', until, 'Write one of those, or `promotion`')]),
+      : [finding('controller-until-weight', 'until', until, 'Use one of those weights, or `promotion`')]),
     ...(spec.judgement.pods === undefined
       ? []
       : [
           finding(
             'controller-pods-preset',
             'metrics',
-            `${snapshot.controller.title} watches the pods of ${refText(snapshot.ref)}`,
-            'Leave `preset: pods` out',
+            `${snapshot.controller.title} already monitors the pods of ${refText(snapshot.ref)}, so \`preset: pods\` is not supported`,
+            'Remove `preset: pods`',
           ),
         ]),
     ...(isPaused && !isOurs && !carries(holder, { images, mark: null })
@@ -67,8 +67,8 @@ const policyFindings = (
           finding(
             'controller-paused',
             refText(snapshot.ref),
-            `somebody has paused ${refText(snapshot.ref)}, so nothing would be released`,
-            'Lift that, and run again',
+            `${refText(snapshot.ref)} is paused or suspended, so nothing would be released`,
+            'Resume it, then re-run the job',
           ),
         ]
       : []),
@@ -89,11 +89,16 @@ const tried = async (
     const isOld = isThere && carries(ownerIn(snapshot, 'stable'), { images, mark: null });
     if (!isOld || spec.manifest === null || writtenPaths(live, template, '').length === 0)
       return { isThere, findings: [] };
-    const message = `${ownerText(owner)} writes the template, so a release is told by its images, and the manifest changes none`;
+    const message = `${ownerText(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
     return {
       isThere,
       findings: [
-        finding('controller-manifest-same-images', spec.manifest.file, message, 'Follow releases of new images only'),
+        finding(
+          'controller-manifest-same-images',
+          spec.manifest.file,
+          message,
+          'Run the action only for releases that change an image',
+        ),
       ],
     };
   }
@@ -180,7 +185,7 @@ export const planned = ({ snapshot, note, version, permissions, findings }: Chec
   const noted = { object: refText(snapshot.ref), action: 'patch', fields: [`metadata.annotations.${NOTE}`] } as const;
   return {
     kind: 'planned',
-    reason: reasonOf('planned', 'the plan was made and nothing was written'),
+    reason: reasonOf('planned', 'The plan was created. Nothing was changed'),
     details: {
       plan,
       findings,
@@ -234,8 +239,8 @@ export const versionOf = ({ images, manifest }: Spec, snapshot: PollResult, hold
           finding(
             'controller-manifest-kind',
             where,
-            `the pod template stands in ${refText(ref)}`,
-            `Give a manifest with that ${ref.kind}`,
+            `The pod template is defined in ${refText(ref)}`,
+            `Use a manifest that contains that ${ref.kind}`,
           ),
         ];
   return { holder, owner, template, findings, images: imagesIn({ ...holder, spec: { template } }) };

@@ -33,15 +33,15 @@ export const permissionsOf = (
   return [
     ...own,
     ...(snapshot.controller.holder(snapshot).kind === DEPLOYMENT.kind
-      ? [{ group: 'apps', resource: DEPLOYMENT.plural, verbs, why: 'the pod template' }]
+      ? [{ group: 'apps', resource: DEPLOYMENT.plural, verbs, why: 'access the pod template' }]
       : []),
-    { group: '', resource: 'pods', verbs: ['list'], why: "tell the canary's pods from stable's" },
+    { group: '', resource: 'pods', verbs: ['list'], why: 'distinguish canary pods from stable pods' },
     {
       group: '',
       resource: 'pods/log',
       verbs: [],
       optional: ['get'],
-      why: 'show the last lines of failing canary pods',
+      why: 'show the logs of failing canary pods',
     },
   ];
 };
@@ -50,7 +50,7 @@ export const permissionsOf = (
 export const unreachedUntil = (snapshot: PollResult, until: Spec['conduct']['until']): string | null => {
   const weights = snapshot.controller.steps(snapshot).map(({ weight }) => weight);
   if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
-  return `${formatWeight(until.weight)} is no weight of ${refText(snapshot.ref)}; it has ${weights.map(formatWeight).join(', ') || 'none'}`;
+  return `${formatWeight(until.weight)} is not a weight of ${refText(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
 };
 
 /** Both arms of a controller may go by one Deployment's name, or stand behind one Service. */
@@ -68,7 +68,7 @@ const blended = (metric: MetricSpec, target: Target, snapshot: PollResult): read
     metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
   const isByName = placeholdersIn(query).some(({ name }) => name === 'deployment' || name === 'service');
   if (!isByName || distinguishes(query, target)) return [];
-  const message = `it would count both versions as one: under ${refText(snapshot.ref)} they have the same name there`;
+  const message = `The query would count canary and stable together, because they share that name under ${refText(snapshot.ref)}`;
   return [finding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
 };
 
@@ -81,8 +81,8 @@ export const withAnalysis = async (
   const bare = planOf(snapshot, note);
   const steps = bare.steps.filter(isCompared);
   if (steps.length === 0 && input.spec.metrics.length > 0) {
-    const message = `${refText(snapshot.ref)} has no weight between 0 and 100 %, so the versions never have users to compare`;
-    return { note, findings: [finding('controller-no-split', 'metrics', message, 'Leave `metrics` out')] };
+    const message = `${refText(snapshot.ref)} has no weight between 0% and 100%, so there is no traffic to compare`;
+    return { note, findings: [finding('controller-no-split', 'metrics', message, 'Remove `metrics`')] };
   }
   const spec = steps.length === 0 ? input.spec : { ...input.spec, steps };
   const target = namedByController(bare.target, snapshot);

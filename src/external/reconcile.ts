@@ -40,7 +40,7 @@ const STUCK_MS: Ms = 15_000;
 /** Numbers alone are no reason to edit a comment more often. */
 const NUMBERS_MS: Ms = 60_000;
 
-const CANCELLED = reasonOf('cancelled', 'the workflow run was cancelled');
+const CANCELLED = reasonOf('cancelled', 'The workflow run was cancelled');
 
 /** `look`: whose pods are asked about. */
 const sampled = async (input: Following, track: Track, snapshot: PollResult, isLast = false): Promise<Track> => {
@@ -75,14 +75,14 @@ const acted = async (input: Following, seen: Track, reach: Reach): Promise<Track
 /** Why this job ends on purpose while the release goes on; null: it stays. */
 const leaving = (input: Following, track: Track, { until, endsAt, onCancel }: Reach): string | null => {
   const { phase, step } = statusIn(track);
-  if (input.cancelled.aborted && onCancel === 'keep') return 'the workflow run was cancelled';
-  if (input.clock.now() >= endsAt) return 'the job has reached its `timeout`';
+  if (input.cancelled.aborted && onCancel === 'keep') return 'The workflow run was cancelled';
+  if (input.clock.now() >= endsAt) return 'The job reached its `timeout`';
   // An abort has to be pressed, and what `promote` has switched has to be taken back.
   if (until === null || track.rollout.phase === 'rolling-back' || track.rollout.skipsSteps) return null;
   const weight = track.rollout.plan.steps[step]?.weight ?? -1;
   const isThere = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);
   return isThere
-    ? `the job ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`
+    ? `The job ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`
     : null;
 };
 
@@ -91,7 +91,10 @@ export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
   const { snapshot, note, rollout } = track;
   const { phase, reason, wait } = statusIn(track);
   if (track.denied !== undefined)
-    return reasonOf('forbidden', `it goes on, because it may not be aborted: ${track.denied}`);
+    return reasonOf(
+      'forbidden',
+      `The release continues, because the job lacks RBAC permissions to abort it: ${track.denied}`,
+    );
   if (phase === 'stuck' && forMs >= STUCK_MS) return reason;
   if (wait !== null || forMs < note.timings.readyMs + 2 * snapshot.controller.paceMs(snapshot)) return null;
   if (phase === 'starting' && rollout.plan.steps.length === 0 && rollout.observation?.canary?.rolledOut === true)
@@ -102,7 +105,7 @@ export const troubleOf = (track: Track, forMs: Ms): Reason | null => {
   if (phase !== 'unnoticed') return null;
   return reasonOf(
     'engine-failed',
-    `${snapshot.controller.title} has not taken the new version up in ${formatDuration(forMs)}; does its controller run?`,
+    `${snapshot.controller.title} has not detected the new version after ${formatDuration(forMs)}. Check that the controller is running`,
   );
 };
 
@@ -116,7 +119,9 @@ const overdue = (track: Track, forMs: Ms): readonly string[] => {
     rollout.plan.timings.readyMs;
   const isSilent = phase === 'stepping' && wait === null && doing === null && forMs > dueMs;
   return isSilent
-    ? [`${snapshot.controller.title} stayed at step ${step + 1} far beyond its time; does its controller run?`]
+    ? [
+        `${snapshot.controller.title} has been at step ${step + 1} much longer than planned. Check that the controller is running`,
+      ]
     : [];
 };
 
@@ -124,7 +129,7 @@ const lostOf = ({ snapshot, rollout }: Track, { kind, message }: CallProblem, no
   if (kind === 'missing') return reasonOf('stable-changed', `${refText(snapshot.ref)} was deleted`);
   return now - rollout.lookedAt < AWAY_MS
     ? null
-    : reasonOf('cluster-unreachable', `the release cannot be seen any more: ${message}`);
+    : reasonOf('cluster-unreachable', `Could not read the status of the release: ${message}`);
 };
 
 /** The job ends before the release. What should have been aborted and is not needs a person. */
@@ -132,7 +137,7 @@ export const unfinished = ({ rollout, snapshot }: Track, why: Reason, now: Ms): 
   const stop = rollout.phase === 'rolling-back' ? rollout.reason : null;
   const reason =
     stop !== null && why.code === 'paused'
-      ? { ...stop, text: `${stop.text}; ${snapshot.controller.title} has not rolled it back yet` }
+      ? { ...stop, text: `${stop.text}. ${snapshot.controller.title} has not rolled it back yet` }
       : why;
   return { ...rollout, phase: reason.code === 'paused' ? 'left' : 'halted', reason, finishedAt: now };
 };
@@ -144,7 +149,7 @@ const left = async (input: Following, track: Track, why: Reason, reach: Reach): 
   const failed = reach.isGuest ? null : await saveNote(input, { ...track, note });
   if (!reach.isGuest) await notifyParting(input, { ...track, rollout: unfinished(track, why, now) });
   const untold =
-    failed === null ? [] : [`no sweep may report its end, because it could not be noted: ${failed.message}`];
+    failed === null ? [] : [`Could not annotate the release, so a sweep may not report its result: ${failed.message}`];
   return unfinished(warned(track, ...untold), why, now);
 };
 
@@ -153,7 +158,7 @@ export const withCaveats = (track: Track): Track => {
   if (track.rollout.phase !== 'promoted') return track;
   const { stop } = track.note;
   if (stop === null) return warned(track, ...unanalysed(track.rollout));
-  const text = `${stop.text}; ${track.snapshot.controller.title} has promoted it all the same, before the abort could act`;
+  const text = `${stop.text}. ${track.snapshot.controller.title} promoted the release before the abort took effect`;
   // Found to be worse, and serving everybody: that is no success.
   return stop.metric === null
     ? warned(track, text)
@@ -222,7 +227,7 @@ export const follow = async (input: Following, start: Track, reach: Reach): Prom
     const polled = await poll(input, track.snapshot);
     if (polled.kind === 'ok') track = await acted(input, advanced(input, track, polled.value), reach);
     else if (!input.cancelled.aborted)
-      track = warned(track, `${refText(track.snapshot.ref)} could not always be read (${polled.kind})`);
+      track = warned(track, `Some reads of ${refText(track.snapshot.ref)} failed (${polled.kind})`);
     signs ??= signsAfterSteps(input, withPods, track.rollout);
     if (isOver(statusIn(track))) {
       const counted = await sampled(input, track, withPods, track.rollout.phase === 'rolled-back');
@@ -236,7 +241,7 @@ export const follow = async (input: Following, start: Track, reach: Reach): Prom
     const trouble = polled.kind === 'ok' ? troubleOf(track, now - turnedAt) : lostOf(track, polled, now);
     const why = leaving(input, track, reach);
     const goesOn =
-      why === null ? null : reasonOf('paused', `${why}; the release stays with ${track.snapshot.controller.title}`);
+      why === null ? null : reasonOf('paused', `${why}. ${track.snapshot.controller.title} continues the release`);
     const end = trouble ?? goesOn;
     if (end !== null) return ended(await left(input, track, end, reach));
     narrate(track.rollout);

@@ -30,7 +30,7 @@ import { commandsInForce, rewrite, sendAll, undoing } from './write.ts';
 const controllerIssues = ({ followed }: Spec, { controller, ref }: PollResult): readonly ConfigFinding[] =>
   (followed?.foreign ?? []).map((issue) => ({
     ...issue,
-    message: `${controller.title} releases this, as ${refText(ref)} says: ${issue.message}`,
+    message: `${controller.title} manages this workload through ${refText(ref)}. ${issue.message}`,
   }));
 
 /** Configuration that was applied a moment ago starts a release at the controller's next interval, and that may fail. */
@@ -41,7 +41,7 @@ const checkSettled: typeof check = async (input, found) => {
   if (snapshot.controller.mayHaveMissed?.(snapshot) !== true) return checked;
   say(
     input,
-    `the pod template differs from stable's; waiting one interval for ${snapshot.controller.title} to start a release`,
+    `The pod template differs from stable's. Waiting one interval for ${snapshot.controller.title} to start a release`,
   );
   const waitMs = Math.min(snapshot.controller.paceMs(snapshot) + 2 * POLL_MS, input.spec.timeoutMs);
   await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelled).catch(() => undefined);
@@ -55,13 +55,16 @@ export const followRelease = async (input: FollowedRelease, found: PollResult): 
   const issues = controllerIssues(spec, found);
   if (issues.length > 0) return released(misconfigured(issues));
   if (spec.command === 'rollback') {
-    const text = `${found.controller.title} releases this (${refText(found.ref)}); give \`command: run\` the earlier image`;
+    const text = `${found.controller.title} manages this workload (${refText(found.ref)}). To roll back, use \`command: run\` with the previous image`;
     return released(rejection('command-refused', text, subject));
   }
-  say(input, `${found.controller.title} releases ${spec.deployment}, by the steps and checks of ${refText(found.ref)}`);
+  say(
+    input,
+    `${found.controller.title} manages ${spec.deployment}, using the steps and analysis of ${refText(found.ref)}`,
+  );
   const checked = await checkSettled(input, found);
   if (input.cancelled.aborted)
-    return released(rejection('cancelled', 'the workflow run was cancelled before anything was written', subject));
+    return released(rejection('cancelled', 'The workflow run was cancelled before anything was changed', subject));
   if (!checked.ok) return released(refused(checked.problem, subject));
   if ('left' in checked.value) return released(unchanged(spec, subject, checked.value.left));
   if (spec.command === 'plan') return released(planned(checked.value));
@@ -80,10 +83,10 @@ const awaited = ({ version, isThere }: Checked, snapshot: PollResult): string | 
   if (version.owner !== null)
     return carries(holderIn(snapshot), { images: version.images, mark: null })
       ? null
-      : `${ownerText(version.owner)} to bring the image to ${refText(controller.holder(snapshot))}`;
+      : `${ownerText(version.owner)} to sync the image to ${refText(controller.holder(snapshot))}`;
   const isBusy =
     !controller.startsWhilePromoting && controller.read(snapshot, revisionIn(snapshot)).phase === 'promoting';
-  return isBusy && !isThere ? `${controller.title} to finish the promotion of the release before` : null;
+  return isBusy && !isThere ? `${controller.title} to finish promoting the previous release` : null;
 };
 
 interface Ready {
@@ -104,17 +107,21 @@ const whenReady = async (input: FollowedRelease, checked: Checked): Promise<Resu
     if (polled.kind === 'ok') before = polled.value;
     if (input.clock.now() - note.startedAt >= note.timings.timeoutMs)
       return problem(
-        finding('controller-start-timeout', where, `waited ${formatDuration(note.timings.timeoutMs)} for ${what}`),
+        finding(
+          'controller-start-timeout',
+          where,
+          `Timed out after ${formatDuration(note.timings.timeoutMs)} waiting for ${what}`,
+        ),
       );
     if (input.cancelled.aborted) break;
-    if (told === `waiting for ${what}`) continue;
-    told = `waiting for ${what}`;
+    if (told === `Waiting for ${what}`) continue;
+    told = `Waiting for ${what}`;
     say(input, told);
     const waiting = { standing: { ...UNNOTICED, doing: told }, commands: [] };
     input.progress(foldStatus(trackOf(input, before, note).rollout, waiting, note, input.clock.now()));
   }
   return problem(
-    finding('controller-start-cancelled', where, 'the workflow run was cancelled before anything was written'),
+    finding('controller-start-cancelled', where, 'The workflow run was cancelled before anything was changed'),
   );
 };
 
@@ -158,7 +165,7 @@ const reportEarlier = async (
 const written = async (input: FollowedRelease, snapshot: PollResult, revision: Revision): Promise<Finding | null> => {
   const holder = holderIn(snapshot);
   const where = refText(snapshot.controller.holder(snapshot));
-  if (holder === null) return finding('controller-target-missing', where, `${where} went away`);
+  if (holder === null) return finding('controller-target-missing', where, `${where} was deleted`);
   const earlier = notes.read(snapshot.object);
   // First: what hurried the release before must not let this one through unchecked.
   const unhurried =
@@ -191,7 +198,9 @@ const noted = async (
     notes.write(fresh.ref, fresh.object, note),
     ...(commandIn(fresh.object) === null || note.revision.wasThere ? [] : [notes.takeCommand(fresh.ref, fresh.object)]),
   ]);
-  return failed === null ? [] : [`comments cannot steer it, and no sweep knows of it: ${failed.message}`];
+  return failed === null
+    ? []
+    : [`Could not annotate the release, so comment commands and sweeps will not find it: ${failed.message}`];
 };
 
 /** Starts the release, joins it where it is under way, or waits until a delivery tool has brought it. */
@@ -216,7 +225,7 @@ const start = async (input: FollowedRelease, checked: Checked): Promise<Result<T
   if (failed !== null) return problem(failed);
   say(
     input,
-    `${refText(snapshot.controller.holder(snapshot))} has the new version${writes ? ' now' : ''}; following ${refText(snapshot.ref)}`,
+    `${refText(snapshot.controller.holder(snapshot))} ${writes ? 'now has' : 'has'} the new version. Following ${refText(snapshot.ref)}`,
   );
   // What a delivery tool owns is annotated only where comments have to find their release.
   const isNoted = checked.version.owner === null || note.run.pullRequest !== null || found !== null;

@@ -32,12 +32,14 @@ export const orderFinding = (input: Following, snapshot: PollResult): Finding | 
 /** Why the open release is not this job's to steer; null: it is, or the job may steer any. */
 export const foreignText = (input: Following, { snapshot, note }: Track): string | null => {
   const found = notes.read(snapshot.object);
-  const instead = 'To steer the open release, use its own run, a manual dispatch or a comment';
+  const instead = 'To control the current release, use its own run, a manual dispatch or a comment';
   if (isOfAnotherRun(input.run, note.run))
-    return `this job belongs to ${runText(input.run)}, and the open release to ${runText(note.run)}. ${instead}`;
+    return `this job belongs to ${runText(input.run)}, and the current release to ${runText(note.run)}. ${instead}`;
   // A delivery tool has brought the next version, and no job has annotated that yet.
   const isReplaced = found !== null && found.id !== note.id && isSameRun(input.run, found.run);
-  return isReplaced ? `the release of ${runText(input.run)} has ended, and another version is open. ${instead}` : null;
+  return isReplaced
+    ? `the release of ${runText(input.run)} has ended, and another version is rolling out. ${instead}`
+    : null;
 };
 
 /** Whether the release of this job's own run was promoted, whatever is open now. */

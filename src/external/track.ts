@@ -93,11 +93,11 @@ export const requestsFor = (
 ): Result<readonly Request[], string> => {
   if (isOver(standing)) return problem('the release has ended');
   if (name !== 'abort' && (note.stop !== null || standing.phase === 'returning'))
-    return problem('it is being rolled back');
-  if (name === 'pause' && standing.wait === 'paused') return problem('it is paused already');
+    return problem('the release is already rolling back');
+  if (name === 'pause' && standing.wait === 'paused') return problem('the release is already paused');
   // It would hit the revision before.
   if (standing.phase === 'unnoticed' && !(name === 'resume' && standing.wait === 'paused'))
-    return problem(`${snapshot.controller.title} has not taken the release up yet; ask again when it has`);
+    return problem(`${snapshot.controller.title} has not started the release yet. Try again when it has`);
   return snapshot.controller.steer(snapshot, name);
 };
 

@@ -70,7 +70,7 @@ export const tidy = async (input: Following, track: Track, keepsNote = false): P
   if (failed === null) return track;
   return warned(
     track,
-    `${refText(track.snapshot.ref)} could not be put back (${failed.message}); a sweep or the next run does it`,
+    `Could not restore ${refText(track.snapshot.ref)} (${failed.message}). A sweep or the next run restores it`,
   );
 };
 
@@ -81,7 +81,7 @@ export const pressStop = async (input: Following, track: Track): Promise<Track> 
   if (failed?.kind === 'forbidden') return { ...track, denied: failed.message };
   return failed === null || failed.kind === 'conflict'
     ? track
-    : warned(track, `the abort did not get through, and is sent again: ${failed.message}`);
+    : warned(track, `The abort request failed and will be retried: ${failed.message}`);
 };
 
 /** The note comes second: it only tells other jobs why. */
@@ -97,12 +97,12 @@ export const obey = async (input: Following, track: Track, command: Command): Pr
   const at = input.clock.now();
   const noted = (refused: string | null): Track => {
     const asked: Asked = { ...command, id: command.id ?? `by-hand-${at}`, at, refused, acknowledged: true };
-    const text = `${by ?? 'somebody with access to the cluster'} asked for it`;
+    const text = `Aborted by ${by ?? 'a cluster user'}`;
     const stop =
       name === 'abort' && refused === null ? ({ code: 'aborted-by-user', text, metric: null } as const) : null;
     return advanced(input, { ...track, note: withWishes(track.note, { asked: [asked], stop }) });
   };
-  if (rolloutId !== null && rolloutId !== track.note.id) return noted('it is for another release');
+  if (rolloutId !== null && rolloutId !== track.note.id) return noted('the command is for another release');
   const requests = requestsFor(track, statusIn(track), name);
   if (!requests.ok) return noted(requests.problem);
   // First the note: it says what has to be taken back at the end.

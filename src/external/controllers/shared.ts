@@ -40,9 +40,11 @@ export const superseded = (
   revision: Revision,
 ): ControllerStatus => {
   const images = imagesIn(holder).filter(({ container }) => revision.images.some((one) => one.container === container));
-  const named = plain(images.map(({ image }) => image).join(', ')) || 'another template';
+  const named = plain(images.map(({ image }) => image).join(', ')) || 'another pod template';
   const isBack = images.length > 0 && carries(stable, { images, mark: null });
-  const text = isBack ? `the template was set to ${named}, which stable runs` : `a release of ${named} took its place`;
+  const text = isBack
+    ? `The pod template was reverted to ${named}, which stable runs`
+    : `Superseded by a release of ${named}`;
   return { ...UNNOTICED, phase: 'superseded', weight: null, reason: reasonOf('superseded', text) };
 };
 
@@ -55,7 +57,7 @@ export const quoted = (message: string): string =>
         /(check \S+ failed|query failed(?: for [^:]+)?|provider \S+ error|(?=: "Error Message))[\s:][\s\S]*/,
         '$1',
       )
-      .replace(/\b[a-z]+:\/\/\S+/gi, '(an address)'),
+      .replace(/\b[a-z]+:\/\/\S+/gi, '(URL omitted)'),
   );
 
 const UNITS: Readonly<Record<string, Ms>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };

@@ -46,4 +46,4 @@ export const unanalysed = ({ plan, steps }: Rollout): readonly string[] =>
       ({ name }) =>
         !steps.some(({ metrics }) => (metrics.find((one) => one.name === name)?.verdict ?? 'pending') !== 'pending'),
     )
-    .map(({ name }) => `it was promoted before the metric "${name}" had enough data to judge it`);
+    .map(({ name }) => `The release was promoted before metric "${name}" had enough data for an analysis`);

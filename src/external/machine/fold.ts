@@ -67,7 +67,7 @@ const waitsOf = ({ waits, asked }: Rollout, { wait }: ControllerStatus, now: Ms)
   if (wait === null) return [];
   if (waits[0]?.kind === wait) return waits;
   const last = asked.findLast(({ refused }) => refused === null);
-  const by = (last?.name === 'pause' ? last.by : null) ?? 'somebody with access to the cluster';
+  const by = (last?.name === 'pause' ? last.by : null) ?? 'a cluster user';
   return [wait === 'paused' ? { kind: wait, by, since: now } : { kind: wait, since: now }];
 };
 

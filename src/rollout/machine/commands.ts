@@ -151,3 +151,6 @@ export const leavesAfterStep = (rollout: Rollout): string | null => {
   if (currentStep(rollout).mirror !== undefined) return null;
   return currentStep(rollout).asked >= until.weight ? untilText(until) : null;
 };
+
+/** The `reason` of a job whose command was rejected. */
+export const refusalText = (why: string): string => `Command rejected: ${why}`;

@@ -103,7 +103,9 @@ describe('Flagger', () => {
   });
 
   test('an Event of an earlier release is no reason', () =>
-    expect(flagger.read(snapshot('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text).toContain('no Event'));
+    expect(flagger.read(snapshot('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text).toContain(
+      'no readable Event',
+    ));
 
   test.each([
     [{ analysis: { stepWeight: 20, maxWeight: 50, interval: '1m30s' } }, '2000/90 4000/90 6000/90'],

@@ -78,7 +78,7 @@ describe('a live holder', () => {
     const told = tell(orders(), [until(40, renewed()), at(40, stateGone, leaseGone)]);
 
     expect(told).toMatchObject({ exitCode: 0, patches: [] });
-    expect(told.log).toContain('the rollout is over');
+    expect(told.log).toContain('The rollout has ended');
   });
 });
 
@@ -180,7 +180,7 @@ describe('a route that takes nothing', () => {
     const told = tell(orders(), story, 120);
 
     expect(objects(told)).toEqual([HTTP, GRPC]);
-    expect(told.log).toContain('its way back is closed: httproutes.v1.gateway.networking.k8s.io checkout');
+    expect(told.log).toContain('rollback is no longer available: httproutes.v1.gateway.networking.k8s.io checkout');
   });
 
   test("with another rollout's mark is left alone too", () => {

@@ -59,7 +59,7 @@ const steer =
       stableHash === currentHash(object)
     )
       return problem(
-        `${dialect.title} is promoting it, and cannot be stopped; release the earlier image when it has ended`,
+        `${dialect.title} is already promoting it and cannot be stopped. When it has finished, release the previous image`,
       );
     if (command === 'pause') return ok(switched(snapshot, 'paused', true));
     const field = command === 'abort' ? '/status/abort' : '/status/promoteFull';
@@ -77,13 +77,13 @@ const workloadObstacles: ExternalController['obstacles'] = (snapshot) => {
       finding(
         'controller-target-kind',
         refText(snapshot.ref),
-        `its workloadRef is a ${plain(kind)}, and only a Deployment is followed`,
-        'Release it by its own means',
+        `Its \`workloadRef\` is a ${plain(kind)}, but only a Deployment is supported`,
+        'Release it without this action',
       ),
     ];
   const workload = objectIn(snapshot.seen, holderOf(snapshot));
   if (workload === null || deploymentOf(workload).replicas === 0) return [];
-  const message = `the Deployment ${workload.metadata.name} of its workloadRef has pods of its own, which would all get a new image at once`;
+  const message = `Deployment ${workload.metadata.name} in its \`workloadRef\` still has pods, which would all get the new image at once`;
   return [
     finding(
       'argo-workload-ref-pods',
@@ -103,8 +103,8 @@ const obstacles =
         finding(
           'argo-invalid-spec',
           refText(snapshot.ref),
-          `${dialect.title} refuses it: ${invalid}`,
-          'Correct it, and run again',
+          `${dialect.title} reports an invalid spec: ${invalid}`,
+          'Fix the Rollout, then re-run the job',
         ),
       ];
     if (currentHash(snapshot.object) !== '') return workloadObstacles(snapshot);
@@ -112,8 +112,8 @@ const obstacles =
       finding(
         'controller-not-ready',
         refText(snapshot.ref),
-        `${dialect.title} has not taken Rollout ${snapshot.ref.name} up`,
-        'See that its controller runs, and run again',
+        `${dialect.title} has not reconciled Rollout ${snapshot.ref.name} yet`,
+        'Check that the controller is running, then re-run the job',
       ),
     ];
   };
@@ -166,9 +166,20 @@ export const rolloutController = (dialect: Dialect): ExternalController => ({
       verbs: ['get', 'list', 'patch'],
       why: 'start, follow and pause the release',
     },
-    { group: 'argoproj.io', resource: 'rollouts/status', verbs: ['patch'], why: 'resume, promote and abort it' },
-    { group: 'argoproj.io', resource: 'analysisruns', verbs: [], optional: ['list'], why: 'show its measurements' },
-    { group: 'apps', resource: 'replicasets', verbs: ['list'], why: 'tell which revision a status speaks of' },
+    {
+      group: 'argoproj.io',
+      resource: 'rollouts/status',
+      verbs: ['patch'],
+      why: 'resume, promote and abort the release',
+    },
+    {
+      group: 'argoproj.io',
+      resource: 'analysisruns',
+      verbs: [],
+      optional: ['list'],
+      why: 'show analysis measurements',
+    },
+    { group: 'apps', resource: 'replicasets', verbs: ['list'], why: "match the Rollout's status to a revision" },
   ],
   returnsToStable: true,
   startsWhilePromoting: true,

@@ -39,7 +39,7 @@ const steer: ExternalController['steer'] = (snapshot, command) => {
   if (!usual.ok) return usual;
   if (!isCanary(object) && (command === 'abort' || command === 'promote'))
     return problem(
-      `${title} can ${command} only with the canary strategy; \`resume\` it, or release the earlier image`,
+      `${title} supports \`${command}\` only with the canary strategy. Use \`resume\`, or release the previous image`,
     );
   if (command !== 'promote') return ok(usual.value.map(onObject));
   // Nor has it `promoteFull`.

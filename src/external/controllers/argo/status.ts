@@ -84,11 +84,11 @@ const lateness = (rollout: KubeObject, title: string): Reason | null => {
 const UNVERIFIED = 'the load balancer has not confirmed the weight yet';
 
 const doingOf = (rollout: KubeObject): string | null => {
-  if (pausesOf(rollout).some((reason) => reason.startsWith('Inconclusive'))) return 'its analysis is inconclusive';
+  if (pausesOf(rollout).some((reason) => reason.startsWith('Inconclusive'))) return 'the analysis is inconclusive';
   if (isUnverified(rollout)) return UNVERIFIED;
   const step = writtenSteps(rollout)[indexOf(rollout)] ?? {};
   const kind = ['analysis', 'experiment', 'plugin'].find((one) => one in step);
-  return kind === undefined ? null : `its ${kind} runs`;
+  return kind === undefined ? null : `its ${kind} is running`;
 };
 
 const stepping = (rollout: KubeObject, base: ControllerStatus, canary: KubeObject | null): ControllerStatus => {
@@ -329,8 +329,8 @@ const abortReason = (snapshot: ControllerSnapshot, title: string): Reason => {
   const failed = checksOf(snapshot).find(({ verdict }) => verdict === 'failed');
   if (cause === '')
     return failed === undefined
-      ? reasonOf('aborted-by-user', `somebody aborted it in ${title}`)
-      : reasonOf('metric-failed', `${title}: ${failed.name} failed: ${failed.explanation}`, failed.name);
+      ? reasonOf('aborted-by-user', `Aborted by a user in ${title}`)
+      : reasonOf('metric-failed', `${title} reports that ${failed.name} failed (${failed.explanation})`, failed.name);
   const [ofMetric, metric = null] = /Metric "(.+?)" assessed Failed.*/.exec(cause) ?? [];
   if (ofMetric !== undefined) return reasonOf('metric-failed', `${title}: ${ofMetric}`, metric);
   return reasonOf(cause.includes('timed out progressing') ? 'canary-not-ready' : 'engine-failed', `${title}: ${cause}`);

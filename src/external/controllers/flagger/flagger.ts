@@ -131,7 +131,7 @@ const isAbout = (complaint: string, name: string): boolean =>
 
 const limitText = ({ name, threshold, thresholdRange }: Fields): string => {
   const { min, max } = fieldsOf(thresholdRange ?? { [name === 'request-success-rate' ? 'min' : 'max']: threshold });
-  const limits = [typeof min === 'number' && `at least ${min}`, typeof max === 'number' && `at most ${max}`];
+  const limits = [typeof min === 'number' && `min ${min}`, typeof max === 'number' && `max ${max}`];
   return limits.filter((one) => one !== false).join(', ');
 };
 
@@ -152,7 +152,10 @@ const checksOf = (
 
 const failureOf = ({ object }: ControllerSnapshot, complaint: string | null): Reason => {
   if (complaint === null)
-    return reasonOf('engine-failed', 'Flagger gave it up, and no Event that can be read says why; its log does');
+    return reasonOf(
+      'engine-failed',
+      'Flagger rolled the release back, and no readable Event gives the reason. Check the Flagger logs',
+    );
   const text = `Flagger: ${complaint}`;
   const metric = checksOf(object, 'pending').find(({ name }) => isBeyond(complaint, name));
   if (metric !== undefined) return reasonOf('metric-failed', text, metric.name);
@@ -185,7 +188,7 @@ const baseline = (snapshot: ControllerSnapshot): Readonly<Record<'hash' | 'turn'
   turn: textOf(conditionOf(snapshot.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
   tick: textAt(snapshot.object, '/status/lastTransitionTime'),
   // A promotion that is under way has written its id already, and still counts as one since the baseline.
-  promotion: isPromoting(snapshot) ? 'under way' : promotionId(snapshot),
+  promotion: isPromoting(snapshot) ? 'in progress' : promotionId(snapshot),
 });
 
 /** The primary's images do not prove a promotion: a release that changes only configuration has the same ones. */
@@ -253,7 +256,7 @@ const promotion = (snapshot: ControllerSnapshot, isNext: boolean): ControllerSta
   const isLate = conditionOf(primary?.['status'], 'Progressing')?.['reason'] === 'ProgressDeadlineExceeded';
   const isOnCanary = hasHalted(snapshot);
   if (isOnCanary || (isLate && !isDone && phaseOf(snapshot) === 'Succeeded')) {
-    const text = `${primaryOf(snapshot).name} did not become ready${isOnCanary ? ', and Flagger has put all traffic on the canary' : ''}`;
+    const text = `${primaryOf(snapshot).name} did not become ready${isOnCanary ? ', and Flagger has shifted all traffic to the canary' : ''}`;
     return {
       ...base,
       phase: 'stuck',
@@ -285,9 +288,8 @@ const analysing = (snapshot: ControllerSnapshot): ControllerStatus => {
   const complaint = complaintSince(snapshot, Date.parse(baseline(snapshot).tick) - 1_000);
   const iterations = iterationsOf(object);
   const doing = [
-    gateOf(snapshot) ??
-      (iterations > 0 && done > 0 ? `iteration ${Math.min(done, iterations)} of ${iterations}` : null),
-    failures > 0 ? `failed checks: ${failures} of ${thresholdOf(object)}` : null,
+    gateOf(snapshot) ?? (iterations > 0 && done > 0 ? `iteration ${Math.min(done, iterations)}/${iterations}` : null),
+    failures > 0 ? `${failures}/${thresholdOf(object)} failed checks` : null,
     gateOf(snapshot) === null ? complaint : null,
   ].filter((one) => one !== null);
   return {
@@ -323,9 +325,9 @@ const statusOfRelease = (snapshot: ControllerSnapshot, revision: Revision): Cont
 const abort = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
   const { ref, object } = snapshot;
   if (isPromoting(snapshot) || isSkipped(object))
-    return problem('Flagger cannot abort a promotion; release the earlier image when it has ended');
+    return problem('Flagger cannot abort a promotion. When it has finished, release the previous image');
   if (!ANALYSING.includes(phaseOf(snapshot)))
-    return problem('Flagger cannot abort before its analysis has begun; the canary has no users yet');
+    return problem('Flagger cannot abort before its analysis has started. The canary has no traffic yet');
   const count = jsonPatch(ref, [
     testOf('/status/lastAppliedSpec', baseline(snapshot).hash),
     addAt('/status/failedChecks', thresholdOf(object)),
@@ -339,13 +341,13 @@ const abort = (snapshot: ControllerSnapshot): ReturnType<ExternalController['ste
 
 const steer: ExternalController['steer'] = (snapshot, command) => {
   const gate = gateOf(snapshot);
-  const closed = problem(`Flagger waits for ${gate}, which only the server behind that webhook can open`);
+  const closed = problem(`Flagger is waiting for ${gate}, which only the webhook's server can approve`);
   if (command === 'abort') return abort(snapshot);
   if (command === 'resume') {
     if (isSet(snapshot.object, '/spec/suspend')) return ok(switched(snapshot, 'suspend', false));
     return gate === null ? problem('the release is not paused') : closed;
   }
-  if (isPromoting(snapshot) || isSkipped(snapshot.object)) return problem('Flagger is promoting it already');
+  if (isPromoting(snapshot) || isSkipped(snapshot.object)) return problem('Flagger is already promoting it');
   if (command === 'pause') return ok(switched(snapshot, 'suspend', true));
   if (phaseOf(snapshot) === 'Waiting') return closed;
   return ok([...switched(snapshot, 'skipAnalysis', true), ...switched(snapshot, 'suspend', false)]);
@@ -355,11 +357,11 @@ const steer: ExternalController['steer'] = (snapshot, command) => {
 const stallFindings: ExternalController['obstacles'] = (snapshot) => {
   const stall = stallOf(snapshot.object);
   if (stall === null) return [];
-  const message = `the release would never finish, because ${stall}`;
+  const message = `The release would never finish, because ${stall}`;
   const advice = 'Set `stepWeight`, increasing `stepWeights` or `iterations` in `spec.analysis`';
   if (textAt(snapshot.object, '/spec/provider') !== '')
     return [finding('flagger-never-finishes', refText(snapshot.ref), message, advice)];
-  const unless = `unless its controller runs with \`-mesh-provider=kubernetes\`, ${message}`;
+  const unless = `The release would never finish unless Flagger runs with \`-mesh-provider=kubernetes\`, because ${stall}`;
   return [finding('flagger-never-finishes', refText(snapshot.ref), unless, advice, { severity: 'warning' })];
 };
 
@@ -370,8 +372,8 @@ const obstacles: ExternalController['obstacles'] = (snapshot) => {
       finding(
         'controller-target-kind',
         refText(snapshot.ref),
-        `its target is a ${plain(kind)}, and only a Deployment is followed`,
-        'Release it by its own means',
+        `Its \`targetRef\` is a ${plain(kind)}, but only a Deployment is supported`,
+        'Release it without this action',
       ),
     ];
   if (/^(?:|Initializing|Terminat.*)$/.test(phaseOf(snapshot)))
@@ -379,25 +381,25 @@ const obstacles: ExternalController['obstacles'] = (snapshot) => {
       finding(
         'controller-not-ready',
         refText(snapshot.ref),
-        `Flagger is not in charge of ${targetOf(snapshot).name} (phase: ${plain(phaseOf(snapshot)) || 'none'}), so a new image would reach all users at once`,
-        'Run again when the phase is Initialized',
+        `Flagger does not manage ${targetOf(snapshot).name} yet (phase ${plain(phaseOf(snapshot)) || 'none'}), so a new image would reach all users at once`,
+        'Re-run the job when the phase is Initialized',
       ),
     ];
-  const halted = 'after a failed promotion the canary has all traffic, so a new image would reach all users at once';
+  const halted = 'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
   if (hasHalted(snapshot))
     return [
       finding(
         'flagger-failed-promotion',
         refText(snapshot.ref),
         halted,
-        `Mend ${primaryOf(snapshot).name}, and set the next image by hand`,
+        `Fix ${primaryOf(snapshot).name}, and set the next image manually`,
       ),
     ];
   const skipped = finding(
     'flagger-skip-analysis',
     refText(snapshot.ref),
-    'Flagger skips its analysis, and promotes whatever becomes ready',
-    'See to `spec.skipAnalysis`',
+    'Flagger skips its analysis and promotes any version that becomes ready',
+    'Remove `spec.skipAnalysis` to get a canary analysis',
   );
   return isSkipped(snapshot.object) ? [skipped] : stallFindings(snapshot);
 };
@@ -410,10 +412,10 @@ export const flagger: ExternalController = {
       group: 'flagger.app',
       resource: 'canaries',
       verbs: ['get', 'list', 'patch'],
-      why: 'follow and steer the release',
+      why: 'follow and control the release',
     },
-    { group: 'flagger.app', resource: 'canaries/status', verbs: ['patch'], why: 'abort it' },
-    { group: '', resource: 'events', verbs: [], optional: ['list'], why: 'tell why a check failed' },
+    { group: 'flagger.app', resource: 'canaries/status', verbs: ['patch'], why: 'abort the release' },
+    { group: '', resource: 'events', verbs: [], optional: ['list'], why: 'report why a check failed' },
   ],
   // It would go on with the old pods, and remember the hash of the version that was given up as promoted.
   returnsToStable: false,
