@@ -30,7 +30,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'a weight is not held',
     file: 'src/rollout/machine/phases/progressing.ts',
-    find: "if (left > 0) return 'the interval';",
+    find: "if (left > 0) return 'the step interval';",
     put: '',
   },
   {
@@ -42,8 +42,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'stable gets traffic before it is ready',
     file: 'src/rollout/machine/phases/promoting.ts',
-    find: "if (observed === null) return 'a look at stable';",
-    put: "return observed === null ? 'a look at stable' : null;",
+    find: "if (observed === null) return 'the status of stable';",
+    put: "return observed === null ? 'the status of stable' : null;",
   },
   {
     name: 'users stay on a canary without pods',

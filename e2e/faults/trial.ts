@@ -197,7 +197,7 @@ const tailOf = ({ log }: Ended): string =>
   log
     .trimEnd()
     .split('\n')
-    .filter((line) => !line.startsWith('::add-mask::'))
+    .filter((line) => !/^::(add-mask|debug)::/.test(line))
     .slice(-60)
     .join('\n');
 

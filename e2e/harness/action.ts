@@ -202,6 +202,6 @@ export const tailOf = (run: ActionRun): string =>
   run.log
     .trimEnd()
     .split('\n')
-    .filter((line) => !line.startsWith('::add-mask::'))
+    .filter((line) => !/^::(add-mask|debug)::/.test(line))
     .slice(-12)
     .join(' ⏎ ');

@@ -39,7 +39,7 @@ const reverted = async (context: Context, moment: Moment): Promise<void> => {
   claims.claim('the tool may revert the route', status === 200, status);
   claimStatus(context, run, 'rolled-back', 'route-changed', 1);
   const reason = run.outputs['reason'] ?? '';
-  claims.claim('it says who did', reason.startsWith('Argo CD changed our entries of the route'), reason);
+  claims.claim('it says who did', reason.startsWith('The route was changed by Argo CD'), reason);
   claims.note('from the revert to the end of the run', `${((run.endedAt - revertedAt) / 1000).toFixed(1)} s`);
   const seen = opened.traffic.answers.filter(({ version }) => version === NEW).length;
   if (moment === 'settle') claims.claim('no user ever reached the canary', seen === 0, seen);

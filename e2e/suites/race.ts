@@ -25,7 +25,7 @@ const writersOf = (events: readonly AuditEvent[]): readonly string[] => [
 /** Names the run that holds the lock, since when, and where its rollout stands. */
 const explains = (run: ActionRun, winner: string): boolean => {
   const reason = run.outputs['reason'] ?? '';
-  const where = /(preparing|step \d+ of \d+|promoting)/.test(reason);
+  const where = /(preparing|step \d+\/\d+|promoting)/.test(reason);
   return reason.includes(winner) && /since \d{4}-\d\d-\d\dT/.test(reason) && where;
 };
 

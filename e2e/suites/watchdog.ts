@@ -171,7 +171,7 @@ const late = async (context: Context): Promise<void> => {
   await kill(watch);
   await context.kube.until(
     'its look',
-    async () => pod.log().includes('its way back is closed'),
+    async () => pod.log().includes('rollback is no longer available'),
     AFTER_MS + SLACK_MS + 30_000,
   );
   const lookedAt = Date.now();

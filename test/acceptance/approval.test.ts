@@ -27,7 +27,7 @@ describe.concurrent('a step that must be approved', () => {
       expect(status.result).toMatchObject({ rollouts: [{ waits: ['approval'], weight: 20 }] });
       expectStatus(approval, 'accepted', 'handed-over', 0);
       expectStatus(ended, 'promoted', 'completed', 0);
-      expect(ended.stdout).toMatch(/mona asked to resume: that approves this step/);
+      expect(ended.stdout).toMatch(/Received `resume` from mona\. Step approved/);
       expect(ended.report).toMatch(/mona/);
       expect(imageOfStable(shop)).toBe(GOOD);
       expect(shop.traffic.report().lostBy).toEqual({});
@@ -47,7 +47,7 @@ describe.concurrent('a step that must be approved', () => {
 
       for (const refused of [stranger, promotion]) {
         expectStatus(refused, 'rejected', 'command-refused', 1);
-        expect(refused.outputs['reason']).toMatch(/tessa is not one of the approvers \(hubot, mona\)/);
+        expect(refused.outputs['reason']).toMatch(/tessa is not an approver \(hubot, mona\)/);
       }
       expect([phase, weights]).toEqual(['progressing', [80, 20]]);
       expectStatus(approver, 'accepted', 'handed-over', 0);
@@ -69,7 +69,7 @@ describe.concurrent('a step that must be approved', () => {
       const ended = await release.ended;
 
       expectStatus(own, 'rejected', 'command-refused', 1);
-      expect(own.outputs['reason']).toMatch(/started the rollout and may not approve it/);
+      expect(own.outputs['reason']).toMatch(/started the rollout, and self-approval is disabled/);
       expect(waits).toEqual([80, 20]);
       expectStatus(ended, 'promoted', 'completed', 0);
       await expectClean(shop);

@@ -57,7 +57,7 @@ describe.concurrent("stable's own strategy", () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expectFinding(release, 'strategy-recreate', 'warning', '`allow: Recreate`');
-      expect(release.stdout).toMatch(/warning: .*\[strategy-recreate\]/);
+      expect(release.stdout).toMatch(/Warning: .*\[strategy-recreate\]/);
       expect(imageOfStable(shop)).toBe(GOOD);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);

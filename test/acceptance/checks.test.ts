@@ -79,7 +79,7 @@ describe.concurrent('the checks of the user', () => {
       );
       const release = await shop.release({ checks: CHECKS, weights: '20, 50' });
 
-      await expectRolledBack(shop, release, /\/api\/orders\?limit=1: the answer does not have/);
+      await expectRolledBack(shop, release, /\/api\/orders\?limit=1: the response body does not contain/);
       expect(`${release.stdout}${release.summary}`).not.toContain('hunter2');
     }),
   );

@@ -248,7 +248,7 @@ describe.concurrent('the cluster', () => {
       const release = await shop.release({ command });
 
       expect(release.outputs['status'], release.stdout).toBe(status);
-      expect(release.stdout.match(/asking again, for at most 30 s/g) ?? []).toHaveLength(command === 'run' ? 1 : 0);
+      expect(release.stdout.match(/Retrying for up to 30s/g) ?? []).toHaveLength(command === 'run' ? 1 : 0);
     })(),
   );
 

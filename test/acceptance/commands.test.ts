@@ -53,7 +53,7 @@ describe.concurrent('a command from another job', () => {
 
       expectStatus(abort, 'accepted', 'handed-over', 0);
       expectStatus(ended, 'aborted', 'aborted-by-user', 0);
-      expect(ended.outputs).toMatchObject({ 'final-weight': '0', reason: 'mona asked for it' });
+      expect(ended.outputs).toMatchObject({ 'final-weight': '0', reason: 'Aborted by mona' });
       expect(imageOfStable(shop)).toBe(STABLE);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
@@ -108,7 +108,7 @@ describe.concurrent('a command from another job', () => {
       await release.ended;
 
       expectStatus(none, 'accepted', 'listed', 0);
-      expect([none.outputs['reason'], entriesOf(none)]).toEqual(['no rollout is open', []]);
+      expect([none.outputs['reason'], entriesOf(none)]).toEqual(['No rollout is in progress', []]);
       for (const status of statuses) {
         expectStatus(status, 'accepted', 'listed', 0);
         expect(entriesOf(status)).toMatchObject([
@@ -149,7 +149,7 @@ describe.concurrent('an annotation by kubectl', () => {
       expect(looks).toBeLessThanOrEqual(LOOKS_IN_TWO_S);
       expect(paused?.asked).toMatchObject([{ name: 'pause', refused: null }]);
       expectStatus(ended, 'aborted', 'aborted-by-user', 1);
-      expect(ended.outputs['reason']).toBe('somebody with access to the cluster asked for it');
+      expect(ended.outputs['reason']).toBe('Aborted by a cluster user');
       await expectClean(shop);
     }),
   );
@@ -165,7 +165,7 @@ describe.concurrent('an annotation by kubectl', () => {
       const ended = await release.ended;
 
       expectStatus(ended, 'promoted', 'completed', 0);
-      expect(ended.report).toMatch(/names the rollout 0000aaaa/);
+      expect(ended.report).toMatch(/is for rollout 0000aaaa/);
       await expectClean(shop);
     }),
   );

@@ -47,7 +47,7 @@ prometheus-headers: "Authorization: Bearer x"
 watchdog-image: registry.example/dog:1
 `;
 
-describe.concurrent('mistakes in the configuration', () => {
+describe.concurrent('configuration errors', () => {
   test(
     'are told all at once, at their line and column, and nobody is asked anything',
     inShop({}, (shop) =>
@@ -78,7 +78,7 @@ describe.concurrent('mistakes in the configuration', () => {
           'ready-timeout',
         ])
           expect(release.everything).toContain(text);
-        expect(release.outputs['reason']).toMatch(/^\d+ mistakes in the configuration$/);
+        expect(release.outputs['reason']).toMatch(/^\d+ configuration errors$/);
       }),
     ),
   );

@@ -160,7 +160,7 @@ describe('a followed release', () => {
       expectStatus(await shop.start({ metrics, 'no-data-timeout': '30s' }).ended, 'rolled-back', 'metric-no-data', 1);
       const unjudged = await shop.start({ metrics }).ended;
       expect(unjudged.result.warnings).toContain(
-        'it was promoted before the metric "errors" had enough data to judge it',
+        'The release was promoted before metric "errors" had enough data for an analysis',
       );
     }),
   );

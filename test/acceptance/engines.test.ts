@@ -136,7 +136,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
       await pass(15_000);
       shop.setImage(GOOD);
       expectStatus(await ended, 'promoted', 'completed', 0);
-      expect((await ended).stdout).toContain('waiting for the Flux Kustomization apps');
+      expect((await ended).stdout).toContain('Waiting for the Flux Kustomization apps');
       expect(shop.cluster.writes()).toEqual([]);
     }),
   );

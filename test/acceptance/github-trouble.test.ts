@@ -124,7 +124,7 @@ describe.concurrent('GitHub', () => {
       const worked = shop.cluster.calls.filter(({ userAgent }) => userAgent.startsWith('canary-rollout/'));
       const [from, until] = [worked[0]?.at ?? 0, worked.at(-1)?.at ?? 0];
       const awaited = asked.filter(([sent]) => sent < from || sent > until);
-      const told = Number(/^waited (\S+) s for GitHub, without an answer$/m.exec(release.stdout)?.[1]);
+      const told = Number(/^Waited (\S+)s for GitHub without a response$/m.exec(release.stdout)?.[1]);
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(warnings(release, /not reached \(no answer within/)).toHaveLength(2);
       expect(told).toBeGreaterThan(3);

@@ -93,7 +93,7 @@ describe.concurrent('a route owned by a controller', () => {
       );
       expect(release.summary).toContain(`'.spec.rules[]?.backendRefs[]? | select(.name == "checkout-canary")'`);
       expect(outsideFences(release.summary)).not.toContain('ignoreDifferences');
-      expect(release.stdout).toContain('watching for 15 s whether the entry stands');
+      expect(release.stdout).toContain('Waiting 15s to check that the route change is not reverted');
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
     }),
   );
@@ -127,7 +127,7 @@ describe.concurrent('a first weight that few pods cannot express', () => {
       expectFinding(refused, 'replicas-rounding', 'error');
       expect(refused.summary).toMatch(/\b9 stable pods.*`allow: rounding`/);
       expectStatus(planned, 'planned', 'planned', 0);
-      expect(planned.summary).toContain('5 % was asked for first');
+      expect(planned.summary).toContain('The first weight is 5%');
       const promoted = await shop.release({ ...worker, allow: 'rounding' });
       expectStatus(promoted, 'promoted', 'completed', 0);
       expect(promoted.result.steps.map(({ weight }) => weight)).toEqual([25, 50]);

@@ -217,7 +217,7 @@ describe.concurrent('the first release of a Deployment', () => {
         'final-weight': '100',
         'steps-completed': '0',
       });
-      expect(release.outputs['reason']).toContain('nothing to compare it with');
+      expect(release.outputs['reason']).toContain('there was no canary analysis');
       const { metadata } = shop.object('Deployment', 'checkout');
       expect({ ...metadata.labels }).toEqual({});
       expect(Object.keys(metadata.annotations ?? {}).filter((key) => key.includes('canary-rollout'))).toEqual([]);
@@ -271,7 +271,7 @@ describe.concurrent('the first release of a Deployment', () => {
       );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'canary-not-ready' });
-      expect(release.outputs['reason']).toContain('somebody else has changed it');
+      expect(release.outputs['reason']).toContain('another client has changed it');
       expect(shop.object('Deployment', 'checkout').metadata.name).toBe('checkout');
     }),
   );
@@ -325,7 +325,7 @@ describe.concurrent('the first release of a Deployment', () => {
       const next = await releaseFile(shop, yamlOf(deploymentOf({ image: GOOD })));
 
       expect(next.outputs, next.stdout).toMatchObject({ status: 'promoted' });
-      expect(next.outputs['reason']).toContain('nothing to compare it with');
+      expect(next.outputs['reason']).toContain('there was no canary analysis');
       expect(containerIn(shop)).toMatchObject({ image: GOOD });
       await expectClean(shop);
     }),

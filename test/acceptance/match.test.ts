@@ -139,7 +139,7 @@ describe.concurrent('a cohort', () => {
       const release = await shop.release(MATCH);
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.result.warnings.join()).toMatch(/no request with the header x-plan: beta was counted/);
+      expect(release.result.warnings.join()).toMatch(/received no request with header x-plan: beta/);
     }),
   );
 
@@ -147,7 +147,7 @@ describe.concurrent('a cohort', () => {
     [{ preview: 'header x-canary' }, 'invalid-config', /`match` and `preview` are both given/],
     [{ match: '' }, 'invalid-config', /`match-for` is the time of `match`/],
     [{ 'match-for': '6h' }, 'invalid-config', /the `timeout` is/],
-    [{ route: 'replicas' }, 'route-unsupported', /cannot tell requests by the header x-plan.*these can: /s],
+    [{ route: 'replicas' }, 'route-unsupported', /cannot tell requests by header x-plan.*these can: /s],
   ])('is refused with %j', (inputs, code, message) =>
     inShop({ rps: 50 }, async (shop) => {
       const release = await shop.release({ ...MATCH, ...inputs });

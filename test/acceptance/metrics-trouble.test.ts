@@ -94,7 +94,7 @@ describe.concurrent('a metric', () => {
         'failed-metric': 'load',
         'final-weight': '0',
       });
-      expect(release.outputs['reason']).toContain('could not be judged');
+      expect(release.outputs['reason']).toContain('had no usable data');
     }),
   );
 
@@ -199,7 +199,7 @@ describe.concurrent('the metrics store', () => {
         const release = await shop.release({ metrics: ERRORS_METRIC, prometheus });
 
         expect(release.outputs['status']).toBe('rejected');
-        expect(release.everything).toMatch(/link-local or metadata address/);
+        expect(release.everything).toMatch(/link-local or cloud metadata address/);
         expect(shop.cluster.writes()).toEqual([]);
       })();
     },

@@ -50,7 +50,7 @@ test('a pattern and `deployment` choose one release, which gets the usual config
 test('every path that cannot be read is named at once', async () => {
   const run = await migrate({ from: 'nowhere, ../acceptance\ncluster' });
 
-  expect([run.code, run.outputs['reason']]).toEqual([1, '3 mistakes in the configuration']);
+  expect([run.code, run.outputs['reason']]).toEqual([1, '3 configuration errors']);
   expect(run.summary).toMatch(/checkout step.*inside the workspace.*stands alone/s);
 });
 

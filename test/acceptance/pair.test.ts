@@ -179,7 +179,7 @@ describe.concurrent('a pair beside a route', () => {
       const release = await run.ended;
 
       expectStatus(release, 'rolled-back', 'canary-not-ready', 1);
-      expect(release.result.reason).toContain('somebody changed the image of the Deployment checkout-b');
+      expect(release.result.reason).toContain('The image of Deployment checkout-b was changed');
       expect(JSON.stringify(shop.object('Deployment', 'checkout-b').spec)).toContain(other);
       await expectClean(shop);
     }),

@@ -96,7 +96,7 @@ describe.concurrent('a preview', () => {
     const ended = await release.ended;
 
     expectStatus(ended, 'promoted', 'completed', 0);
-    expect(ended.stdout).toMatch(/weight 50 % is in force \(.*\); judging the canary before the steps are skipped/);
+    expect(ended.stdout).toMatch(/Canary weight is 50% \(.*\)\. Analysing the canary once before skipping/);
   });
 
   test200('stays open when the job ends at weight 0, until another job lets the users in', async (shop) => {

@@ -53,8 +53,8 @@ describe.concurrent('promote-at: last-step', () => {
       const [release, least] = await watchStable(shop, shop.release(IN_PLACE));
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.stdout).toContain('updating the Deployment checkout in place, with 50 % on the canary');
-      expect(release.stdout).toContain('stable is updated; judging it with the 50 % it has');
+      expect(release.stdout).toContain('Updating stable Deployment checkout in place, with the canary at 50%');
+      expect(release.stdout).toContain('Stable is updated. Analysing it at 50% of traffic');
       // 25 % of three, the default, is no pod.
       expect(least).toBe(3);
       expect(canarySizes(shop)).toEqual([2]);

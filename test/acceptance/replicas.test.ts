@@ -69,7 +69,7 @@ describe.concurrent('a rollback by the number of pods', () => {
       const release = await abortAtFirstStep(shop);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted' });
-      expect(release.stdout).not.toContain('seen to be empty');
+      expect(release.stdout).not.toContain('Canary drained');
       expect(release.summary).toContain('1 canary pod is still terminating after 5 min');
       expect(release.summary).toContain('not confirmed yet');
       expect(release.summary).not.toContain('All traffic is on');
@@ -160,7 +160,7 @@ describe.concurrent('a release by the number of pods', () => {
       const release = await shop.release({ ...SPLIT, weights: '25', metrics });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(release.everything).not.toContain('was not judged');
+      expect(release.everything).not.toContain('was not analysed');
     }),
   );
 

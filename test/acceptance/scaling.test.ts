@@ -57,7 +57,7 @@ describe.concurrent('stable that is scaled while a weight is held', () => {
       const release = await shop.release({ interval: '60s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
-      expect(release.outputs['reason']).toContain('there is nothing to go back to');
+      expect(release.outputs['reason']).toContain('Stable cannot take traffic');
       expect(shop.object('HTTPRoute', 'checkout').spec).toMatchObject({
         rules: [{ backendRefs: [{ weight: 50 }, { name: 'checkout-canary', weight: 50 }] }],
       });

@@ -39,14 +39,14 @@ describe.concurrent('several routes to one Service', () => {
   );
 
   test(
-    'one named: its release says "all traffic of the route", and names the other',
+    'one named: its release says "all traffic on the route", and names the other',
     inTwo(async (shop) => {
       const release = await shop.release({ metrics: ERRORS_METRIC });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.outputs['reason']).toBe('the new version serves all traffic of the route');
+      expect(release.outputs['reason']).toBe('The new version serves all traffic on the route');
       expectFinding(release, 'bypass-route', 'warning', 'HTTPRoute admin');
-      expect(release.report).toContain('serves all traffic of the route');
+      expect(release.report).toContain('serves all traffic on the route');
       expect(release.everything).not.toMatch(/serves all traffic(?! of)/);
       expect(weightsOf(shop, 'admin')).toEqual([]);
     }),
@@ -58,7 +58,7 @@ describe.concurrent('several routes to one Service', () => {
       const release = await shop.release({ route: 'httproute/checkout\nhttproute/admin', metrics: ERRORS_METRIC });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.outputs['reason']).toBe('the new version serves all traffic');
+      expect(release.outputs['reason']).toBe('The new version serves all traffic');
       expect(weightsOf(shop, 'admin')).toEqual(weightsOf(shop, 'checkout'));
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);

@@ -53,7 +53,7 @@ describe.concurrent('a sweep of a paused rollout', () => {
       const swept = await sweep(shop, '*');
 
       expectSwept(swept, { phase: 'paused', weight: 20, lock: 'free', failed: false });
-      expect(entriesOf(swept)[0]?.note).toMatch(/paused on purpose/);
+      expect(entriesOf(swept)[0]?.note).toMatch(/^Paused\./);
       expect(shop.prometheus.requests.length).toBeGreaterThan(asked);
       expect([weightsOf(shop), holderOf(shop), stateOf(shop)?.phase]).toEqual([[80, 20], '', 'left']);
       expectNobodyLost(shop);
@@ -69,7 +69,7 @@ describe.concurrent('a sweep of a paused rollout', () => {
       const swept = await sweep(shop);
 
       expectSwept(swept, { phase: 'rolled-back', weight: 0, failed: false });
-      expect(swept.everything).toMatch(/nobody resumed it within 1 s/);
+      expect(swept.everything).toMatch(/not resumed within 1s/);
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
       expect(imageOfStable(shop)).toBe(STABLE);
       expectNobodyLost(shop);
@@ -85,7 +85,7 @@ describe.concurrent('a sweep of a paused rollout', () => {
       const swept = await sweep(shop);
 
       expectSwept(swept, { phase: 'promoted', weight: 100, failed: false });
-      expect(swept.stdout).toMatch(/shop\/checkout: somebody with access to the cluster asked to resume/);
+      expect(swept.stdout).toMatch(/shop\/checkout: Received `resume` from a cluster user/);
       expect(imageOfStable(shop)).toBe(GOOD);
       expectNobodyLost(shop);
       await expectClean(shop);

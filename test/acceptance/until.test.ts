@@ -96,7 +96,7 @@ describe.concurrent('a release until a weight', () => {
       const blind = await give(shop, 'resume', { prometheus: '' });
 
       expectStatus(pause, 'rejected', 'command-refused', 1);
-      expect(pause.outputs['reason']).toMatch(/paused already/);
+      expect(pause.outputs['reason']).toMatch(/already paused/);
       expectStatus(blind, 'rejected', 'command-refused', 1);
       expect(blind.outputs['reason']).toMatch(/`prometheus`/);
       expect([weightsOf(shop), stateOf(shop)?.phase]).toEqual([[80, 20], 'left']);

@@ -60,7 +60,7 @@ describe.concurrent('with a store that is late', () => {
       expect(store.asked.length - before).toBeLessThanOrEqual(
         Number(/1 request every 10 s: about (\d+)/.exec(summary)?.[1]),
       );
-      expect(run.everything).not.toMatch(new RegExp(`not judged|${STORE_KEY}`));
+      expect(run.everything).not.toMatch(new RegExp(`not analysed|${STORE_KEY}`));
       await shop.until('the end of the canary', () => shop.remains().length === 0);
     }),
   );
@@ -71,7 +71,7 @@ describe.concurrent('with a store that is late', () => {
       const run = await release({ image: BAD });
 
       expect(endOf(run), run.stdout).toBe('rolled-back metric-failed');
-      expect(run.summary).toContain('are not in these numbers');
+      expect(run.summary).toContain('these numbers do not include');
       expect(run.summary).toMatch(/At least \d+ user requests failed/);
     }, 'cloudwatch'),
   );
@@ -142,7 +142,7 @@ describe.concurrent('with a store that is late', () => {
       store.control.shown = (hit) => (hit.at > firstAt() + 5_000 ? null : hit);
       const run = await release({ interval: '15m', metrics: JSON.stringify([LATENCY]) });
 
-      expect(run.outputs['reason']).toContain('the store has nothing newer than');
+      expect(run.outputs['reason']).toContain('the metrics provider has no data after');
       expect(Date.now() - firstAt()).toBeLessThan(150_000);
     }),
   );

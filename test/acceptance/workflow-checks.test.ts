@@ -60,7 +60,7 @@ describe.concurrent('a workflow that tests the canary', () => {
         ref: 'main',
         inputs: { deployment: 'checkout', service: 'checkout-canary', weight: '20' },
       });
-      expect(release.stdout).toContain('the workflow smoke-test.yml passed after');
+      expect(release.stdout).toContain('The workflow smoke-test.yml passed after');
       await expectClean(shop);
     }),
   );
@@ -73,7 +73,7 @@ describe.concurrent('a workflow that tests the canary', () => {
         const release = await shop.release({ checks: CHECKS }, { event: MAIN });
 
         const run = `${shop.github.serverUrl}/acme/checkout/actions/runs/9000`;
-        await expectRolledBack(shop, release, /the workflow smoke-test\.yml failed: /);
+        await expectRolledBack(shop, release, /Check failed: workflow smoke-test\.yml failed: /);
         expect(release.outputs['reason']).toContain(run);
         expect(release.result.reason).toContain(run);
         expect(shop.traffic.report().versions['2.0.0']).toBeUndefined();
@@ -98,7 +98,7 @@ describe.concurrent('a workflow that tests the canary', () => {
       const checks = `${CHECKS}\n  within: 2m`;
       const release = await shop.release({ checks }, { event: MAIN, timeoutMs: 600_000 });
 
-      await expectRolledBack(shop, release, /did not end within 2 min, it waits for an approval/);
+      await expectRolledBack(shop, release, /did not finish within 2m, it waits for an approval/);
       expect(shop.github.runs[0]?.cancelledAt).not.toBeNull();
     }),
   );
@@ -158,7 +158,7 @@ describe.concurrent('GitHub', () => {
       await expectRolledBack(
         shop,
         release,
-        /no end of the workflow smoke-test\.yml was heard of within 3 min, GitHub was not reached/,
+        /workflow smoke-test\.yml did not report its status within 3m, GitHub was not reached/,
       );
       expect(Date.now() - from).toBeLessThan(240_000);
     }),

@@ -79,7 +79,7 @@ describe.concurrent('a GitOps tool that reverts the route', () => {
       const release = await shop.release();
 
       expect(await reverting).toBe(200);
-      expectRolledBack(release, 'route-changed', 'Argo CD changed our entries of the route');
+      expectRolledBack(release, 'route-changed', 'The route was changed by Argo CD');
       expect(release.outputs['steps-completed']).toBe('0');
       expect(release.result.harm).toEqual({ canaryRequests: 0, canaryFailures: 0 });
       expect(shop.traffic.report().lostBy).toEqual({});
@@ -93,7 +93,7 @@ describe.concurrent('a GitOps tool that reverts the route', () => {
     inShop({ rps: 50 }, async (shop) => {
       const { release, looks } = await whileHeld(shop, () => void revert(shop), ARGO_CD_REVERTED);
 
-      expectRolledBack(release, 'route-changed', 'Argo CD changed our entries of the route');
+      expectRolledBack(release, 'route-changed', 'The route was changed by Argo CD');
       expect(looks).toBeLessThanOrEqual(LOOKS);
       expect(shop.traffic.report().lostBy).toEqual({});
       expectStable(shop);
@@ -168,7 +168,7 @@ describe.concurrent('what is deleted while a weight is held is noticed at the ne
       const { release, looks } = await whileHeld(shop, () => remove(shop, 'Service', 'checkout'), NO_STABLE_PODS);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
-      expect(release.outputs['reason']).toContain('the Service checkout leads to no pod of stable any more');
+      expect(release.outputs['reason']).toContain('Service checkout no longer selects any stable pod');
       expect(looks).toBeLessThanOrEqual(LOOKS);
       expect(backendsOf(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
     }),

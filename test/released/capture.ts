@@ -48,7 +48,7 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
   ['paused-at-20', { rps: 100 }, leaves({ ...TWO, until: '20' })],
   ['preset-paused-at-20', { rps: 100 }, leaves({ ...TWO, metrics: '- preset: auto', until: '20' })],
   ['until-promotion', { rps: 100 }, leaves({ ...TWO, until: 'promotion' })],
-  ['dead-while-promoting', { rps: 20, pace: { startDelayMs: 1_000 } }, dies({}, /waiting for the updated stable/)],
+  ['dead-while-promoting', { rps: 20, pace: { startDelayMs: 1_000 } }, dies({}, AWAITING_STABLE)],
   [
     'halted-image-moved',
     { rps: 20, pace: { startDelayMs: 1_000 } },

@@ -218,7 +218,7 @@ const ROUNDING: readonly Omit<CheckCase, 'check'>[] = [
         objects: servedByPods(context),
         inputs: BY_PODS,
         reasonCode: 'route-unsupported',
-        text: 'one canary pod beside 3 stable pods gets 25 %: that needs at least 9 stable pods',
+        text: 'one canary pod next to 3 stable pods gets 25%. That weight needs at least 9 stable pods',
         allow: 'rounding',
       }),
   },

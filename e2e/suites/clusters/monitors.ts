@@ -53,7 +53,7 @@ const copied = (context: CheckContext): Promise<Outcome> =>
     version: '2.0',
     expect: 'promoted',
     does: 'copies the Service for the canary, removed at the end',
-    text: `to have it scraped: Service ${context.namespace}/${COPY}`,
+    text: `Service ${context.namespace}/${COPY} so that the canary is scraped`,
     meanwhile: (_opened, action) => claimCopy(context, action),
   });
 

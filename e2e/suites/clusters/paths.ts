@@ -39,12 +39,12 @@ const unnamed = (context: CheckContext): Promise<Outcome> =>
     objects: withAdmin(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: 'warns with the block to paste, measures what comes that way, says "all traffic of the route"',
+    does: 'warns with the block to paste, measures what comes that way, says "all traffic on the route"',
     inputs: { route: 'httproute/checkout', interval: '6s' },
     text: [
       "HTTPRoute admin leads to stable's pods too",
-      'requests/s reached stable past the route',
-      'the new version serves all traffic of the route',
+      'requests/s bypassed the route and reached stable',
+      'The new version serves all traffic on the route',
     ],
     meanwhile: async (_, action) => {
       const sender = httpSender(adminHost(context.namespace));
@@ -98,9 +98,9 @@ const otherKind = (context: CheckContext): Promise<Outcome> =>
     foreign: [ingressRoute(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns, and says "all traffic of the route"',
+    does: 'warns, and says "all traffic on the route"',
     inputs: { route: 'httproute/checkout' },
-    text: ["IngressRoute admin leads to stable's pods too", 'the new version serves all traffic of the route'],
+    text: ["IngressRoute admin leads to stable's pods too", 'The new version serves all traffic on the route'],
     meanwhile: async (_, action) => {
       const sender = httpSender(adminHost(context.namespace));
       await untilServed(sender);
@@ -161,7 +161,7 @@ const otherWays = (context: CheckContext): Promise<Outcome> =>
     text: [
       "Service checkout-internal selects stable's pods beside Service checkout",
       "Ingress checkout leads to stable's pods past the route",
-      'the new version serves all traffic of the route',
+      'The new version serves all traffic on the route',
     ],
   });
 
@@ -228,7 +228,7 @@ const inPlace = (version: string, expect: Release['expect']) => async (context: 
   claims.claim('the canary has no more pods than its last weight needs', most.mostCanary <= REPLICAS / 2, most);
   const peak = `at most ${most.mostPods} pods, stable never below ${most.leastStable} of ${REPLICAS}`;
   claims.note('peak pods', peak);
-  claims.claim('it is told', expect === 'rolled-back' || run.log.includes('in place, with 50 % on the canary'), peak);
+  claims.claim('it is told', expect === 'rolled-back' || run.log.includes('in place, with the canary at 50%'), peak);
   return { ...outcome, outcome: `${outcome.outcome}; ${peak}` };
 };
 

@@ -160,7 +160,7 @@ const copied = (version: string, expect: 'promoted' | 'rolled-back') => (context
     version,
     expect,
     does: 'copies them for the canary, removed at the end',
-    text: ['copying for the canary', 'NetworkPolicy'],
+    text: ['Copying ', 'NetworkPolicy'],
   });
 
 const copiedMonitor = (context: CheckContext) =>

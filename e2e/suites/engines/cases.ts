@@ -60,7 +60,7 @@ export const paused: Case = {
     const running = await underWay(lane, 'paused');
     const pause = await give(lane, 'pause');
     await sleep(PAUSE_MS);
-    const weight = Number(/holds (\d+)\s%, paused by octocat/.exec(lane.comment())?.[1]) / 100;
+    const weight = Number(/is at (\d+)%, paused by octocat/.exec(lane.comment())?.[1]) / 100;
     const share = shareOf(lane.users.answers, 'paused', Date.now() - 20_000, Date.now());
     claim(lane, 'the weight that the comment calls paused stands', fits(share, weight), { weight, ...share });
     return [pause, await give(lane, 'resume'), await running.done];
@@ -141,7 +141,7 @@ export const judged: Case = {
     what: 'within its limit, worse than stable',
     ends: [FAILED],
     serves: null,
-    comment: /times likelier/,
+    comment: /Evidence score/,
   },
   play: async (lane) => [await release(lane, 'b-bad15', { metrics: HTTP_METRICS, prometheus: PROMETHEUS_URL }).done],
 };

@@ -60,7 +60,7 @@ const release = async (context: Context, real: Real, percent: number, log: Serve
     `${run.outputs['status']} ${run.outputs['reason-code']}`,
     percent === 0 ? 'promoted completed' : 'rolled-back metric-failed',
   ];
-  const isRight = ended === expected && !run.log.includes('was not judged');
+  const isRight = ended === expected && !run.log.includes('was not analysed');
   context.claims.claim(
     `${real.version}: a release that fails ${percent} % ends as ${expected}`,
     isRight,

@@ -5,7 +5,7 @@ with:
   service: web
 users: ingress/web
 ends: promoted completed
-shows: [web-twin, requests/s reached stable past the route]
+shows: [web-twin, requests/s bypassed the route and reached stable]
 hides: [90 requests/s]
 ---
 apiVersion: v1
