@@ -1,8 +1,10 @@
 import { refText } from '../kube/objects/objects.ts';
 import type { CallProblem } from '../ports/cluster.ts';
-import { newsOf } from '../report/external/describe.ts';
+import { newsOf, releaseStatusText } from '../report/external/describe.ts';
+import { metricsText } from '../rollout/machine/describe-metrics.ts';
 import { foldSamples } from '../rollout/machine/metrics.ts';
 import { isOver } from '../rollout/model/external.ts';
+import type { Entry } from '../rollout/model/journal.ts';
 import type { PodNote } from '../rollout/model/outcome.ts';
 import type { PodDiagnostics } from '../rollout/model/pod-diagnostics.ts';
 import type { Reason } from '../rollout/model/reason.ts';
@@ -10,6 +12,7 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Until } from '../rollout/model/spec.ts';
 import { readDiagnostics } from '../rollout/reconciler/pod-diagnostics.ts';
 import { notesOf } from '../rollout/reconciler/pod-notes.ts';
+import { HEARTBEAT_MS } from '../rollout/reconciler/progress-log.ts';
 import type { Released } from '../rollout/reconciler/run-to-end.ts';
 import { bindQueries } from '../rollout/reconciler/sampling.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
@@ -165,16 +168,28 @@ export const withCaveats = (track: Track): Track => {
     : { ...track, rollout: { ...track.rollout, phase: 'halted', reason: { ...stop, text } } };
 };
 
-/** Writes the journal, and reports each turn. */
+/** The controller's status, with the action's own metrics while it analyses them. */
+const heartbeatText = (rollout: Rollout, now: Ms): string => {
+  const metrics = rollout.phase === 'progressing' ? metricsText(rollout, now) : '';
+  return metrics === '' ? releaseStatusText(rollout) : `${releaseStatusText(rollout)}. ${metrics}`;
+};
+
+/** Logs changes and one heartbeat a minute, and reports each transition. */
 const narrator = ({ log, progress, clock }: Following): ((rollout: Rollout) => void) => {
   let last: Rollout | null = null;
+  let logged: Entry | null = null;
   let shown = { turn: '', details: '', at: 0 };
   return (rollout) => {
-    for (const entry of newsOf(last, rollout)) log(entry);
+    const now = clock.now();
+    const entries = [...newsOf(last, rollout)];
+    if (entries.length === 0 && logged !== null && now - logged.at >= HEARTBEAT_MS)
+      entries.push({ at: now, group: logged.group, level: 'info', text: heartbeatText(rollout, now) });
+    for (const entry of entries) log(entry);
+    logged = entries.at(-1) ?? logged;
     last = rollout;
     const verdicts = rollout.steps.at(-1)?.metrics.map(({ verdict }) => verdict);
     const details = JSON.stringify([rollout.followed?.standing.doing, verdicts, rollout.warnings]);
-    const next = { turn: turnOf(rollout), details, at: clock.now() };
+    const next = { turn: turnOf(rollout), details, at: now };
     const isNews = next.turn !== shown.turn || (details !== shown.details && next.at - shown.at >= NUMBERS_MS);
     if (!isNews || rollout.finishedAt !== null) return;
     progress(rollout);

@@ -4,7 +4,7 @@ import { endUnseen } from '../machine/step-gate.ts';
 import type { Entry } from '../model/journal.ts';
 import type { Event, Rollout } from '../model/rollout.ts';
 
-const HEARTBEAT_MS: Ms = 60_000;
+export const HEARTBEAT_MS: Ms = 60_000;
 /** A step that is about to end logs the same numbers, so its heartbeat waits this long. */
 const STEP_END_MS: Ms = 5_000;
 

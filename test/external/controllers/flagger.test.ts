@@ -67,7 +67,7 @@ describe('Flagger', () => {
     [
       'Error building client for https://me:hunter2@store/ now',
       'engine-failed',
-      'Error building client for (an address) now',
+      'Error building client for (URL omitted) now',
     ],
     [
       'canary deployment web.shop not ready: deadline',

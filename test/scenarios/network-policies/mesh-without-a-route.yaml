@@ -5,7 +5,7 @@ with:
   route: replicas
 users: service/web
 ends: promoted completed
-hides: [copying for the canary]
+hides: ["Copying "]
 ---
 apiVersion: security.istio.io/v1
 kind: AuthorizationPolicy

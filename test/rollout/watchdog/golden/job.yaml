@@ -78,7 +78,7 @@ spec:
               # 0: returned, or closed for good; 1: refused with its mark still on it; 2: no answer.
               back() {
                 if said=$(kube patch "$1" "$2" --type=json --field-manager=canary-rollout-watchdog -p "$4" 2>&1); then
-                  say "returned the traffic: $1 $2"
+                  say "Shifted traffic back to stable: $1 $2"
                   return 0
                 fi
                 if ! mark=$(kube get "$1" "$2" --ignore-not-found -o "jsonpath=$3" 2>&1); then
@@ -86,10 +86,10 @@ spec:
                   case $mark in *'(Forbidden)'*) return 1 ;; *) return 2 ;; esac
                 fi
                 if [ "$mark" != "$ROLLOUT" ]; then
-                  say "left alone, its way back is closed: $1 $2"
+                  say "Skipped, rollback is no longer available: $1 $2"
                   return 0
                 fi
-                say "refused: $1 $2: $said"
+                say "Patch rejected: $1 $2: $said"
                 return 1
               }
 
@@ -104,7 +104,7 @@ spec:
                 if [ "$refused" -eq 0 ]; then return "$missing"; fi
                 tries=$((tries + 1))
                 if [ "$tries" -lt 3 ] || [ -z "$LAST_NAME" ]; then return 1; fi
-                say "last resort: Service $LAST_NAME gets the selector of the stable one"
+                say "Could not restore the weights. Pointing Service $LAST_NAME at the stable pods"
                 back services "$LAST_NAME" "$LAST_MARK" "$LAST_PATCH"
               }
 
@@ -123,13 +123,13 @@ spec:
                 if [ "$silent" -eq 0 ] && [ -n "$holder" ]; then return; fi
                 state=$(kube get configmaps "$STORE" --ignore-not-found -o 'jsonpath={.metadata.uid} {.data.hold}') || return
                 if [ "${state%% *}" != "$STATE" ]; then
-                  say 'the rollout is over'
+                  say 'The rollout has ended'
                   exit 0
                 fi
                 hold=${state#* }
                 if [ -z "$holder" ] && on_purpose; then return; fi
                 if [ "$silent" -lt "$AFTER" ] || [ "$acted" = yes ]; then return; fi
-                say "nobody has renewed the Lease for $silent s: returning the traffic"
+                say "The Lease was last renewed $silent seconds ago. Shifting traffic back to stable"
                 if act "$@"; then acted=yes; elif [ "$tries" -lt 6 ]; then pause=1; fi
               }
 

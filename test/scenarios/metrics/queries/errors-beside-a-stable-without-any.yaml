@@ -11,5 +11,5 @@ with:
   no-data-timeout: "30s"
 users: httproute/web
 ends: rolled-back metric-no-data
-shows: ["needs: add `max`", lets a version pass that the metric cannot judge]
+shows: ["for stable; add `max`", lets a version pass that the metric cannot judge]
 hides: ["or set `on-no-data: ignore`"]

@@ -13,7 +13,7 @@ users: httproute/web
 relabel:
   - { source_labels: [pod], regex: "(.+)-[^-]+-[^-]+", target_label: workload }
 ends: promoted completed
-hides: [was not judged]
+hides: [was not analysed]
 ---
 kind: Deployment
 spec:

@@ -11,7 +11,7 @@ with:
       max: 0.05
 users: httproute/web
 ends: promoted completed
-hides: [was not judged]
+hides: [was not analysed]
 ---
 kind: Deployment
 spec:

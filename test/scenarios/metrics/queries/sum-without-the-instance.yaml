@@ -16,4 +16,4 @@ relabel:
   - { source_labels: [code], regex: 5.., target_label: status_range, replacement: 5xx }
   - { regex: code|status, action: labeldrop }
 ends: promoted completed
-hides: [was not judged, no data from]
+hides: [was not analysed, no data from]
