@@ -23,7 +23,7 @@ export const release = async (context: Context, shop: Shop, version: string, mor
   const run = await startAction(inputs, context.github.url).done;
   const { status, reason = '' } = run.outputs;
   // The default leaves the pods alone without a warning, and would be measured as the store.
-  const [unread = ''] = /The pods are not read beside the store.*/.exec(run.summary) ?? [];
+  const [unread = ''] = /Pods are not scraped directly.*/.exec(run.summary) ?? [];
   if (status === 'promoted' || status === 'rolled-back')
     return { verdict: status, reason: `${reason} ${unread}`.trim() };
   return { verdict: 'no verdict', reason: `${status}: ${reason || tailOf(run)}` };

@@ -18,7 +18,7 @@ const GOOD: Workflow = { trace: '4bf92f3577b34da6a3ce929d0e0e4736', span: '00f06
 const BAD: Workflow = { trace: '7ac1d90e22f84b15b6d03c58e1a94f20', span: '51c3e87d9a20b6f4' };
 const BAD_VERSION = '1.5.0-bad20';
 
-const complaints = ({ log }: ActionRun): readonly string[] => log.match(/Could not tell .*/g) ?? [];
+const complaints = ({ log }: ActionRun): readonly string[] => log.match(/Could not notify .*/g) ?? [];
 const instantOf = ({ result }: ActionRun, key: string): number => Date.parse(textAt(result, 'rollout', key));
 
 const claimTrace = async ({ claims, stack }: Context, { trace, span }: Workflow, run: ActionRun): Promise<void> => {

@@ -108,8 +108,8 @@ describe.concurrent('a comment on the pull request of a rollout', () => {
       expect(status.outputs, status.stdout).toMatchObject({ status: 'accepted', 'reason-code': 'listed' });
       expect(reactionsTo(shop, question)).toEqual(['eyes', '+1']);
       expect(answers(shop)).toEqual([
-        expect.stringMatching(/checkout[\s\S]*50 %/),
-        expect.stringMatching(/acted on already/),
+        expect.stringMatching(/checkout[\s\S]*50%/),
+        expect.stringMatching(/already processed/),
       ]);
       expect(ended.outputs, ended.stdout).toMatchObject({ status: 'promoted' });
       expect(imageOfStable(shop)).toBe(GOOD);

@@ -41,15 +41,15 @@ describe('a plan with a past', () => {
     const [comment] = shop.github.comments.map(({ body }) => body);
 
     expect(release.code).toBe(0);
-    expect(comment).toContain("**What stable's last 20 min tell about this plan**");
-    expect(comment).toMatch(/Of 18 pretended releases of nothing new, \d would have been rolled back/);
-    expect(comment).toMatch(/\| 1 \| 5\s% \| 1 min \| 10x in \d+ s/);
-    expect(comment).toMatch(/would cost about 2\d requests in 5 s/);
+    expect(comment).toContain('**Forecast from the last 20m of stable**');
+    expect(comment).toMatch(/Backtest: \d of 18 A\/A runs would have been rolled back/);
+    expect(comment).toMatch(/\| 1 \| 5\s% \| 1m \| 10x in \d+s/);
+    expect(comment).toMatch(/would cost about 2\d requests in 5s/);
   });
 
   test('tells it in the summary, on the console and in the result too', () => {
-    expect(release.summary).toContain('pretended releases of nothing new');
-    expect(release.stdout).toContain('pretended releases of nothing new');
+    expect(release.summary).toContain('A/A runs');
+    expect(release.stdout).toContain('A/A runs');
     expect(foretoldIn(release).placebo?.releases).toBe(18);
   });
 

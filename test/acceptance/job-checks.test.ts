@@ -96,7 +96,7 @@ describe('a Job that tests the canary', () => {
 
   test.each([
     ['does not end', JOB, 'failed a check: the Job k8s/smoke.yaml did not end within 20'],
-    ['has no image', JOB.replace('{{image}}', 'test:missing'), 'could not be started within 20 s, ImagePullBackOff'],
+    ['has no image', JOB.replace('{{image}}', 'test:missing'), 'could not be started within 20s, ImagePullBackOff'],
   ])('never passes when it %s', (_name, text, why) =>
     inShop({}, async (shop) => {
       await expectBack(shop, await shop.release({ checks }, withFile(text)), why);
@@ -177,7 +177,7 @@ describe('a Job that tests the canary', () => {
         withFile(JOB.replace('service}', 'servce}')),
       );
 
-      expect(summary).toContain('The Job `k8s/smoke.yaml` is started before its first user');
+      expect(summary).toContain('The Job `k8s/smoke.yaml` is started before the canary gets traffic');
       expect(summary).toContain('resources: ["jobs"]');
       expect(stdout).toContain('did you mean `{{service}}`?');
       expectUntouched(shop);

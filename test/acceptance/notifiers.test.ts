@@ -40,7 +40,7 @@ const spansOf = (told: Receivers): Span[] =>
     .taken<{ resourceSpans: [{ scopeSpans: [{ spans: Span[] }] }] }>('/otlp/v1/traces')
     .flatMap(({ resourceSpans }) => resourceSpans[0].scopeSpans[0].spans);
 const complaints = ({ annotations }: Release): string[] =>
-  annotations.map(({ message }) => message).filter((message) => message.startsWith('Could not tell'));
+  annotations.map(({ message }) => message).filter((message) => message.startsWith('Could not notify'));
 const like = (words: RegExp | string): unknown => expect.stringMatching(words);
 const command = (name: string): Inputs => ({ command: name, image: '' });
 const PAUSED = { weights: '20, 60', until: '20', interval: '3s' };
@@ -50,7 +50,7 @@ describe.concurrent('with all receivers', () => {
     'a release over three jobs is one message, one trace and each event once',
     inWorld({}, async ({ shop, told, job }) => {
       const first = await job(PAUSED, { TRACEPARENT: `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01` });
-      expect(slackOf(told)).toEqual([[like(/paused at 20 % as planned/)]]);
+      expect(slackOf(told)).toEqual([[like(/paused at 20% as planned/)]]);
       for (const key of Object.values(KEYS)) expect(JSON.stringify(stateOf(shop))).not.toContain(key);
       await job(command('sweep'));
       await sleep(30_000);
@@ -58,7 +58,7 @@ describe.concurrent('with all receivers', () => {
 
       expect([first, last].flatMap(complaints)).toEqual([]);
       expect(slackOf(told)).toEqual([[last.summary.split('\n')[0]?.replace(/### |`/g, '')]]);
-      expect(told.taken('/slack').map(({ text }) => text)).toContainEqual(like(/60 % of traffic on 1.4.2/));
+      expect(told.taken('/slack').map(({ text }) => text)).toContainEqual(like(/60% of traffic on 1.4.2/));
       expect([...told.teams.values()].map(({ replies }) => replies)).toEqual([[]]);
       expect(told.taken('/hook').map(({ text }) => text)).toEqual([like(/starting/), like(/serves all traffic/)]);
       expect(eventsOf(told)).toBe('started step paused step promoted');
@@ -77,7 +77,7 @@ describe.concurrent('with all receivers', () => {
         { name: 'rollout shop/checkout', parentSpanId: 'cd'.repeat(8) },
       ]);
       expect(spans.map(({ name }) => name)).toEqual(
-        expect.arrayContaining(['prepare', 'between two jobs', 'step 2: 60 %', 'promote']),
+        expect.arrayContaining(['prepare', 'between two jobs', 'step 2: 60%', 'promote']),
       );
     }),
   );
@@ -87,13 +87,13 @@ describe.concurrent('with all receivers', () => {
     inWorld({ rps: 50 }, async ({ told, job }) => {
       await job({ image: BAD, metrics: ERRORS_METRIC, interval: '10s', 'teams-webhook': `${told.url}/template` });
 
-      expect(slackOf(told)).toEqual([[like(/rolled back at 50 %/), like(/too many failed requests/)]]);
+      expect(slackOf(told)).toEqual([[like(/rolled back at 50%/), like(/error rate too high/)]]);
       expect(told.taken('/slack').filter((one) => JSON.stringify(one).includes('"range":"here"'))).toMatchObject([
         { reply_broadcast: true },
       ]);
       expect(told.taken('/template').map(({ action }) => action)).toEqual(['post', 'post']);
-      expect(spansOf(told).find(({ name }) => name === 'step 1: 50 %')).toMatchObject({
-        status: { code: 2, message: like(/the canary failed/) },
+      expect(spansOf(told).find(({ name }) => name === 'step 1: 50%')).toMatchObject({
+        status: { code: 2, message: like(/^canary \d.*Evidence score/) },
       });
     }),
   );

@@ -36,7 +36,7 @@ describe.concurrent('the page', () => {
         expectStatus(await eu.release(EU, run), 'accepted', 'listed', 0);
         expectStatus(await us.release(US, run), 'accepted', 'listed', 0);
         expect(textsIn(pageIn(run.workspace), 'li')).toEqual([
-          expect.stringMatching(/^shop\/checkout in us-east waiting 1.4.1 → 1.4.2 · 50 % on the new version paused/),
+          expect.stringMatching(/^shop\/checkout in us-east waiting 1.4.1 → 1.4.2 · 50% on the new version paused/),
           'shop/checkout differs eu-west 1.4.2 us-east 1.4.1',
           expect.stringMatching(
             /^shop\/checkout in eu-west done 1.4.2 serves all .* &#60;img src=x&#62; faster · run 4711$/,
@@ -79,7 +79,7 @@ describe.concurrent('the page', () => {
       const step = await shop.release({ ...EU, page: 'site/deep' }, { workspace });
 
       expectStatus(step, 'rejected', 'invalid-config', 1);
-      expect([step.stdout, readdirSync(outside)]).toEqual([expect.stringContaining('leads out of the workspace'), []]);
+      expect([step.stdout, readdirSync(outside)]).toEqual([expect.stringContaining('is outside the workspace'), []]);
     }),
   );
 });

@@ -43,10 +43,10 @@ describe('a plan', () => {
   });
 
   test('tells the steps, the time they take and the most pods at a time', () => {
-    expect(release.summary).toMatch(/\| 1 \| 5\s% \| 30 s \| 1 \|/);
-    expect(release.summary).toMatch(/\| 3 \| 50\s% \| 30 s \| 2 \|/);
-    expect(release.summary).toMatch(/At least 1 min \d+ s/);
-    expect(release.summary).toMatch(/up to \d pods of stable and canary at a time/);
+    expect(release.summary).toMatch(/\| 1 \| 5\s% \| 30s \| 1 \|/);
+    expect(release.summary).toMatch(/\| 3 \| 50\s% \| 30s \| 2 \|/);
+    expect(release.summary).toMatch(/At least 1m\d+s/);
+    expect(release.summary).toMatch(/up to \d canary and stable pods at a time/);
   });
 
   test('tells every object and field that it would touch', () => {

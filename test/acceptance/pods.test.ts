@@ -41,7 +41,7 @@ describe('pods that restart', () => {
       );
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(release.summary).toContain('its pods do not stay up');
+      expect(release.summary).toContain('its pods keep restarting or failing probes');
       expect(release.result.reason).toMatch(
         /restarted 3 times \(last: exit code 1\), stable's stayed up: \S+ is in a crash loop/,
       );
@@ -88,7 +88,7 @@ describe('pods that restart', () => {
       const release = await shop.release({ ...NO_STORE, metrics }, { onLine: when(HOLDING, () => crash(shop)) });
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.summary).toContain('Dry run: **pods** would have rolled it back');
+      expect(release.summary).toContain('Dry run: **pods** would have triggered a rollback');
     }),
   );
 });
@@ -132,7 +132,7 @@ describe('the report', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.summary).toContain(LINE);
-      expect(release.summary).toContain('canary used 0.9 CPU and 2 GiB, one of stable 0.05 CPU and 100 MiB');
+      expect(release.summary).toContain('canary 0.9 CPU and 2 GiB, stable 0.05 CPU and 100 MiB');
       expect(release.stdout + JSON.stringify(release.outputs)).not.toContain('discount');
     }),
   );

@@ -54,7 +54,7 @@ describe.concurrent('the deployment record', () => {
     inKsvc({ rps: 0 }, async (shop) => {
       const { stdout } = await shop.release({ ...KSVC, ...RECORD, weights: '50' });
 
-      expect([records(shop), stdout]).toEqual([[], expect.stringContaining(`no node tells the digest of ${GOOD}`)]);
+      expect([records(shop), stdout]).toEqual([[], expect.stringContaining(`no node reports the digest of ${GOOD}`)]);
 
       await shop.release({ ...KSVC, ...RECORD, weights: '50', image: `${GOOD}@${digestOf(GOOD)}` });
       expect(records(shop)).toMatchObject([{ version: '1.4.2', digest: digestOf(GOOD) }]);
@@ -63,11 +63,11 @@ describe.concurrent('the deployment record', () => {
 
   const TROUBLE: readonly (readonly [string, GitHubFault['answer']])[] = [
     ['artifact-metadata: write', { kind: 'status', code: 403 }],
-    ['does not accept the token', { kind: 'status', code: 401 }],
+    ['rejected the token', { kind: 'status', code: 401 }],
     ['an attestation', { kind: 'status', code: 404 }],
     ['rate limit', { kind: 'status', code: 429 }],
-    ['answered 500', { kind: 'status', code: 500 }],
-    ['was not reached', { kind: 'reset' }],
+    ['returned 500', { kind: 'status', code: 500 }],
+    ['is unreachable', { kind: 'reset' }],
     ['no answer within', { kind: 'stall' }],
   ];
 
@@ -81,7 +81,7 @@ describe.concurrent('the deployment record', () => {
       const release = await shop.release(RECORD);
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.stdout.match(/No deployment record.*/g)).toEqual([
+      expect(release.stdout.match(/Could not write the deployment record.*/g)).toEqual([
         expect.stringContaining('Enterprise Server up to 3.19'),
       ]);
     }),
@@ -93,7 +93,9 @@ describe.concurrent('the deployment record', () => {
       const release = await shop.release(RECORD);
 
       expectStatus(release, 'promoted', 'completed', 0);
-      expect(release.stdout.match(/No deployment record.*/g)).toEqual([expect.stringContaining(words)]);
+      expect(release.stdout.match(/Could not write the deployment record.*/g)).toEqual([
+        expect.stringContaining(words),
+      ]);
     })(),
   );
 });

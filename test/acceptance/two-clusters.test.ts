@@ -60,7 +60,9 @@ describe.concurrent('one Deployment in two clusters, promoted in one and rolled 
       const told = runs.filter(({ summary }) => summary.includes('`cluster-name: NAME`'));
       expect(told.length).toBeGreaterThan(0);
       for (const { annotations } of told)
-        expect(annotations.some(({ message }) => /in another cluster too.*cluster-name/.test(message))).toBe(true);
+        expect(annotations.some(({ message }) => /also released in another cluster.*cluster-name/.test(message))).toBe(
+          true,
+        );
     }),
   );
 });

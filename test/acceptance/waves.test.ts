@@ -55,7 +55,7 @@ describe.concurrent('the workflows for many clusters', () => {
         back: ['aborted', 'rejected', 'aborted'],
       });
       expect(headlines(shops[0])).toEqual(['🔴 checkout: rolled back in us-east · done in 0 of 3 clusters']);
-      expect(shops[0].github.comments[0]?.body.match(/1\.4\.2 aborted at 20 %/g)).toHaveLength(2);
+      expect(shops[0].github.comments[0]?.body.match(/1\.4\.2 aborted at 20%/g)).toHaveLength(2);
       expect(shops.map(imageOfStable)).toEqual([STABLE, STABLE, STABLE]);
       for (const shop of shops) await expectClean(shop);
     }),
@@ -74,7 +74,7 @@ describe.concurrent('a cluster of several', () => {
       await give(shop, 'sweep', REPORTS);
 
       expect(shop.github.comments.map(({ body }) => body)).toEqual([
-        expect.stringMatching(/`eu` \| 1\.4\.2 (aborted|rolled back) at 50 %/),
+        expect.stringMatching(/`eu` \| 1\.4\.2 (aborted|rolled back) at 50%/),
       ]);
       expect(stateOfAll(shop)).toBe('failure');
     }),
@@ -87,7 +87,7 @@ describe.concurrent('a cluster of several', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(headlines(shop)).toEqual([expect.stringMatching(/^🟢 checkout in eu: /)]);
-      expect(release.stdout.match(/Could not report beside the other clusters/g)).toHaveLength(1);
+      expect(release.stdout.match(/Could not update the report of all clusters/g)).toHaveLength(1);
     })(),
   );
 });

@@ -279,9 +279,9 @@ describe('annotations', () => {
     ];
 
     expect(annotated({ kind: 'rejected', reason, findings, subject: null })).toEqual([
-      '::error title=w::m [rbac-missing] → Apply this (what to paste stands in the job summary)',
+      '::error title=w::m [rbac-missing] → Apply this (the snippet is in the job summary)',
       '::error title=w::m [rbac-missing] → Ask',
-      '::error title=w::m [rbac-missing] → Give the account of the kubeconfig this right, and run again',
+      '::error title=w::m [rbac-missing] → Grant this RBAC permission to the user or ServiceAccount of the kubeconfig, and run again',
     ]);
   });
 
@@ -290,7 +290,7 @@ describe('annotations', () => {
 
     expect(annotated(rolledBack)).toEqual([
       expect.stringMatching(
-        /^::error::🔴 checkout: 1\.4\.2 rolled back at 20%25 .*too many failed requests \(errors\)\. Find the cause/,
+        /^::error::🔴 checkout: 1\.4\.2 rolled back at 20%25 .*error rate too high \(errors\)\. Find the cause/,
       ),
     ]);
     expect(annotated(rolledBack, false)[0]).toMatch(/^::warning::/);

@@ -2,6 +2,7 @@ import { startRollout } from '../../src/rollout/machine/start.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import type { Observation, Rollout, StepMetric, StepRecord, Tally } from '../../src/rollout/model/rollout.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { formatRate } from '../../src/util/format.ts';
 import type { Arm } from '../../src/util/units.ts';
 import { CONDUCT } from './conduct.ts';
 
@@ -149,7 +150,7 @@ export const counted = (canary: Counts, stable: Counts, changes: Partial<StepMet
   requests: { canary: canary[1], stable: stable[1] },
   failures: { canary: canary[0], stable: stable[0] },
   odds: null,
-  explanation: `the canary failed ${canary[0]} of ${canary[1]} requests, stable ${stable[0]} of ${stable[1]}`,
+  explanation: `canary ${formatRate(canary[0], canary[1])}, stable ${formatRate(stable[0], stable[1])}`,
   ...changes,
 });
 
@@ -166,7 +167,7 @@ export const latency = (
   requests: null,
   failures: null,
   odds: null,
-  explanation: canary === null ? 'not measured yet' : 'within its limits',
+  explanation: canary === null ? 'not measured yet' : 'within its thresholds',
   ...changes,
 });
 

@@ -36,14 +36,14 @@ export const JOURNAL: readonly Entry[] = [
   entry('10:02:00', 'prepare', 'checked 24 rights, 9 planned writes and 2 metrics; all fine'),
   entry('10:02:01', 'prepare', 'created Service shop/checkout-canary'),
   entry('10:02:01', 'prepare', 'created Deployment shop/checkout-canary with 1 pod'),
-  entry('10:02:10', 'step 1 of 5: 5 %', 'weight 5 % written to httproute/checkout'),
-  entry('10:02:15', 'step 1 of 5: 5 %', 'errors 0.08 % · 0.09 %, p99 212 ms · 208 ms', 'info'),
+  entry('10:02:10', 'step 1 of 5: 5%', 'weight 5% written to httproute/checkout'),
+  entry('10:02:15', 'step 1 of 5: 5%', 'errors 0.08% · 0.09%, p99 212 ms · 208 ms', 'info'),
 ];
 
 const failedErrors = counted([31, 1204], [4, 4811], {
   verdict: 'failed',
   explanation:
-    'since step 3 the canary failed 31 of 1 204 requests (2.6 %), stable 4 of 4 811 (0.083 %): over a million times likelier if the new version is worse (limit 30)',
+    'canary 2.6% (31/1,204), stable 0.083% (4/4,811) since step 3. Evidence score over a million; rollback threshold 30',
 });
 
 const back = {
@@ -76,7 +76,7 @@ export const rolledBack = aRollout({
 
 const slow = latency(0.812, 0.209, {
   verdict: 'failed',
-  explanation: "the canary's 812 ms is above the limit of 500 ms",
+  explanation: 'canary value 812 ms exceeds the threshold of 500 ms',
 });
 
 const promotedSteps = [
@@ -194,7 +194,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
       traffic: { ...back, firstAt: null, wayBackSentAt: null, wayBackDoneAt: null },
       reason: {
         code: 'canary-not-ready',
-        text: 'The canary did not become ready within 5 min: CrashLoopBackOff on 1 of 1 pods',
+        text: 'The canary did not become ready within 5m: CrashLoopBackOff on 1 of 1 pods',
         metric: null,
       },
       finishedAt: at('10:07:10'),
@@ -204,7 +204,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   promoted: finished(promoted, { journal: JOURNAL }),
   'promoted-with-warnings': finished({
     ...promoted,
-    warnings: ['interval 5s is below 10 s: few metrics are sampled that often', 'httproute/checkout has no `timeouts`'],
+    warnings: ['interval 5s is below 10s: few metrics are sampled that often', 'httproute/checkout has no `timeouts`'],
   }),
   'halted-promoting': finished({
     ...promoted,

@@ -54,7 +54,7 @@ describe('a command by a run that another run began', () => {
     async (event) => {
       expect(await steers(chained(event, 'mona'))).toBe('ok');
       expect(await steers(chained(event, 'tessa'))).toMatch(new RegExp(`\`${event}\`.*tessa.*\`triage\``));
-      expect(await steers(chained(event, 'mallory'))).toMatch(/mallory.*`read`.*by hand/);
+      expect(await steers(chained(event, 'mallory'))).toMatch(/mallory.*`read`.*manually/);
     },
   );
 
@@ -66,13 +66,13 @@ describe('a command by a run that another run began', () => {
   test('is obeyed where GitHub’s merge queue began it, and an `abort` where another app did', async () => {
     expect(await steers(chained('workflow_run', 'github-merge-queue[bot]'))).toBe('ok');
     expect(await steers(chained('workflow_run', 'mergify[bot]'), 'abort')).toBe('ok');
-    expect(await steers(chained('workflow_run', 'mergify[bot]'))).toMatch(/mergify\[bot\] is no person/);
+    expect(await steers(chained('workflow_run', 'mergify[bot]'))).toMatch(/mergify\[bot\] is an app/);
   });
 
   test('is refused where an app, or nobody known, caused it', async () => {
-    expect(await steers(chained('issue_comment', 'helper[bot]'))).toMatch(/helper\[bot\] is no person/);
-    expect(await steers(contextOf('workflow_run', {}))).toMatch(/does not say who/);
-    expect(await steers(contextOf('workflow_run', null))).toMatch(/does not say who/);
+    expect(await steers(chained('issue_comment', 'helper[bot]'))).toMatch(/helper\[bot\] is an app/);
+    expect(await steers(contextOf('workflow_run', {}))).toMatch(/does not name its sender/);
+    expect(await steers(contextOf('workflow_run', null))).toMatch(/does not name its sender/);
   });
 
   test('is refused where nobody can be asked who may write', async () => {
@@ -83,7 +83,7 @@ describe('a command by a run that another run began', () => {
       matches: ({ path }) => path.includes('/permission'),
       answer: { kind: 'status', code: 403 },
     });
-    expect(await steers(chained('issue_comment', 'mona'))).toMatch(/did not say whether mona may write/);
+    expect(await steers(chained('issue_comment', 'mona'))).toMatch(/could not verify that mona has write/);
   });
 
   test.each(['status', 'sweep'])(
@@ -109,9 +109,9 @@ describe('a command by an event of a pull request of this repository', () => {
 
   test('ends a rollout where an app closed the pull request, and does nothing else for an app', async () => {
     expect(await steers(pull('closed', 'renovate[bot]'), 'abort')).toBe('ok');
-    expect(await steers(pull('closed', 'renovate[bot]'), 'promote')).toMatch(/renovate\[bot\] is no person/);
+    expect(await steers(pull('closed', 'renovate[bot]'), 'promote')).toMatch(/renovate\[bot\] is an app/);
     expect(await steers(pull('closed', 'tessa'), 'abort')).toMatch(/tessa.*`triage`/);
-    expect(await steers(chained('pull_request', 'renovate[bot]'), 'abort')).toMatch(/renovate\[bot\] is no person/);
+    expect(await steers(chained('pull_request', 'renovate[bot]'), 'abort')).toMatch(/renovate\[bot\] is an app/);
   });
 
   test.each(['opened', 'labeled', 'review_requested', 'reopened', 'edited', 'assigned'])(
@@ -137,7 +137,7 @@ describe('a command by a deployment', () => {
   });
 
   test('is refused where an app made a preview, which it does for anybody', async () => {
-    expect(await steers(deployed('previews[bot]', false))).toMatch(/`deployment_status`.*previews\[bot\] is no person/);
+    expect(await steers(deployed('previews[bot]', false))).toMatch(/`deployment_status`.*previews\[bot\] is an app/);
   });
 });
 
@@ -168,7 +168,7 @@ describe('a release by a run that another run began', () => {
 
   test('begins at the end of a chain that an app began, which may have merged, and not after an app’s comment', async () => {
     expect(await releases(chained('workflow_run', 'mergify[bot]'))).toBe('ok');
-    expect(await releases(chained('issue_comment', 'helper[bot]'))).toMatch(/helper\[bot\] is no person/);
+    expect(await releases(chained('issue_comment', 'helper[bot]'))).toMatch(/helper\[bot\] is an app/);
   });
 
   test('never begins for a fork', async () => {
@@ -187,7 +187,7 @@ describe('a release that begins with what somebody wrote', () => {
     'takes the right to write where anybody can cause `%s`',
     async (event) => {
       expect(await releases(written(event, 'mona'))).toBe('ok');
-      expect(await releases(written(event, 'mallory'))).toMatch(new RegExp(`\`${event}\`.*mallory.*\`read\`.*by hand`));
+      expect(await releases(written(event, 'mallory'))).toMatch(new RegExp(`\`${event}\`.*mallory.*\`read\`.*manually`));
       expect(await releases(written(event, 'mallory', null))).toMatch(/mallory/);
     },
   );

@@ -106,7 +106,7 @@ describe('a comment', () => {
       const context = contextOf(saying(held.github, body));
 
       expect(await proven(context, 'sweep')).toEqual(
-        refusedFor('command-refused', /no command .* status, pause, resume, promote, abort, rollback/),
+        refusedFor('command-refused', /unknown command .* status, pause, resume, promote, abort, rollback/),
       );
     },
   );
@@ -154,7 +154,7 @@ describe('a comment', () => {
     const sender = { login: 'eve', id: 2, type: 'User' };
 
     expect(await proven({ ...context, comment: event === null ? null : { ...event, sender } })).toEqual(
-      refusedFor('untrusted-event', /somebody else/),
+      refusedFor('untrusted-event', /not the author/),
     );
   });
 
@@ -187,7 +187,7 @@ describe('a comment', () => {
     const context = contextOf(saying(held.github, '/canary abort'));
     held.github.comments.length = 0;
 
-    expect(await proven(context)).toEqual(refusedFor('command-refused', /not there any more/));
+    expect(await proven(context)).toEqual(refusedFor('command-refused', /was deleted/));
   });
 
   test('that stands on another pull request than the event says is refused', async () => {
@@ -214,7 +214,7 @@ describe('a comment', () => {
     };
     held.github.roles['admina'] = 'admin';
 
-    expect(await provenCommand(context, renamed, 'abort')).toEqual(refusedFor('command-refused', /somebody else/));
+    expect(await provenCommand(context, renamed, 'abort')).toEqual(refusedFor('command-refused', /different user/));
   });
 
   test('is refused without a token, and without a comment in the event', async () => {
@@ -267,11 +267,11 @@ describe('a proven comment', () => {
     ['of another pull request', { plan: aPlan({ run: { ...run, pullRequest: 8 } }) }, /pull request acme\/shop#8/],
     ['of another repository', { plan: aPlan({ run: { ...run, repository: 'acme/cart' } }) }, /acme\/cart#7/],
     ['of no repository', { plan: aPlan({ run: { ...run, repository: null } }) }, /only comments there/],
-    ['of no pull request', { plan: aPlan({ run: { ...run, pullRequest: null } }) }, /belongs to no pull request/],
+    ['of no pull request', { plan: aPlan({ run: { ...run, pullRequest: null } }) }, /has no pull request/],
     ['that began later', { startedAt: WRITTEN_AT + 1 }, /older than the rollout/],
     ['that began in the same second', { startedAt: WRITTEN_AT }, /older than the rollout/],
-    ['that has acted on it', { asked: [asked] }, /acted on already/],
-    ['that has refused it', { asked: [{ ...asked, refused: 'no' }] }, /acted on already/],
+    ['that has acted on it', { asked: [asked] }, /already processed/],
+    ['that has refused it', { asked: [{ ...asked, refused: 'no' }] }, /already processed/],
   ])('does not fit a rollout %s', (_, changes, words) => {
     expect(fitsRollout(proof, { ...rollout, ...changes })).toMatch(words);
   });

@@ -95,7 +95,7 @@ describe('who asks', () => {
     await threadOn(context, 'rollback').thread.conclude(rejection(asker.refused.code, asker.refused.text));
     expect(answers()).toEqual([
       expect.stringContaining(
-        'by hand: [this workflow](https://example.invalid/acme/shop/actions/workflows/chatops.yml).',
+        'manually: [this workflow](https://example.invalid/acme/shop/actions/workflows/chatops.yml).',
       ),
     ]);
   });
@@ -153,7 +153,7 @@ describe('the answer to a comment', () => {
 
     expect(reactions()).toEqual(['-1']);
     expect(answers()).toEqual([
-      '👎 `/canary abort` by `mona`: nothing was done: mona has the role `read`; it takes `write` or more. ([details](https://example.invalid/acme/shop/actions/runs/812/attempts/1))',
+      '👎 `/canary abort` by `mona` was refused: mona has the role `read`; it takes `write` or more. ([details](https://example.invalid/acme/shop/actions/runs/812/attempts/1))',
     ]);
   });
 

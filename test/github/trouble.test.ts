@@ -49,19 +49,19 @@ describe('GitHub in trouble', () => {
     }));
 
     expect(warnings).toEqual([
-      'Could not comment on the pull request: GitHub answered 403 (Resource not accessible by integration); the job needs `permissions: pull-requests: write`. The rollout is not affected.',
-      'Could not set the commit status: GitHub answered 403 (Resource not accessible by integration); the job needs `permissions: statuses: write`. The rollout is not affected.',
+      'Could not comment on the pull request: GitHub returned 403 (Resource not accessible by integration). The job needs `permissions: pull-requests: write`. The rollout is not affected.',
+      'Could not set the commit status: GitHub returned 403 (Resource not accessible by integration). The job needs `permissions: statuses: write`. The rollout is not affected.',
     ]);
     expect(server.calls).toHaveLength(2);
   });
 
   test.each([
-    ['401', { status: 401, body: { message: 'Bad credentials' } }, 'does not accept the token (401, Bad credentials)'],
-    ['404', { status: 404, body: { message: 'Not Found' } }, 'answered 404 (Not Found)'],
+    ['401', { status: 401, body: { message: 'Bad credentials' } }, 'rejected the token (401, Bad credentials)'],
+    ['404', { status: 404, body: { message: 'Not Found' } }, 'returned 404 (Not Found)'],
     [
       '422',
       { status: 422, body: { message: 'Validation Failed: body is too long' } },
-      'answered 422 (Validation Failed',
+      'returned 422 (Validation Failed',
     ],
     [
       '429 with a long wait',
@@ -73,13 +73,13 @@ describe('GitHub in trouble', () => {
       { status: 403, body: { message: 'You have exceeded a secondary rate limit' } },
       'rate limit is reached (403',
     ],
-    ['500', { status: 500, body: { message: 'oops' } }, 'answered 500 (oops)'],
+    ['500', { status: 500, body: { message: 'oops' } }, 'returned 500 (oops)'],
     [
       'an answer that is not JSON',
       { status: 502, headers: { 'content-type': 'text/html' }, body: '<h1>' },
-      'answered 502',
+      'returned 502',
     ],
-    ['no answer', { status: 200, hang: true }, 'was not reached (no answer within 0.3 s)'],
+    ['no answer', { status: 200, hang: true }, 'is unreachable (no response within 0.3s)'],
     ['JSON of another shape', { status: 200, body: { unexpected: true } }, null],
   ] as const)('%s is at most one warning for each reporter and no throw', async (_, answer, words) => {
     const { warnings, commentUrl } = await against(() => answer, 'hang' in answer ? 300 : undefined);

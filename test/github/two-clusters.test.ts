@@ -305,9 +305,7 @@ describe('a cluster with a name', () => {
     });
     await thread.conclude(rejection('no-rollout', 'no rollout of shop/checkout is open'));
 
-    expect(store.comments.map(({ body }) => body)).toEqual([
-      expect.stringContaining('nothing was done in us-east: no'),
-    ]);
+    expect(store.comments.map(({ body }) => body)).toEqual([expect.stringContaining('was refused in us-east: no')]);
   });
 
   const PLACES = [

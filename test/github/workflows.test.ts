@@ -63,7 +63,7 @@ describe('a workflow that is started', () => {
     await workflows.start(question());
     const again = await workflows.start(question());
 
-    expect(again).toMatchObject({ kind: 'running', run: { id: 9001 }, waitsFor: 'no runner has taken it yet' });
+    expect(again).toMatchObject({ kind: 'running', run: { id: 9001 }, waitsFor: 'it is waiting for a runner' });
     expect(github.runs).toHaveLength(2);
   });
 

@@ -24,7 +24,7 @@ describe('a bulletin', () => {
 
       expect(plainLine(made.headline)).toBe(toPlain(headline(story.situation, story.now)));
       expect(JSON.stringify(made.blocks)).not.toMatch(
-        /\*\*|&#\d|&nbsp|<\/?(?:sub|details|code|br)|\]\(http|How this was decided/,
+        /\*\*|&#\d|&nbsp|<\/?(?:sub|details|code|br)|\]\(http|Analysis details/,
       );
       for (const line of story.pods?.flatMap(({ lines }) => lines) ?? [])
         expect(JSON.stringify(made)).not.toContain(line);
@@ -111,14 +111,14 @@ describe('the message in a chat', () => {
     answers.push(null, null, null);
     for (let tries = 0; tries < 4; tries += 1) await notify('running').catch(() => undefined);
 
-    expect([sent.length, warnings]).toEqual([2, ['no answer within 15s']]);
+    expect([sent.length, warnings]).toEqual([2, ['no response within 15s']]);
   });
 
   test.each([
-    ['{"ok":false,"error":"not_in_channel"}', /invite the app/],
+    ['{"ok":false,"error":"not_in_channel"}', /Invite the app/],
     ['{"ok":false,"error":"missing_scope"}', /chat:write/],
-    ['{"ok":false,"error":"xoxb-1 is wrong"}', /^the answer is not one of Slack/],
-    [302, /redirects are not followed/],
+    ['{"ok":false,"error":"xoxb-1 is wrong"}', /^the response is not from the Slack API/],
+    [302, /Redirects are not followed/],
   ])('that is refused with %s says what to do', async (answer, next) => {
     const { notify, answers, warnings } = opened(slack);
     answers.push(answer);
@@ -135,7 +135,7 @@ describe('the message in a chat', () => {
     });
 
     expect(Buffer.byteLength(sent[0]?.body ?? '')).toBeLessThan(21_000);
-    expect(sent[0]?.body).toMatch(/✅.*The rest is in the summary/);
+    expect(sent[0]?.body).toMatch(/✅.*See the job summary/);
   });
 });
 

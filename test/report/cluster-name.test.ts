@@ -90,7 +90,7 @@ describe('a report beside that of another cluster', () => {
     const summary = renderSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
 
     for (const text of [summary, ...others.map(otherClusterWarning)])
-      expect(text).toMatch(/in another cluster too, or was in this namespace before it was made anew/);
+      expect(text).toMatch(/also released in another cluster, or its namespace was recreated/);
   });
 
   test('says nothing of it where there is none', () => {

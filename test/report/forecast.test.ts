@@ -164,7 +164,7 @@ describe('the foresight of a plan', () => {
     });
 
   test('is in the summary and on the console too', () => {
-    expect(renderSummary(planned(foresight()), extras)).toContain("**What stable's last 3h tell");
+    expect(renderSummary(planned(foresight()), extras)).toContain('**Forecast from the last 3h of stable');
   });
 
   test('intervals that differ are advised on in words', () => {
@@ -200,7 +200,7 @@ describe('the foresight of a plan', () => {
     const comment = renderComment(planned(foresight({ metrics: many })), extras);
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
-    expect(comment).toContain('46 more metrics are judged but not in this table');
+    expect(comment).toContain('46 more metrics are analysed but not in this table');
     expect(comment).toContain('`errors 3`');
     expect(comment).toContain('30 more metrics are not listed');
   });

@@ -12,8 +12,8 @@ describe('a release to Knative that halted', () => {
   test('on its way back names the revision that serves, and warns of the latest one', () => {
     const text = halted({ reopensAs: 'rolling-back' });
 
-    expect(text).toContain('`checkout-00007` is the copy to rely on');
-    expect(text).toContain('do not let its traffic follow the latest one');
+    expect(text).toContain('`checkout-00007` is safe to use');
+    expect(text).toContain('do not route traffic to the latest revision');
     expect(text).toContain('kubectl -n shop get services.serving.knative.dev checkout -o yaml');
     expect(text).not.toMatch(/Deployment|kubectl.*deployment/);
   });
@@ -21,7 +21,7 @@ describe('a release to Knative that halted', () => {
   test('past the point of no return says that the new one serves everybody', () => {
     const text = halted({ reopensAs: 'promoting', committedAt: 1 });
 
-    expect(text).toContain('`checkout-00008` serves everybody, by its name');
+    expect(text).toContain('`checkout-00008` serves all traffic, pinned by name');
     expect(text).toContain('`command: promote`');
   });
 });

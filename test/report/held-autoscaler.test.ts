@@ -24,7 +24,7 @@ const commentWith = (changes: Partial<Target>): string => {
 test('a halted rollout says that the autoscaler stays held, and what it had', () => {
   const comment = commentWith({ autoscaler: { ref: HPA, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] } });
 
-  expect(comment).toContain('HorizontalPodAutoscaler `checkout` stays held until the rollout ends');
+  expect(comment).toContain('HorizontalPodAutoscaler `checkout` stays pinned until the rollout ends');
   expect(comment).toContain('`minReplicas` at `5` (before: `2`)');
   expect(commentWith({})).not.toContain('stays held');
 });
@@ -76,7 +76,7 @@ test('so does one that was left on purpose', () => {
   const comment = ({ situation, now }: ReturnType<typeof finished>): string =>
     renderComment(situation, { now, journal: [], pods: [], podLines: true });
 
-  expect(comment(finished({ ...left, plan }))).toContain('`checkout` stays held until the rollout ends');
+  expect(comment(finished({ ...left, plan }))).toContain('`checkout` stays pinned until the rollout ends');
   expect(comment(finished(left))).not.toContain('stays held');
 });
 

@@ -58,9 +58,9 @@ describe('reports of an update in place, and of requests past the route', () => 
 
   test('"all traffic" is said where nothing reaches stable past the route, and of the route else', () => {
     expect(lineOf(promoted)).toContain('serves all traffic ·');
-    expect(lineOf(promotedPast)).toContain('serves all traffic of the route ·');
+    expect(lineOf(promotedPast)).toContain('serves all traffic on the route ·');
     expect(lineOf({ ...promoted, outside: { requests: 120, ms: 30_000 } })).toContain(
-      'serves all traffic of the route ·',
+      'serves all traffic on the route ·',
     );
   });
 });

@@ -28,8 +28,8 @@ describe('size limits', () => {
     const comment = renderComment(situation, extras);
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
-    expect(comment).toContain('Left out, because the report would be too long: Everything that happened (UTC).');
-    expect(comment).toContain('How this was decided');
+    expect(comment).toContain("Omitted to fit GitHub's size limit: Event log (UTC).");
+    expect(comment).toContain('Analysis details');
     expect(fencesAreClosed(comment)).toBe(true);
     expect(detailsAreClosed(comment)).toBe(true);
     expect(comment.isWellFormed()).toBe(true);
@@ -39,7 +39,7 @@ describe('size limits', () => {
     const summary = renderSummary(situation, extras);
 
     expect(Buffer.byteLength(summary)).toBeLessThanOrEqual(900_000);
-    expect(summary).toContain('Left out');
+    expect(summary).toContain('Omitted');
     expect(fencesAreClosed(summary)).toBe(true);
   });
 
@@ -87,8 +87,8 @@ describe('size limits', () => {
     const comment = renderComment({ kind: 'running', rollout }, { ...extras, journal: [] });
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
-    expect(comment).toContain('What was asked of it (1000)');
-    expect(comment).toContain('… 950 left out …');
+    expect(comment).toContain('Commands (1000)');
+    expect(comment).toContain('… 950 omitted …');
     expect(comment).toMatch(/\| \*\*20\s%\*\* \|/);
     expect(comment).not.toMatch(/@m/);
   });
@@ -107,7 +107,7 @@ describe('size limits', () => {
 
     expect(list.length).toBeLessThanOrEqual(64_000);
     expect(list).toContain('and 300 more');
-    expect(spans).toContain('and 495 more times, 166h40m in all');
+    expect(spans).toContain('and 495 more times, 166h40m in total');
   });
 
   test('no status description is longer than GitHub takes', () => {

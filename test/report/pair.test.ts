@@ -33,10 +33,10 @@ const promotedWith = (images: typeof target.images, rolledOut = true): string =>
 
 describe('the report of a pair', () => {
   test('says that it is back when the last look showed it', () => {
-    expect(promotedWith(target.images)).toContain('is back at 2 replicas');
-    expect(promotedWith(target.images, false)).not.toContain('is back at');
-    expect(promotedWith(plan.target.pair?.images ?? [])).not.toContain('is back at');
-    expect(promotedWith(target.images)).not.toContain("canary's objects are removed");
+    expect(promotedWith(target.images)).toContain('scaled back to 2 replicas');
+    expect(promotedWith(target.images, false)).not.toContain('scaled back to');
+    expect(promotedWith(plan.target.pair?.images ?? [])).not.toContain('scaled back to');
+    expect(promotedWith(target.images)).not.toContain('canary resources deleted');
   });
 
   test('never offers to delete it: where a person has to undo by hand, it gets its image and its replicas back', () => {

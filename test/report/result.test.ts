@@ -155,7 +155,7 @@ describe('console lines', () => {
       '10:02:05  weight 5%',
     ]);
     expect(consoleLines({ at: at('10:02:05'), group: 'g', level: 'warning', text: 'slow' })).toEqual([
-      '10:02:05  warning: slow',
+      '10:02:05  Warning: slow',
     ]);
   });
 
@@ -167,6 +167,6 @@ describe('console lines', () => {
       text: 'a\n::error::x\r\n##[error]y\u001b[2J',
     });
 
-    expect(lines).toEqual(['10:02:05  error: a', '          | ::error::x', '          | ##[error]y⟨U+001B⟩[2J']);
+    expect(lines).toEqual(['10:02:05  Error: a', '          | ::error::x', '          | ##[error]y⟨U+001B⟩[2J']);
   });
 });

@@ -20,16 +20,18 @@ describe('a report claims only what is known', () => {
   };
 
   test('a way back that was accepted is not yet a confirmed one', () => {
-    expect(commentOf(going)).toContain('was accepted at 10:04:25 UTC, 0.6 s after the verdict; not confirmed yet.');
+    expect(commentOf(going)).toContain(
+      'was accepted at 10:04:25 UTC (0.6s after the verdict) and is not confirmed yet.',
+    );
     expect(commentOf(going)).not.toContain('All traffic is on');
-    expect(statusDescription({ kind: 'running', rollout: going }, 0)).toContain('traffic is being returned');
+    expect(statusDescription({ kind: 'running', rollout: going }, 0)).toContain('shifting traffic back');
   });
 
   test('a way back that was confirmed says how', () => {
     const confirmed = { ...going, stage: { ...going.stage, verifiedAt: at('10:04:27') } };
 
     expect(commentOf(confirmed)).toContain(
-      'All traffic is on `1.4.1` again, returned at 10:04:25 UTC, 0.6 s after the verdict, and confirmed: accepted by the router (V1).',
+      'All traffic is on `1.4.1` again, returned at 10:04:25 UTC (0.6s after the verdict), accepted by the router.',
     );
   });
 
@@ -42,7 +44,7 @@ describe('a report claims only what is known', () => {
     expect(halted(anObservation({ traffic: weightOnly(1000) }))).toContain(
       '10% of traffic on 1.4.2, the rest on 1.4.1',
     );
-    expect(halted(null)).toContain('where the traffic is could not be confirmed');
+    expect(halted(null)).toContain('the traffic split could not be confirmed');
   });
 
   test('traffic that was returned from after the point of no return had all been on the canary', () => {
@@ -94,6 +96,6 @@ describe('a report claims only what is known', () => {
 
     expect(commentOf(rollout)).toContain('delete deployment/checkout-canary');
     expect(comment).not.toContain('delete deployment/checkout-canary');
-    expect(comment).toContain('# look, nothing is written');
+    expect(comment).toContain('# Read-only');
   });
 });

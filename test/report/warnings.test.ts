@@ -20,8 +20,9 @@ describe('a warning in a report', () => {
     },
   );
 
-  test('is one line otherwise, whatever a message of another system brings along', () => {
-    expect(shown('the API server said\n# apiVersion: nothing')).not.toContain('```');
-    expect(shown('the API server said\n# Headline')).toContain('the API server said # Headline');
+  test('fences the further lines of a message of another system too, so that they are no markup', () => {
+    expect(warningSection(['the API server said\n# Headline'])?.body).toBe(
+      '⚠️ the API server said\n\n```\n# Headline\n```',
+    );
   });
 });

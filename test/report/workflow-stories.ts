@@ -18,7 +18,7 @@ const asked = (step: number, changes: Partial<AskedWorkflow> = {}): AskedWorkflo
 });
 
 const plan = aPlan({ workflows: [{ file: 'smoke-test.yml', withinMs: 600_000, at: 'weights', ref: 'main' }] });
-const waits = 'it waits for an approval, or for another rule of its environment';
+const waits = 'it is waiting for an approval or another protection rule of its environment';
 
 /** What workflows of the user have to say. */
 export const WORKFLOW_STORIES: Readonly<Record<string, Story>> = {

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { adviceLine } from '../../src/findings/advice-by-reason.ts';
 
 test.each([
-  ['To release it too, write:', 'To release it too, write what stands in the job summary'],
-  ['name those that should be split:', 'name those that should be split (what to paste stands in the job summary)'],
+  ['To release it too, write:', 'To release it too, write the snippet in the job summary'],
+  ['name those that should be split:', 'name those that should be split (the snippet is in the job summary)'],
 ])('"%s" is a whole sentence without the lines that it announces', (text, line) => {
   expect(adviceLine({ text, toPaste: 'image: web' })).toBe(line);
 });

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { notificationOf } from '../../src/report/notification/notification.ts';
+import { type Line, plainLine } from '../../src/rollout/model/notification.ts';
+import { ALL_STORIES, RUN } from './world.ts';
+
+const run = { ...RUN, url: 'https://example.invalid/acme/shop/actions/runs/812' };
+
+const MESSAGES = Object.entries(ALL_STORIES).flatMap(([name, { situation, now }]) => {
+  const made = notificationOf(situation, run, now);
+  const below = made?.blocks.flatMap((block): readonly Line[] => (block.kind === 'lines' ? block.lines : [])) ?? [];
+  return made === null ? [] : [{ name, lines: [made.headline, ...below] }];
+});
+
+test.each(MESSAGES)('the chat message of $name is at most three lines and a link', ({ lines }) => {
+  expect(lines.length).toBeLessThanOrEqual(4);
+  expect(lines.at(-1)?.at(-1)?.url).toMatch(/\/actions\/runs\/\d+/);
+});
+
+test('chat messages match their golden file', async () => {
+  const text = MESSAGES.map(({ name, lines }) => [name, ...lines.map((line) => `  ${plainLine(line)}`)].join('\n'));
+
+  await expect(`${text.join('\n\n')}\n`).toMatchFileSnapshot('chat-messages.txt');
+});
