@@ -1,7 +1,9 @@
 // The input `allow`. It takes rule ids, and the words that errors offer (`NetworkPolicy/deny-all`, `drift`).
+
 import { RULES } from './catalog/index.ts';
 import { type Finding, finding } from './finding.ts';
 import { METRIC_ALLOWANCES } from './metric-allowances.ts';
+import { sentence } from './sentence.ts';
 
 const entryFor = (name: string | undefined, allow: readonly string[]): string | undefined =>
   allow.find((entry) => entry.toLowerCase() === name?.toLowerCase());
@@ -19,10 +21,10 @@ export const allowing = (findings: readonly Finding[], allow: readonly string[])
         ...found,
         severity: 'warning',
         allowedBy,
-        message: `${found.message} (allowed by \`allow: ${allowedBy}\`)`,
+        message: `${found.message.replace(/\.$/, '')} (allowed by \`allow: ${allowedBy}\`).`,
       };
-    const way = `\`allow: ${found.allow}\` goes on with a warning`;
-    return { ...found, advice: found.advice === null ? way : `${found.advice.replace(/\.$/, '')}; or ${way}` };
+    const way = `To continue with a warning, set \`allow: ${found.allow}\`.`;
+    return { ...found, advice: found.advice === null ? way : `${sentence(found.advice)} ${way}` };
   });
 
 /** Without the warnings whose id is allowed. One entry takes one step: an error that it made a warning stays visible. */
@@ -41,5 +43,5 @@ export const unusedAllowances = (findings: readonly Finding[], allow: readonly s
   ];
   return allow
     .filter((entry) => !isAllowed(entry, known))
-    .map((entry) => finding('allow-unused', 'allow', `\`${entry}\` allows nothing that was found here`));
+    .map((entry) => finding('allow-unused', 'allow', `\`${entry}\` does not match any finding in this run.`));
 };

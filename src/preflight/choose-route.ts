@@ -55,8 +55,8 @@ export const chooseRoute = async (
       finding(
         'route-without-service',
         'route',
-        'without a Service no route can lead to the pods',
-        'for queue workers set `route: replicas`',
+        'The pods have no Service, so no route can reach them.',
+        'For queue workers, set `route: replicas`.',
       ),
     );
   }
@@ -122,7 +122,7 @@ const namedRoutes = async (
         finding(
           'route-mixed-routers',
           'route',
-          `${named.kind}/${named.name} is not a route of the router ${router.name}: all routes of one rollout belong to one router`,
+          `Route ${named.kind}/${named.name} does not belong to router ${router.name}. All routes of a rollout must use the same router.`,
         ),
       );
     }
@@ -139,8 +139,8 @@ const namedRoutes = async (
         finding(
           'route-kind-not-served',
           `${named.kind}/${named.name}`,
-          `this cluster does not serve ${plural} in ${versions.join(' or ')}`,
-          'see that the kubeconfig is that of the right cluster: the route has to be in the one of the Deployment; else leave `route` out, and one of another kind is looked for, or split by the number of pods with `route: replicas`',
+          `This cluster does not serve ${plural} in ${versions.join(' or ')}.`,
+          'Check that the kubeconfig points to the right cluster. The route must be in the same cluster as the Deployment. Otherwise, omit `route` to discover a route of another kind, or set `route: replicas` to split by pod count.',
         ),
       );
     }
@@ -172,13 +172,13 @@ export const missingRoutes = (
         if (sameName !== null) return sameName;
         const names = await routesThere(cluster, ref, signal);
         const near = nearest(ref.name, names);
-        const there = names.length === 0 ? '' : ` (there ${names.length === 1 ? 'is' : 'are'} ${someOf(names)})`;
+        const there = names.length === 0 ? '' : ` (found: ${someOf(names)})`;
         const { elsewhere } = kinds.find(({ kind }) => kind === ref.kind) ?? {};
         const advice =
           near === null
-            ? `see that the name is right${there}, or leave \`route\` out; routes have to be in the namespace of the Deployment: one that is elsewhere has to move to ${ref.namespace}${groupOf(ref) === 'gateway.networking.k8s.io' ? ', and its Gateway may stay' : ''}${elsewhere === undefined ? '' : `; ${elsewhere}`}`
+            ? `Check the name${there}, or omit \`route\`. Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}${groupOf(ref) === 'gateway.networking.k8s.io' ? ' (its Gateway can stay where it is)' : ''}${elsewhere === undefined ? '' : `; ${elsewhere}`}.`
             : `Did you mean "${near}"?`;
-        return finding('route-missing', refText(ref), `${refText(ref)} does not exist`, advice);
+        return finding('route-missing', refText(ref), `${refText(ref)} does not exist.`, advice);
       }),
   );
 

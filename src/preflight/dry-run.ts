@@ -164,8 +164,8 @@ const rewrittenTemplate = (
     finding(
       'admission-rewrites-template',
       refText(request.ref),
-      `the API server changes what promotion would write to ${refText(request.ref)}`,
-      'an admission webhook rewrites images or pod templates; release what it would make of them',
+      `The API server modifies the pod template that promotion would write to ${refText(request.ref)}.`,
+      'An admission webhook rewrites images or pod templates. Release the rewritten image or template instead.',
     ),
   ];
 };
@@ -192,8 +192,8 @@ const rewrittenRoute = (
     finding(
       'admission-rewrites-route',
       plan.target.routes.map(refText).join(', '),
-      `the API server makes something else of the canary's part of the route: ${now.problem}`,
-      "a default of the cluster or an admission webhook does that; write what it adds into the user's object too, if its controller is the same",
+      `The API server modifies the canary's part of the route: ${now.problem}`,
+      'A cluster default or an admission webhook causes this. If the same controller serves both, add the same values to your own route object.',
     ),
   ];
 };
@@ -218,7 +218,7 @@ const pathsOf = (operation: Fields, all: readonly Fields[]): readonly string[] =
   if (!isFields(before?.['value']) || !isFields(operation['value'])) return [path];
   const paths = changedPaths(before['value'], operation['value'], path);
   const more = paths.length - LISTED;
-  return more > 0 ? [...paths.slice(0, LISTED), `${path} (${more} more places)`] : paths;
+  return more > 0 ? [...paths.slice(0, LISTED), `${path} (${more} more fields)`] : paths;
 };
 
 /** Tests write nothing, and an empty map of annotations is only there for a mark to stand in. */

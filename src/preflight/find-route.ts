@@ -1,4 +1,5 @@
 import { type Finding, finding } from '../findings/finding.ts';
+import { sentence } from '../findings/sentence.ts';
 import {
   groupOf,
   type KubeObject,
@@ -38,14 +39,14 @@ interface Candidate {
   readonly word: string;
 }
 
-/** Each kind in the best version that the cluster serves; null where it serves none. One question for all of them. */
+/** Each kind in the best version that the cluster serves, or null. One discovery call covers all kinds. */
 export const servedOf = async (
   cluster: Cluster,
   kinds: readonly RouteKind[],
   signal: AbortSignal,
 ): Promise<Result<readonly (ResourceKind | null)[], Finding>> => {
   const answer = await cluster.discover(kinds, signal);
-  if (answer.kind !== 'ok') return problem(problemFinding(answer, 'the kinds of routes', cluster.server));
+  if (answer.kind !== 'ok') return problem(problemFinding(answer, 'route kinds', cluster.server));
   return ok(
     kinds.map((kind, index) => {
       const versions = answer.value[index] ?? [];
@@ -135,7 +136,7 @@ const listCandidates = async (
   return ok({ found, passedOver, unlisted, lists: listed.value.objects });
 };
 
-/** Those of one router that are split together, whichever is named. */
+/** Whether the routes belong to one router, which always splits them together. */
 const areJoined = (found: readonly Candidate[], service: StableService): boolean =>
   found.every((one) =>
     found.every(
@@ -147,13 +148,13 @@ const areJoined = (found: readonly Candidate[], service: StableService): boolean
     ),
   );
 
-/** By its kind alone, `ingress/NAME`, an object does not say whose it is. */
+/** Routes named by kind only, such as `ingress/NAME`, which does not identify the router. */
 export type Wanted = readonly { readonly kind: string; readonly name: string }[];
 
 const isWanted = ({ ref }: Candidate, wanted: Wanted | null): boolean =>
   wanted === null || wanted.some(({ kind, name }) => name === ref.name && kind === ref.kind.toLowerCase());
 
-/** Each that was named is one router's, and all are of the same: nothing is left to choose. */
+/** Every named route matches exactly one router, and it is the same router for all. */
 const areAsNamed = (found: readonly Candidate[], wanted: Wanted | null): boolean =>
   found.length === wanted?.length &&
   takenTwice(found).length === 0 &&
@@ -189,44 +190,37 @@ export const findRoute = async (
 
 // --- what is reported ---------------------------------------------------------------
 
-/** One kind that nobody uses may be what cannot be read: a definition whose converter is gone. */
+/** The failing kind may be an unused one, such as a CRD whose conversion webhook is gone. */
 const nameable = (found: Finding): Finding => ({
   ...found,
-  advice: [found.advice ?? [], 'or name the route with `route: KIND/NAME`, and no other kind is asked for']
-    .flat()
-    .join('; '),
+  advice: [found.advice ?? [], 'To skip discovery of other kinds, set `route: KIND/NAME`.'].flat().join(' '),
 });
 
 const unlistedText = (refs: readonly ListRef[], namespace: string): string | null => {
   if (refs.length === 0) return null;
   const names = refs.map((ref) => `${ref.plural}.${groupOf(ref)}`).join(', ');
-  return `these credentials may not list ${names} in the namespace ${namespace}: routes of these kinds could not be looked for`;
+  return `Missing RBAC permission to list ${names} in namespace ${namespace}, so routes of these kinds were not discovered.`;
 };
 
 const unlistedKinds = (unlisted: string): Finding =>
-  finding(
-    'route-kinds-unlisted',
-    'route',
-    unlisted,
-    'name the route with `route: KIND/NAME`, and nothing is looked for',
-  );
+  finding('route-kinds-unlisted', 'route', unlisted, 'Set `route: KIND/NAME` to skip route discovery.');
 
 const severalRoutes = (found: readonly Candidate[], service: StableService, unlisted: string | null): Finding => {
   const names = found.map(nameOf).join(', ');
   const twice = takenTwice(found)
-    .map((same) => `; ${same.map(nameOf).join(' and ')} are the same ${same[0]?.ref.kind}`)
+    .map((same) => ` ${same.map(nameOf).join(' and ')} are the same ${same[0]?.ref.kind}.`)
     .join('');
-  const how = twice === '' ? '' : ': name it by the controller that serves it';
-  const more = unlisted === null ? '' : `; ${unlisted}`;
+  const how = twice === '' ? '' : ' Use the prefix of the controller that serves it.';
+  const more = unlisted === null ? '' : ` ${unlisted}`;
   return finding(
     'route-ambiguous',
     'route',
-    `several routes lead to the Service ${service.name}: ${names}${twice}${how}${more}`,
+    `Several routes point to Service ${service.name}: ${names}.${twice}${how}${more}`,
     toPaste(found),
   );
 };
 
-/** One object may be in the form of several routers: an Ingress that has annotations of each. */
+/** Objects that several routers claim, such as an Ingress with annotations for each. */
 const takenTwice = (found: readonly Candidate[]): readonly (readonly Candidate[])[] =>
   [...new Set(found.map(({ ref }) => refKey(ref)))]
     .map((key) => found.filter(({ ref }) => refKey(ref) === key))
@@ -234,7 +228,7 @@ const takenTwice = (found: readonly Candidate[]): readonly (readonly Candidate[]
 
 const nameOf = ({ word, ref }: Candidate): string => `${word}/${ref.name}`;
 
-/** One block a router: the routes of a rollout go through one. */
+/** One block per router, because a rollout uses a single router. */
 const toPaste = (found: readonly Candidate[]): string => {
   const routers = [...new Set(found.map(({ router }) => router))];
   const blocks = routers.map((router) => {
@@ -242,14 +236,14 @@ const toPaste = (found: readonly Candidate[]): string => {
     return `route: |\n${lines.join('\n')}`;
   });
   return routers.length === 1
-    ? `name those that should be split:\n${blocks.join('\n')}`
-    : `name those that should be split, of one router:\n${blocks.join('\n# or\n')}`;
+    ? `List the routes to split:\n${blocks.join('\n')}`
+    : `List the routes to split, all from the same router:\n${blocks.join('\n# or\n')}`;
 };
 
 const othersOf = (found: readonly Candidate[]) =>
   found.flatMap(({ router, object }) => (object === null ? [] : (router.others?.(object) ?? [])));
 
-/** An Ingress without a class, or of a controller that splits nothing: only the user knows whose it is. */
+/** For an Ingress without a class, or whose controller cannot split: only the user knows its controller. */
 const passedOverText = (passedOver: readonly Candidate[]): readonly string[] => {
   const keys = [...new Set(passedOver.map(({ ref }) => refKey(ref)))].slice(0, MOST_NAMED);
   return keys.map((key) => {
@@ -257,11 +251,11 @@ const passedOverText = (passedOver: readonly Candidate[]): readonly string[] => 
     const [others] = othersOf(same);
     if (others !== undefined) return `${same[0]?.ref.kind} ${same[0]?.ref.name} ${others.whose}`;
     const words = same.map((one) => `\`${nameOf(one)}\``).join(' or ');
-    return `${same[0]?.ref.kind} ${same[0]?.ref.name} names it, but does not show that it is ${words}`;
+    return `${same[0]?.ref.kind} ${same[0]?.ref.name} references the Service, but nothing identifies it as ${words}`;
   });
 };
 
-const BY_PODS = 'without a router that splits requests, `route: replicas` splits by the number of pods';
+const BY_PODS = 'Without a router that can split requests, `route: replicas` splits by pod count.';
 
 const noRoute = async (
   cluster: Cluster,
@@ -275,20 +269,22 @@ const noRoute = async (
     unknownVersions(cluster, routers, signal),
   ]);
   const waysOut = [...new Set(othersOf(passedOver).map(({ wayOut }) => wayOut))];
-  const elsewhere = `one in another namespace has to move to ${service.namespace}, and its Gateway may stay`;
-  const base = [...(waysOut.length === 0 ? ['name it with `route: KIND/NAME`', elsewhere] : []), BY_PODS];
+  const elsewhere = `If the route is in another namespace, move it to ${service.namespace} (its Gateway can stay where it is).`;
+  const base = [...(waysOut.length === 0 ? ['Set `route: KIND/NAME`.', elsewhere] : []), BY_PODS];
   const clauses = [
-    `no route leads to the Service ${service.name}`,
+    `No route points to Service ${service.name}.`,
     ...(unlisted === null ? [] : [unlisted]),
     ...passedOverText(passedOver),
     ...unknown,
     ...others.map(({ evidence, route }) => `${evidence}, but ${route.why}`),
   ];
-  const advice = [...waysOut, ...base, ...others.map(({ route }) => `${route.name}: ${route.wayOut}`)].join('; ');
+  const advice = [...waysOut, ...base, ...others.map(({ route }) => `${route.name}: ${route.wayOut}`)]
+    .map(sentence)
+    .join(' ');
   return finding(
     'route-none-found',
     'route',
-    clauses.join('; '),
+    clauses.map(sentence).join(' '),
     advice,
     unlisted === null ? {} : { code: 'forbidden' },
   );
@@ -303,7 +299,7 @@ interface RefusedThere {
   readonly evidence: string;
 }
 
-/** What no router works with, where the cluster has it. Best effort: it is only told beside another error. */
+/** Unsupported route kinds that the cluster serves. Best effort: it only adds detail to another error. */
 const refusedIn = async (
   cluster: Cluster,
   refused: readonly RefusedRoute[],
@@ -337,8 +333,8 @@ const refusedIn = async (
     if (first === undefined || (objects.length === 0 && route.isUsual === true)) return [];
     const evidence =
       objects.length === 0
-        ? `this cluster serves ${first.kind.plural}.${groupOf(first.kind)}`
-        : `${objects.slice(0, MOST_NAMED).join(', ')} (${groupOf(first.kind)}) ${objects.length === 1 ? 'names' : 'name'} it`;
+        ? `This cluster serves ${first.kind.plural}.${groupOf(first.kind)}`
+        : `${objects.slice(0, MOST_NAMED).join(', ')} (${groupOf(first.kind)}) ${objects.length === 1 ? 'references' : 'reference'} the Service`;
     return [{ route, evidence }];
   });
 };
@@ -348,7 +344,7 @@ const namesOfService = (answer: CallResult<readonly KubeObject[]>, service: Stab
     ? answer.value.filter((object) => namesService(object, service)).map(({ metadata }) => metadata.name)
     : [];
 
-/** Where a mesh that is refused works by another's kind: the finding for the first of these routes; null: nothing of that. */
+/** A finding if an unsupported mesh is installed that also reads the kind of these routes, or null. */
 export const refusedMesh = async (
   cluster: Cluster,
   refused: readonly RefusedRoute[],
@@ -364,19 +360,19 @@ export const refusedMesh = async (
     taking.map(({ kind }) => kind),
     signal,
   );
-  if (answer.kind !== 'ok') return problemFinding(answer, 'the kinds of routes', cluster.server);
+  if (answer.kind !== 'ok') return problemFinding(answer, 'route kinds', cluster.server);
   const there = taking.find((_, index) => (answer.value[index]?.length ?? 0) > 0);
   if (there === undefined) return null;
   const { route, kind, taken } = there;
   return finding(
     'route-mesh-unsupported',
     refText(taken),
-    `${route.why}, and this cluster serves ${kind.plural}.${groupOf(kind)}`,
-    `${route.wayOut}; where nothing of it runs any more, remove its definitions (kubectl get crd)`,
+    `This cluster serves ${kind.plural}.${groupOf(kind)}, and ${route.why}.`,
+    `${sentence(route.wayOut)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
   );
 };
 
-/** A named route that is there after all, but in a group that is refused; null: it is not. Best effort, as `refusedIn`. */
+/** A finding if the named route exists in an unsupported API group, or null. Best effort, as `refusedIn`. */
 export const refusedSameName = async (
   cluster: Cluster,
   refused: readonly RefusedRoute[],
@@ -391,8 +387,8 @@ export const refusedSameName = async (
       return finding(
         'route-group-unsupported',
         where,
-        `${where} is of ${groupOf(type)}, and ${route.why}`,
-        route.wayOut,
+        `${where} belongs to API group ${groupOf(type)}, and ${route.why}.`,
+        sentence(route.wayOut),
       );
     }
   return null;
@@ -402,7 +398,7 @@ const versionOf = (apiVersion: string): string => apiVersion.slice(apiVersion.in
 
 /**
  * Kinds of routes that the cluster serves, and in no version that a router works with: their objects are not looked at.
- * Best effort: it is only told beside another error.
+ * Best effort: it only adds detail to another error.
  */
 const unknownVersions = async (
   cluster: Cluster,
@@ -417,7 +413,7 @@ const unknownVersions = async (
     const served = (answer.value[index] ?? []).map(versionOf);
     if (served.length === 0 || served.some((version) => kind.versions.includes(version))) return [];
     return [
-      `${resourceOf(kind)} are served in ${served.join(', ')} only, and looked for in ${kind.versions.join(', ')} only`,
+      `The cluster serves ${resourceOf(kind)} only in ${served.join(', ')}, but the action supports only ${kind.versions.join(', ')}`,
     ];
   });
 };

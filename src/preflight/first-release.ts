@@ -64,7 +64,7 @@ export const plannedFirst = (
   status: 'planned',
   reason: {
     code: 'planned',
-    text: `${refText(creation.ref)} does not exist: it would be created as the manifest has it, without steps, because there is nothing to compare it with`,
+    text: `${refText(creation.ref)} does not exist. It would be created from the manifest without canary steps, because there is no stable version to compare with.`,
     metric: null,
   },
   subject,
@@ -98,21 +98,21 @@ const runningAlready = async (
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return [];
   const isUnnamed = UNNAMED.test(deployment) && !names.some((name) => UNNAMED.test(name));
-  const message = `the Deployment ${deployment} is new, and the same app runs as ${names.slice(0, MOST_NAMED).join(', ')}, which this release does not update`;
+  const message = `Deployment ${deployment} is new, but the same app already runs as ${names.slice(0, MOST_NAMED).join(', ')}, which this release does not update.`;
   return [
     isUnnamed
       ? finding(
           'helm-release-name',
           'manifest',
           message,
-          '`release-name` is what Helm writes where it is given none: render with `helm template RELEASE CHART`',
+          "`release-name` is Helm's default release name. Render the chart with `helm template RELEASE CHART`.",
           { allow: 'release-name' },
         )
       : finding(
           'app-already-running',
           'manifest',
           message,
-          'if that one is meant, give the Deployment of the manifest its name',
+          'To update the existing Deployment, use its name in the manifest.',
         ),
   ];
 };

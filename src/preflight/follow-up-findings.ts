@@ -3,6 +3,7 @@
 import { allowing } from '../findings/allow.ts';
 import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
+import { sentence } from '../findings/sentence.ts';
 import { asKind } from '../kube/objects/built-in.ts';
 import { MANAGED_BY, MANAGER } from '../kube/objects/managed.ts';
 import { DEPLOYMENT, type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../kube/objects/objects.ts';
@@ -56,10 +57,10 @@ const withAliases = (finding: Finding, discovered: ObjectCache, namespace: strin
   if (finding.code !== 'route-not-found' || finding.where !== 'route' || alias === undefined) return finding;
   return {
     ...finding,
-    message: `${finding.message}; Service ${alias.metadata.name} is an ExternalName for it, and what leads there is not split`,
-    advice: [`let the route name Service ${name} in place of ${alias.metadata.name}`, finding.advice ?? []]
+    message: `${sentence(finding.message)} Service ${alias.metadata.name} is an ExternalName alias for it, and traffic to an alias is not split.`,
+    advice: [`Point the route to Service ${name} instead of ${alias.metadata.name}.`, finding.advice ?? []]
       .flat()
-      .join('; '),
+      .join(' '),
   };
 };
 
@@ -76,15 +77,13 @@ const withLimitOfReplicas = (finding: Finding, { steps }: Pick<Spec, 'steps'>, p
   const isTooFine = pods > 0 && tooCoarse(steps[0]?.weight || ALL_TRAFFIC, pods) !== null;
   const limits = [
     ...(steps.some(({ weight }) => weight >= ALL_TRAFFIC)
-      ? ['with `replicas` no version gets all requests, so leave out `strategy: blue-green` and the weight 100']
+      ? ['With `replicas`, no version gets all traffic, so remove `strategy: blue-green` and weight 100.']
       : []),
     ...(isTooFine
-      ? [`with \`replicas\` and ${pods === 1 ? 'one pod' : `${pods} pods`}, write ${fittingWeights(pods)} too`]
+      ? [`With \`replicas\` and ${pods === 1 ? 'one pod' : `${pods} pods`}, also set ${fittingWeights(pods)}.`]
       : []),
   ];
-  return limits.length === 0
-    ? finding
-    : { ...finding, advice: [finding.advice.replace(/\.$/, ''), ...limits].join('; ') };
+  return limits.length === 0 ? finding : { ...finding, advice: [sentence(finding.advice), ...limits].join(' ') };
 };
 
 const stablePods = (discovered: ObjectCache, namespace: string, name: string): number => {

@@ -37,12 +37,12 @@ export const readHistory = async (
     const open = read.filter(({ isOpen }) => isOpen).map(({ query }) => query);
     const answers = await orEnd(source.history(open, Math.max(from, end - PIECE_MS), end, deadline), deadline);
     if (answers === null) {
-      const why = signal.aborted ? 'the run was cancelled' : `no answer within ${timeoutMs / 1000} s`;
+      const why = signal.aborted ? 'the run was cancelled' : `timed out after ${timeoutMs / 1000}s`;
       return read.map((one) => one.sample ?? unread(one.query, why));
     }
     read = read.map((one) => (one.isOpen ? withOlder(one, answers) : one));
   }
-  return read.map(({ query, sample }) => sample ?? unread(query, 'the source gave no answer'));
+  return read.map(({ query, sample }) => sample ?? unread(query, 'the metrics provider did not respond'));
 };
 
 interface Reading {
@@ -185,14 +185,14 @@ const withoutHistory = ({ name }: EvidenceSpec): Finding =>
   finding(
     'metrics-no-history',
     whereOf({ name }),
-    'Stable has no history in the source: whether its failures come in clumps is learnt while the steps run.',
-    'Until stable has failed a few times, a rollback takes a few more failures. A store with 15 minutes of history spares these.',
+    'The metrics provider has no history for stable. Whether its errors come in bursts will be measured during the steps.',
+    'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
   );
 
 const noBounds = ({ name }: EvidenceSpec): Finding =>
   finding(
     'histogram-missing-buckets',
     whereOf({ name }),
-    'The histogram has no finite bound of stable to judge by.',
-    'See that its `_bucket` series are selected.',
+    "Stable's histogram has no finite bucket to compare latency on.",
+    'Check that `histogram` selects the `_bucket` series.',
   );

@@ -53,7 +53,7 @@ const findingsOf = async (input: Input, ready: Ready, job: JobCheck): Promise<re
   );
   return [
     ...empty.map((name) =>
-      finding('check-job-placeholder', job.file, `\`{{${name}}}\` has no value in this release`, WITHOUT[name]),
+      finding('check-job-placeholder', job.file, `\`{{${name}}}\` has no value in this release.`, WITHOUT[name]),
     ),
     ...(namespace === target.namespace || namespace === '{{namespace}}'
       ? []
@@ -61,8 +61,8 @@ const findingsOf = async (input: Input, ready: Ready, job: JobCheck): Promise<re
           finding(
             'check-job-namespace',
             job.file,
-            `the Job is for another namespace than ${target.namespace}, where it would run`,
-            'Leave `metadata.namespace` out.',
+            `The Job specifies a different namespace, but it would run in ${target.namespace}.`,
+            'Remove `metadata.namespace`.',
           ),
         ]),
     ...(selector === null
@@ -71,8 +71,8 @@ const findingsOf = async (input: Input, ready: Ready, job: JobCheck): Promise<re
           finding(
             'check-job-labels',
             job.file,
-            `its pods have the labels ${selector}, by which those of the app are found: users could be sent to the test`,
-            'Give them other labels.',
+            `The Job's pods match the app's selector ${selector}, so user traffic could reach the test.`,
+            "Change the labels of the Job's pods.",
           ),
         ]),
     ...(await refusals(input, job, creation)),
@@ -80,9 +80,9 @@ const findingsOf = async (input: Input, ready: Ready, job: JobCheck): Promise<re
 };
 
 const WITHOUT = {
-  service: 'The canary has no Service of its own with this route: write the address that the test should ask.',
-  preview: 'Give the input `preview`, or ask `{{service}}`.',
-  image: 'Write the image of the test.',
+  service: 'With this route the canary has no Service of its own. Put the target address in the Job instead.',
+  preview: 'Set the `preview` input, or use `{{service}}`.',
+  image: 'Set the test image explicitly.',
 } as const;
 
 /** The selector of stable or of the canary that these labels match, in words; null: none. */

@@ -49,8 +49,8 @@ const staleFindings = (file: string, stale: readonly Compared[]): readonly Findi
         finding(
           'manifest-stale-config',
           file,
-          `${some(stale.map(nameOf))} of ${file} is not as in the cluster: the pods read the old content, and the new one is neither judged nor released`,
-          'give each content its own name, such as with a hash, and apply it before the release: under the same name stable would get it too',
+          `${some(stale.map(nameOf))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`,
+          'Give each version of the content its own name, such as a hash suffix, and apply it before the release. Under the same name, stable would get it too.',
         ),
       ];
 
@@ -61,15 +61,15 @@ const leftFindings = (file: string, compared: readonly Compared[]): readonly Fin
   const unknown = of('unknown');
   if (changed.length + unknown.length === 0) return [];
   const parts = [
-    ...(changed.length === 0 ? [] : [`not as in the cluster, and left so: ${some(changed)}`]),
-    ...(unknown.length === 0 ? [] : [`not compared: ${some(unknown)}`]),
+    ...(changed.length === 0 ? [] : [`Different from the cluster and not applied: ${some(changed)}.`]),
+    ...(unknown.length === 0 ? [] : [`Not compared: ${some(unknown)}.`]),
   ];
   return [
     finding(
       'manifest-unreleased-objects',
       file,
-      `only the Deployment of ${file} is released; ${parts.join('; ')}`,
-      'apply what the new version needs before the release, and the rest only after a promotion',
+      `Only the Deployment in ${file} is released. ${parts.join(' ')}`,
+      "Apply the new version's dependencies before the release, and everything else after promotion.",
     ),
   ];
 };

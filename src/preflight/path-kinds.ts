@@ -60,7 +60,7 @@ export const pathPermissions = (paths: readonly PathKind[]): readonly Permission
     resource: type.plural,
     verbs: [],
     optional: ['list'],
-    why: 'warn of routes that are not split',
+    why: 'detect routes that bypass the traffic split',
   }));
 
 const keyOf = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string => `${type.plural}.${groupOf(type)}`;

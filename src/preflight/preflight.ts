@@ -349,7 +349,7 @@ export const discoverWhenStable = async (
     const passing = transientErrorIn(discovered.seen, workload, request);
     const now = clock.now();
     if (passing === null || now >= until) return discovered;
-    const text = `${passing.message.replace(/\.$/, '')}; waiting for that, at most ${LONGEST_MS / 1000} s`;
+    const text = `${passing.message.replace(/\.$/, '')}. Waiting up to ${LONGEST_MS / 1000}s`;
     if (!isLogged) log({ at: now, group: 'prepare', level: 'info', text });
     await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
     discovered = await read();
@@ -369,7 +369,9 @@ const planOf = (
   if (stable === null)
     return {
       plan: null,
-      findings: [finding('stable-deleted', target.deployment, 'the Deployment went away')],
+      findings: [
+        finding('stable-deleted', target.deployment, 'The Deployment was deleted during the pre-flight checks.'),
+      ],
     };
   const lightReads = refsOf(
     { router, workload, guard: guardOf(target.namespace, target.deployment, DRY_TOKEN, '') },
@@ -429,13 +431,18 @@ const findingOf = (
 ): Finding => {
   const names = fine.map(formatWeight);
   if (allowed) {
-    const kept = `${names.join(', ')} ${fine.length === 1 ? 'is' : 'are'} kept`;
-    return finding('weight-granularity', 'weights', `${kept}: ${why}`, null, { allow, severity: 'error' });
+    const kept = `Keeping ${names.join(', ')}`;
+    return finding('weight-granularity', 'weights', `${kept}: ${why.replace(/\.$/, '')}.`, null, {
+      allow,
+      severity: 'error',
+    });
   }
   const changes = fine.map(
-    (weight, index) => `${names[index]} becomes ${formatWeight(writableWeight(weight, granularity))}`,
+    (weight, index) => `${names[index]} is rounded to ${formatWeight(writableWeight(weight, granularity))}`,
   );
-  return finding('weight-granularity', 'weights', `${changes.join(', ')}: ${why}`, advice, { allow });
+  return finding('weight-granularity', 'weights', `Weight ${changes.join(', ')}: ${why.replace(/\.$/, '')}.`, advice, {
+    allow,
+  });
 };
 
 /**

@@ -1,5 +1,6 @@
 import type { RuleId } from '../findings/catalog/index.ts';
 import { type Finding, finding } from '../findings/finding.ts';
+import { sentence } from '../findings/sentence.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import type { MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 
@@ -51,8 +52,8 @@ export const chosenFinding = (spec: PresetSpec, { name }: Named, { requests }: P
   finding(
     'preset-auto-selected',
     whereOf(spec),
-    `\`preset: auto\` found \`${metricOf(requests)}\` and judges by the preset \`${name}\``,
-    `write \`preset: ${name}\` to be judged by it every time`,
+    `\`preset: auto\` found \`${metricOf(requests)}\` and selected the \`${name}\` preset.`,
+    `Set \`preset: ${name}\` to pin it.`,
   );
 
 const toPaste = ({ requests, failures }: PresetVariant): string =>
@@ -62,8 +63,8 @@ export const ownChosen = (spec: PresetSpec, variant: PresetVariant): Finding =>
   finding(
     'preset-auto-selected',
     whereOf(spec),
-    `\`preset: auto\` judges by \`${metricOf(variant.requests)}\`, in which stable's pods count requests by their status`,
-    `to have failures judged by it every time, write:\n${toPaste(variant)}`,
+    `\`preset: auto\` selected \`${metricOf(variant.requests)}\`, which counts stable's requests by status code.`,
+    `To pin the error rate to this counter, set:\n${toPaste(variant)}`,
   );
 
 const MOST_NAMED = 5;
@@ -73,12 +74,12 @@ export const ownUnclear = (spec: PresetSpec, counters: readonly PresetVariant[])
   const [first] = counters;
   if (first === undefined) return null;
   const names = listed(counters.slice(0, MOST_NAMED).map(({ requests }) => metricOf(requests)));
-  const message = `stable's pods count by a status in ${names}, and \`preset: auto\` cannot tell whether they answer these requests or send them`;
+  const message = `Stable's pods expose counters with a status label (${names}), but \`preset: auto\` cannot determine whether they count incoming or outgoing requests.`;
   return refused(
     'preset-ambiguous-counter',
     spec,
     message,
-    `name the counter of those that they answer:\n${toPaste(first)}`,
+    `Specify the counter for incoming requests:\n${toPaste(first)}`,
     NOT_YET,
   );
 };
@@ -87,46 +88,48 @@ export const onlyHalf = (spec: PresetSpec, { name }: Named, calls: 'http' | 'grp
   finding(
     'preset-one-protocol',
     whereOf(spec),
-    `the preset \`${name}\` judges the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} of these routes only`,
-    `give a metric of its own for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}`,
+    `The \`${name}\` preset analyses only the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} on these routes.`,
+    `Add a separate metric for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}.`,
   );
 
 export const noLatency = (spec: PresetSpec, { name, advice }: Named, { histogram }: PresetVariant): Finding => {
   const missing =
-    histogram === null ? 'it has no histogram' : `the store has no \`${metricOf(histogram)}\` of stable for it`;
-  const message = `the preset \`${name}\` judges failures only, not latency: ${missing}`;
+    histogram === null
+      ? 'the preset has no histogram'
+      : `the metrics provider has no \`${metricOf(histogram)}\` series for stable`;
+  const message = `The \`${name}\` preset analyses error rate but not latency: ${missing}`;
   return spec.bound === null
-    ? finding('preset-no-latency', whereOf(spec), message, advice, { severity: 'warning' })
-    : finding('preset-no-latency', whereOf(spec), `${message}, and \`bound\` is set`, advice);
+    ? finding('preset-no-latency', whereOf(spec), `${message}.`, advice, { severity: 'warning' })
+    : finding('preset-no-latency', whereOf(spec), `${message}. \`bound\` requires a latency histogram.`, advice);
 };
 
 export const notUsable = (spec: PresetSpec, presets: readonly Preset[], polled: Polled | null): Resolved => {
   if (polled === null) {
     const known = [AUTO, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
-    return refused('preset-unknown', spec, `unknown preset \`${spec.preset}\`; known: ${known}`, null);
+    return refused('preset-unknown', spec, `Unknown preset \`${spec.preset}\`. Available presets: ${known}`, null);
   }
   const { preset } = polled;
   if (polled.kind === 'blended') {
-    const message = `the preset \`${preset.name}\` cannot tell the canary from stable here: ${polled.why}`;
+    const message = `The \`${preset.name}\` preset cannot distinguish canary from stable here: ${polled.why}.`;
     return refused('preset-cannot-separate', spec, message, adviceFor(preset));
   }
   const [blind] = polled.blind;
   if (blind !== undefined) {
-    const message = `the store has what the preset \`${preset.name}\` counts, but not how it went: ${blind}`;
-    return refused('preset-no-status', spec, message, 'give `requests` and `failures` of your own');
+    const message = `The metrics provider has request counts for the \`${preset.name}\` preset, but no usable status: ${blind}.`;
+    return refused('preset-no-status', spec, message, 'Define a metric with your own `requests` and `failures`.');
   }
-  const message = `the store has nothing of stable for the preset \`${preset.name}\`; looked for ${listed(polled.counters)}`;
+  const message = `The metrics provider has no series of stable for the \`${preset.name}\` preset. Looked for ${listed(polled.counters)}.`;
   return refused(
     'preset-no-data',
     spec,
     message,
-    `${preset.advice.replace(/\.$/, '')}; \`preset: auto\` looks for all presets`,
+    `${sentence(preset.advice)} \`preset: auto\` tries all presets.`,
     NOT_YET,
   );
 };
 
 const adviceFor = ({ kind, blended, advice }: Preset): string =>
-  blended === null && kind === 'router' ? "use the pods' own metrics: `preset: http` or `preset: otel`" : advice;
+  blended === null && kind === 'router' ? "Use the pods' own metrics with `preset: http` or `preset: otel`." : advice;
 
 const listed = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
@@ -138,12 +141,14 @@ export const nothingFound = (spec: PresetSpec, polled: readonly Polled[]): Resol
     (why) => `${listed(blended.filter((one) => one.why === why).map(({ preset }) => preset.name))}: ${why}`,
   );
   const message = [
-    '`preset: auto` found nothing of stable in the store that it could judge by',
-    ...(blind === undefined ? [] : [`there are requests, but not how they went: ${blind}`]),
-    ...(unable.length === 0 ? [] : [`these cannot tell the versions apart here: ${unable.join('; ')}`]),
-  ].join('; ');
-  const names = counters.length === 0 ? '' : `; looked for ${listed([...new Set(counters)])}`;
-  const advice = `see that stable gets requests and is scraped, and that its series have the labels \`namespace\` and \`pod\`, or give \`requests\` and \`failures\` of your own${names}`;
+    '`preset: auto` found no usable request metrics for stable',
+    ...(blind === undefined ? [] : [`request counts exist, but without a usable status: ${blind}`]),
+    ...(unable.length === 0 ? [] : [`these presets cannot distinguish the versions here: ${unable.join('; ')}`]),
+  ]
+    .map(sentence)
+    .join(' ');
+  const names = counters.length === 0 ? '' : ` Looked for ${listed([...new Set(counters)])}.`;
+  const advice = `Check that stable receives traffic and is scraped, and that its series have \`namespace\` and \`pod\` labels. Otherwise, define a metric with your own \`requests\` and \`failures\`.${names}`;
   if (blind !== undefined) return refused('preset-no-status', spec, message, advice);
   return refused('preset-no-data', spec, message, advice, counters.length > 0 ? NOT_YET : {});
 };

@@ -198,7 +198,7 @@ export const resolvePresets = async (
   return { metrics, findings: [...findings, ...repeatedNames(metrics)] };
 };
 
-const OWN_HISTOGRAM = 'For latency, give a metric with `histogram` of your own.';
+const OWN_HISTOGRAM = 'For latency, add a metric with your own `histogram`.';
 
 const isBlind = ({ allow }: Finding): boolean => allow !== undefined;
 
@@ -290,7 +290,8 @@ const probePreset = async (
 
 /** Why nothing that a preset counts could tell canary from stable for this target, in words; null: something can. */
 export const whyNotSeparate = (preset: Preset, target: Target): string | null => {
-  if (preset.variants.length === 0) return preset.blended?.why ?? `${preset.title} does not count by version`;
+  if (preset.variants.length === 0)
+    return preset.blended?.why ?? `${preset.title} does not break down its metrics by version`;
   const reasons = preset.variants.map((variant) => misfit(variant, target));
   return reasons.includes(null) ? null : [...new Set(reasons)].join('; ');
 };
@@ -299,14 +300,14 @@ const misfit = (variant: PresetVariant, target: Target): string | null => {
   const used = placeholdersIn(variant.requests).map(({ name }) => name);
   const isByService = !used.includes('pods') && !used.includes('deployment');
   if (isByService && target.subsets !== undefined)
-    return `requests are counted by Service, and the Service ${target.service} has the pods of others too`;
+    return `requests are counted per Service, and Service ${target.service} also selects other workloads' pods`;
   if (isByService && target.canaryService === null) {
     return target.service === null
-      ? 'requests are counted by Service, and there is none'
-      : `requests are counted by Service, and both versions are behind the Service ${target.service}`;
+      ? 'requests are counted per Service, and the workload has no Service'
+      : `requests are counted per Service, and both versions are behind Service ${target.service}`;
   }
   return callsOf(target) === 'grpc' && variant.calls === 'http'
-    ? 'what is counted does not show which gRPC calls failed'
+    ? 'the metrics do not show which gRPC calls failed'
     : null;
 };
 
@@ -368,8 +369,8 @@ const repeatedNames = (metrics: readonly MetricSpec[]): readonly Finding[] => {
     finding(
       'metrics-duplicate-name',
       whereOf({ name }),
-      'two metrics have this name',
-      'give the preset another `name`',
+      'Two metrics have this name.',
+      'Give the preset a different `name`.',
     ),
   );
 };

@@ -24,8 +24,8 @@ const counted = (cohort: Cohort, why: string): Finding =>
   finding(
     'preview-counted',
     WHERE,
-    `${why}, so that requests with ${cohortText(cohort)} would be answered by the canary's pods and count as evidence for or against it`,
-    'leave `preview` out, or, where testers send no more than a few requests that may fail, allow it',
+    `${why}, so canary pods would serve requests with ${cohortText(cohort)}, and those requests would count in the canary analysis.`,
+    'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
     { allow: 'counted-preview' },
   );
 
@@ -42,8 +42,8 @@ const previewFor = (
   // What keeps its versions itself has neither a pod nor a Service for them.
   const hasPlace = spec.match === undefined ? preview !== undefined : target.canaryService !== null;
   if (!hasPlace || router.preview === undefined || !router.abilities[cohort.kind]) {
-    const why = `\`${router.name}\` cannot tell requests by ${cohortText(cohort)}`;
-    const advice = `these can: ${named(routers, cohort)}; with any router, \`kubectl port-forward\` to the canary's Deployment shows the new version`;
+    const why = `Router \`${router.name}\` cannot match requests by ${cohortText(cohort)}.`;
+    const advice = `Supported routers: ${named(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
     const where = spec.match === undefined ? WHERE : 'match';
     return { target: rest, findings: [finding('preview-unsupported', where, why, advice)] };
   }
@@ -51,8 +51,8 @@ const previewFor = (
     return { target: { ...rest, preview: { cohort, own: null, match: true } }, findings: [] };
   if (router.preview.ownPod && preview?.own !== null) return { target, findings: [] };
   const why = router.preview.ownPod
-    ? 'with `canary-deployment` no pod is made for the preview'
-    : `\`${router.name}\` has one canary for each route`;
+    ? 'With `canary-deployment`, no separate preview pod is created'
+    : `Router \`${router.name}\` supports only one canary per route`;
   // Without metrics no request is counted.
   const findings = spec.metrics.length === 0 ? [] : [counted(cohort, why)];
   return { target: { ...rest, preview: { cohort, own: null } }, findings };
@@ -99,8 +99,8 @@ const mirrorFor = (
         finding(
           'mirror-unsupported',
           'mirror',
-          `\`${router.name}\` cannot send copies of a share of the requests`,
-          `leave \`mirror\` out; these can: ${can.join(', ')}`,
+          `Router \`${router.name}\` cannot mirror a percentage of requests.`,
+          `Remove \`mirror\`. Supported routers: ${can.join(', ')}.`,
         ),
       ],
     };
@@ -108,8 +108,8 @@ const mirrorFor = (
   const twice = finding(
     'mirror-repeated-requests',
     'mirror',
-    `the new version would get copies of ${formatWeight(mirror)} of the requests, orders and payments too, and do what they ask for a second time`,
-    'allow it only if every request may come twice, or the new version writes to a place of its own',
+    `The new version would receive copies of ${formatWeight(mirror)} of requests and repeat their side effects, including orders and payments.`,
+    'Allow this only if every request is idempotent, or the new version writes to a separate data store.',
     { allow: 'repeated-requests' },
   );
   return { target: { ...target, mirrors: true }, findings: [twice] };

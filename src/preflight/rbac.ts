@@ -22,7 +22,7 @@ import { missingNamespace } from './validate-namespace.ts';
 // Checks RBAC permissions, and prints the Role for missing ones.
 
 /** Above a Role and its RoleBinding. */
-const APPLY = 'Apply this, as somebody who may give rights:';
+const APPLY = 'Ask a cluster admin to apply this Role and RoleBinding:';
 
 /** Resources; more are in the Role below. */
 const MOST_NAMED = 3;
@@ -82,7 +82,7 @@ export const missingPermissions = async (
   if (answers.kind !== 'ok') {
     const problem = problemFinding(answers, 'SelfSubjectAccessReview', cluster.server);
     // Every API server has this kind.
-    const advice = `No API server of Kubernetes is at ${cluster.server}: see to \`server\` in the kubeconfig, with its path`;
+    const advice = `No Kubernetes API server was found at ${cluster.server}. Check \`server\` in the kubeconfig, including its path.`;
     return { problem: answers.kind === 'missing' ? { ...problem, advice } : problem };
   }
   const refused = questions.filter((_, index) => answers.value[index] !== true);
@@ -98,8 +98,8 @@ const unknownCredentials = ({ server }: Cluster): Finding =>
   finding(
     'rbac-anonymous',
     'kubeconfig',
-    `${server} does not know these credentials: it takes them for ${NOBODY}`,
-    'See that the kubeconfig has the token or certificate of an account of this cluster.',
+    `${server} does not recognize these credentials and treats them as ${NOBODY}.`,
+    'Check that the kubeconfig has a token or client certificate for this cluster.',
   );
 
 /**
@@ -132,7 +132,7 @@ const wrongNamespace = async (
   return finding(
     'rbac-wrong-namespace',
     `Namespace ${namespace}`,
-    `these credentials have no right in the namespace ${namespace}, and have some in ${near}`,
+    `These credentials have no RBAC permissions in namespace ${namespace}, but do have some in ${near}.`,
     `Did you mean "${near}"?`,
   );
 };
@@ -144,13 +144,13 @@ const missingFinding = (
   user: string | null,
 ): Finding => {
   const names = denied.map(
-    ({ resource, verbs, name }) => `${verbs.join(', ')} ${resource}${name === undefined ? '' : ` (${name})`}`,
+    ({ resource, verbs, name }) => `${resource}${name === undefined ? '' : ` (${name})`}: ${verbs.join(', ')}`,
   );
   const more = names.length > MOST_NAMED ? `; and ${names.length - MOST_NAMED} more` : '';
   return finding(
     'rbac-missing',
     `Namespace ${namespace}`,
-    `these credentials may not ${names.slice(0, MOST_NAMED).join('; ')}${more} in the namespace ${namespace}`,
+    `Missing RBAC permissions in namespace ${namespace} on ${names.slice(0, MOST_NAMED).join('; ')}${more}.`,
     `${APPLY}\n${grantYaml(given, namespace, user)}`,
   );
 };
@@ -203,10 +203,14 @@ const permissionOn = (ref: ObjectRef, verbs: readonly string[], why: string): Pe
 /** What is optional in the Role until something scales stable. */
 const autoscalerPermissions = ({ autoscaler, companions }: Target): readonly Permission[] =>
   mergePermissions([
-    ...(autoscaler === null ? [] : [permissionOn(autoscaler.ref, ['get', 'patch'], 'hold what scales stable')]),
+    ...(autoscaler === null
+      ? []
+      : [permissionOn(autoscaler.ref, ['get', 'patch'], "pin stable's autoscaler during the rollout")]),
     ...companions
       .filter(({ ref }) => AUTOSCALERS.includes(ref.kind))
-      .map(({ ref }) => permissionOn(ref, ['get', 'create', 'patch', 'delete'], "create and remove the canary's copy")),
+      .map(({ ref }) =>
+        permissionOn(ref, ['get', 'create', 'patch', 'delete'], "create and delete the canary's autoscaler"),
+      ),
   ]);
 
 /** What is in no Role until something is copied that nobody asked to copy. */
@@ -224,12 +228,12 @@ export const checkAutoscalerRbac = async (
   if (!('denied' in missing)) return [missing.problem];
   const [first] = missing.denied;
   if (first === undefined) return [];
-  const names = missing.denied.map(({ verbs, resource }) => `${verbs.join(', ')} ${resource}`).join('; ');
+  const names = missing.denied.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
   return [
     finding(
       'rbac-autoscaler',
       first.resource,
-      `something scales Deployment ${namespace}/${deployment}, and these credentials may not ${names} in the namespace ${namespace}: it could take stable's pods away while the canary is judged`,
+      `Deployment ${namespace}/${deployment} has an autoscaler, which could scale stable down during the rollout. Missing RBAC permissions in namespace ${namespace} on ${names}.`,
       `${APPLY}\n${grantYaml(missing.denied, namespace, await actorOf(cluster, signal))}`,
     ),
   ];

@@ -68,8 +68,8 @@ const notChecked = (unread: readonly { readonly ref: ListRef; readonly answer: L
     finding(
       'rbac-unreadable',
       'cluster',
-      `not checked, because they cannot be read (${reasons}): ${kinds}`,
-      'give the runner the right to list them, as the Role of `command: plan` has it',
+      `Skipped pre-flight checks for kinds that cannot be listed (${reasons}): ${kinds}.`,
+      'To run these checks, grant `list` on those kinds. `command: plan` prints the full Role.',
       isNote ? { severity: 'note' } : {},
     ),
   ];

@@ -55,7 +55,7 @@ const withoutRoom = (cache: ObjectCache, target: Target, copies: readonly Copied
   const needed = others + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
   const existing = listIn(cache, listRef(SERVICE, namespace)).length;
   const full = listIn(cache, listRef(RESOURCE_QUOTA, namespace)).find((quota) => roomIn(quota, existing) < needed);
-  return full === undefined ? null : `ResourceQuota ${full.metadata.name} has no room for ${needed} more Services`;
+  return full === undefined ? null : `ResourceQuota ${full.metadata.name} does not allow ${needed} more Services`;
 };
 
 /** No answer is no refusal: the dry run of the whole plan asks again, more than once. */
@@ -94,7 +94,7 @@ export const withScrapedCopies = async (
   const why = withoutRoom(cache, target, copies) ?? (await refusalOf(input, cache, target, copies));
   if (why === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
   const where = copies.map(({ ref }) => refText(ref)).join(', ');
-  const message = `${where}, through which the canary would be scraped, cannot be made: ${why}`;
+  const message = `Cannot create ${where}, which is needed to scrape the canary: ${why}`;
   return { target, findings: [finding('scrape-copy-refused', where, message)] };
 };
 

@@ -24,7 +24,7 @@ const PERMISSION: Permission = {
   group: '',
   resource: 'pods/proxy',
   verbs: ['get'],
-  why: 'ask the canary what `checks` ask',
+  why: 'send the HTTP requests in `checks` to the canary',
 };
 
 export const smokePermissions = ({ smoke, jobs = [] }: Pick<Spec, 'smoke' | 'jobs'>): readonly Permission[] => [
@@ -94,8 +94,8 @@ export const tryChecks = async (
       finding(
         'check-no-port',
         'checks',
-        'no port is known to ask: there is no Service, and the containers declare none',
-        'Write `port` beside `path`.',
+        'The check has no port. There is no Service, and the containers do not declare a port.',
+        'Set `port` next to `path`.',
       ),
     ];
   if (smoke.length === 0) return [];
@@ -105,9 +105,9 @@ export const tryChecks = async (
     'check-fails-on-stable',
     'checks',
     outcome.kind === 'failed'
-      ? `stable fails a check as well: ${outcome.why}`
-      : `the checks could not be tried on stable: ${outcome.why}`,
-    'Where only the new version is to answer so, go on; else correct the check, or the canary will be rolled back.',
+      ? `A check also fails on stable: ${outcome.why}`
+      : `The checks could not be run against stable: ${outcome.why}`,
+    'Ignore this if only the new version is expected to pass. Otherwise fix the check, or the canary will be rolled back.',
   );
   return [predictingRollback(found, 'check')];
 };

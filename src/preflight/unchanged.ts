@@ -9,8 +9,8 @@ import type { Spec } from '../rollout/model/spec.ts';
 const pushedAgain = (spec: Spec): readonly Finding[] => {
   const image = requestedImages(spec).find(isMoving);
   if (image === undefined) return [];
-  const text = `if ${image} was pushed again, that build was NOT released`;
-  const next = 'give each build a tag of its own, such as the commit, or name its digest';
+  const text = `If ${image} was pushed again, that build was NOT released.`;
+  const next = 'Give each build a unique tag, such as the commit SHA, or use its digest.';
   return [finding('image-mutable-tag', 'image', text, next)];
 };
 

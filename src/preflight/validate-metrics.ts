@@ -184,7 +184,7 @@ const untried = (one: Finding): Finding =>
     ? {
         ...one,
         severity: 'warning',
-        advice: 'Stable has no pods now, because nobody asks it anything: it could not be tried',
+        advice: 'Stable is scaled to zero because it has no traffic, so the metric could not be tested.',
       }
     : one;
 
@@ -222,8 +222,8 @@ const noCounter = (metric: EvidenceSpec, key: string): Finding =>
   finding(
     'counter-is-gauge',
     whereOf(metric),
-    `\`${key}\` selects no counters: of stable they fell again and again in the last 15 minutes, to values well above 0, as a gauge or a recorded rate does.`,
-    'Select the counters themselves, or judge the number by `query`. Where many processes of a pod count each for itself, and now one answers and now another, let them answer with their sum',
+    `\`${key}\` does not select counters. Stable's series dropped repeatedly to values well above 0 in the last 15 minutes, like a gauge or a recorded rate.`,
+    'Select the raw counters, or use `query` for this value. If a pod runs several worker processes with separate counters, expose their sum (multiprocess mode).',
     { allow: METRIC_ALLOWANCES.gauge },
   );
 
@@ -253,7 +253,7 @@ export const whenScraped = async <Checked extends { readonly findings: readonly 
     const now = clock.now();
     const until = isOnceScraped(checked.findings) ? start + SECOND_SCRAPE_MS : (bornAt ?? 0) + YOUNG_MS;
     if (now >= until || !isMissing(checked.findings)) return checked;
-    const text = `the store has not scraped stable's new pods often enough; waiting for that, at most ${Math.ceil((until - now) / 1000)} s`;
+    const text = `Waiting up to ${Math.ceil((until - now) / 1000)}s for the metrics provider to scrape stable's new pods`;
     if (!isLogged) log({ at: now, group: 'prepare', level: 'info', text });
     await clock.sleepUntil(now + PACE_MS, signal).catch(() => undefined);
     checked = await check(clock.now());

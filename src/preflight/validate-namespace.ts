@@ -16,12 +16,12 @@ export const missingNamespace = async (
   return finding(
     'namespace-missing',
     `Namespace ${namespace}`,
-    `the namespace ${namespace} does not exist`,
+    `Namespace ${namespace} does not exist.`,
     suggestion(
       namespace,
       names,
       'The cluster',
-      'See that `namespace` is right, and that the kubeconfig is of the right cluster.',
+      'Check `namespace`, and that the kubeconfig points to the right cluster.',
     ),
   );
 };
@@ -40,6 +40,6 @@ export const nothingThere = async (
   const isEmpty = lists.size > 0 && [...lists.values()].every((objects) => objects.length === 0);
   const missing = isEmpty ? await missingNamespace(cluster, namespace, signal) : null;
   if (missing === null || !mayBeFirst) return missing;
-  const create = `For a first release, make it in a step before: \`kubectl create namespace ${namespace}\`.`;
+  const create = `For a first release, create it in an earlier step: \`kubectl create namespace ${namespace}\`.`;
   return { ...missing, advice: `${missing.advice} ${create}` };
 };

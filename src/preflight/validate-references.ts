@@ -49,7 +49,7 @@ export const checkReferences = async (
   ];
 };
 
-const whereOf = ({ manifest }: CheckedTemplate): string => manifest?.file ?? 'the version before';
+const whereOf = ({ manifest }: CheckedTemplate): string => manifest?.file ?? 'the previous version';
 
 const codeOf = ({ manifest }: CheckedTemplate): Pick<Finding, 'code'> => ({
   code: manifest === null ? 'refused-by-cluster' : 'invalid-config',
@@ -76,7 +76,7 @@ const missingFindings = async (
     return finding(
       'reference-missing',
       `${whereOf(checked)}: ${where}`,
-      `${kind} ${checked.namespace}/${name} does not exist, and without it no pod of the new version starts`,
+      `${kind} ${checked.namespace}/${name} does not exist, and the new version's pods cannot start without it.`,
       adviceFor(reference, checked, names.get(kind) ?? []),
       codeOf(checked),
     );
@@ -96,13 +96,13 @@ const mayBeSynced = ({ name, where }: Reference, checked: CheckedTemplate): Find
   finding(
     'reference-csi-secret',
     `${whereOf(checked)}: ${where}`,
-    `Secret ${checked.namespace}/${name} does not exist yet; the Secrets Store CSI driver may create it when the first pod starts`,
-    'if it is not among the `secretObjects` of the SecretProviderClass, create it before the release',
+    `Secret ${checked.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`,
+    "If it is not in the SecretProviderClass's `secretObjects`, create it before the release.",
     codeOf(checked),
   );
 
 const applyFirst = ({ file }: Manifest, { line }: ManifestObject): string =>
-  `${file} has it on line ${line}: apply it before the release, which takes only the Deployment from there`;
+  `It is defined in ${file} on line ${line}. Apply it before the release, because only the Deployment is taken from that file.`;
 
 /** Admission refuses a pod whose ServiceAccount or PriorityClass is not there yet, and names it. */
 export const withPlaceInFile = (found: Finding, manifest: Manifest | null): Finding => {
@@ -121,8 +121,8 @@ const adviceFor = ({ kind, name }: Reference, { manifest }: CheckedTemplate, nam
     nearest(name, names) ??
     [...inFile, ...names].find((other) => isWithin(name, other) || isWithin(other, name)) ??
     null;
-  const hint = near === null ? '' : `; did you mean ${near}?`;
-  return `create it before the release, or mark it \`optional: true\`${hint}`;
+  const hint = near === null ? '' : ` Did you mean ${near}?`;
+  return `Create it before the release, or mark it \`optional: true\`.${hint}`;
 };
 
 /** Kustomize adds a hash or a prefix, Helm the name of the release. */
@@ -147,8 +147,8 @@ const keyFindings = ({ reference, answer }: Answer, checked: CheckedTemplate): r
     finding(
       'reference-key-missing',
       `${whereOf(checked)}: ${reference.where}`,
-      `ConfigMap ${checked.namespace}/${reference.name} has no key ${lacking.join(', ')}, and without it no pod of the new version starts`,
-      near === null ? `its keys: ${known.slice(0, 10).join(', ') || 'none'}` : `did you mean ${near}?`,
+      `ConfigMap ${checked.namespace}/${reference.name} has no key ${lacking.join(', ')}, and the new version's pods cannot start without it.`,
+      near === null ? `Available keys: ${known.slice(0, 10).join(', ') || 'none'}.` : `Did you mean ${near}?`,
       codeOf(checked),
     ),
   ];
@@ -162,8 +162,8 @@ const notChecked = (references: readonly Reference[]): readonly Finding[] => {
     finding(
       'reference-unchecked',
       'cluster',
-      `whether these exist was not checked, because they cannot be read: ${names.join(', ')}${more}`,
-      'the right to `get` them is enough; of Secrets only the names are asked for',
+      `Could not check that these objects exist, because they cannot be read: ${names.join(', ')}${more}.`,
+      'Grant `get` on them. For Secrets, only the metadata is requested.',
     ),
   ];
 };
@@ -194,6 +194,6 @@ export const REFERENCE_PERMISSIONS: readonly Permission[] = [
     resource: 'secrets',
     verbs: [],
     optional: ['get'],
-    why: 'see that the Secrets of a manifest exist, by name only',
+    why: "check that the manifest's Secrets exist (metadata only)",
   },
 ];

@@ -73,16 +73,16 @@ const settled = (
 const NO_TOKEN = finding(
   'workflow-no-token',
   'checks',
-  'a workflow can only be started with a token, and this job has no `github-token`',
-  "Leave `github-token` out: the job's own token will do.",
+  'Starting a workflow requires a token, but `github-token` is empty.',
+  "Remove `github-token` to use the job's own token.",
 );
 
 const noPermission = (why: string): Finding =>
   finding(
     'workflow-permission',
     'checks',
-    `the job's token may not start workflows: ${why}`,
-    'Add `actions: write` to the `permissions` of the job, beside those that it has.',
+    `The job's token is not allowed to start workflows: ${why}`,
+    "Add `actions: write` to the job's existing `permissions`.",
   );
 
 const findingsOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Finding[] => {
@@ -93,8 +93,8 @@ const findingsOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Fin
         finding(
           'workflow-missing',
           where,
-          `it is not on the default branch, where GitHub looks for workflows that can be started${suggestionFor(file, found.others)}`,
-          'Merge it there first, or name one that is there.',
+          `The workflow is not on the default branch, so GitHub cannot dispatch it.${suggestionFor(file, found.others)}`,
+          'Merge it into the default branch first, or use an existing workflow.',
         ),
       ];
     case 'unknown':
@@ -103,23 +103,30 @@ const findingsOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Fin
             finding(
               'workflow-ref-unknown',
               where,
-              `which branch it would run on is not known: ${found.why}`,
-              'Run again.',
+              `Could not determine which branch the workflow would run on: ${found.why}`,
+              'Re-run the job.',
             ),
           ]
-        : [finding('workflow-unchecked', where, `whether it can be started could not be checked: ${found.why}`)];
+        : [finding('workflow-unchecked', where, `Could not check whether the workflow can be started: ${found.why}`)];
     case 'there':
       return [
         ...(found.isDisabled
-          ? [finding('workflow-disabled', where, 'it is disabled', "Enable it on the repository's tab Actions.")]
+          ? [
+              finding(
+                'workflow-disabled',
+                where,
+                'The workflow is disabled.',
+                "Enable it in the repository's Actions tab.",
+              ),
+            ]
           : []),
         ...(found.file === null
           ? [
               finding(
                 'workflow-unchecked',
                 where,
-                'it could not be read, so that its trigger and its inputs were not checked',
-                'give the job `contents: read`',
+                'The workflow file could not be read, so its trigger and inputs were not checked.',
+                "Add `contents: read` to the job's `permissions`.",
               ),
             ]
           : ofFile(found.file, found.ref, where)),
@@ -129,8 +136,8 @@ const findingsOf = ({ file }: WorkflowCheck, found: WorkflowFound): readonly Fin
 
 const suggestionFor = (file: string, others: readonly string[]): string => {
   const near = nearest(file, others);
-  if (near !== null) return `; did you mean \`${near}\`?`;
-  return others.length === 0 ? '' : `; there are: ${someOf(others)}`;
+  if (near !== null) return ` Did you mean \`${near}\`?`;
+  return others.length === 0 ? '' : ` Available workflows: ${someOf(others)}.`;
 };
 
 const ofFile = ({ inputs }: WorkflowFile, ref: string, where: string): readonly Finding[] => {
@@ -139,16 +146,14 @@ const ofFile = ({ inputs }: WorkflowFile, ref: string, where: string): readonly 
       finding(
         'workflow-no-dispatch',
         where,
-        `on \`${ref}\` it has no trigger \`workflow_dispatch\``,
-        'Add `workflow_dispatch:` below its `on:`.',
+        `The workflow has no \`workflow_dispatch\` trigger on \`${ref}\`.`,
+        'Add `workflow_dispatch:` under `on:`.',
       ),
     ];
   const foreign = inputs.filter(({ name, isNeeded }) => isNeeded && !OWN.includes(name)).map(({ name }) => name);
   if (foreign.length === 0) return [];
-  const message = `it needs inputs that a rollout does not hand over: ${foreign.join(', ')}; it hands over ${OWN.join(', ')}`;
-  return [
-    finding('workflow-required-inputs', where, message, 'Give them a `default`, or do without `required: true`.'),
-  ];
+  const message = `The workflow requires inputs that a rollout does not provide: ${foreign.join(', ')}. A rollout provides ${OWN.join(', ')}.`;
+  return [finding('workflow-required-inputs', where, message, 'Give them a `default`, or remove `required: true`.')];
 };
 
 /** What would make a plan better, and keeps nothing from running. */
@@ -163,8 +168,8 @@ const hintsOf = ({ file }: WorkflowCheck, read: WorkflowFile | null, github: Wor
           finding(
             'workflow-no-inputs',
             pathOf(file),
-            'it has no input that tells it which canary it tests, and at which weight',
-            `declare those that it needs as its \`inputs\`: ${OWN.join(', ')}`,
+            'The workflow has no input that identifies the canary or its weight.',
+            `Declare the \`inputs\` that it needs: ${OWN.join(', ')}.`,
           ),
         ]
       : []),
@@ -173,8 +178,8 @@ const hintsOf = ({ file }: WorkflowCheck, read: WorkflowFile | null, github: Wor
           finding(
             'workflow-run-name',
             pathOf(file),
-            'GitHub Enterprise Server up to 3.19 does not tell which run it started: it is known by its name alone',
-            'declare the input `check-id`, and write it into `run-name`',
+            'GitHub Enterprise Server 3.19 and earlier do not return the ID of a dispatched run, so the run can only be found by name.',
+            'Declare the `check-id` input, and include it in `run-name`.',
           ),
         ]
       : []),

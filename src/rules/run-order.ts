@@ -9,11 +9,11 @@ export const runOrderFinding = (run: RunAttempt, newer: RunAttempt, where: strin
   const [ours, theirs] = [runText(run), runText(newer)];
   switch (arrivalOf(run, newer)) {
     case 'late': {
-      const message = `${ours} was overtaken by ${theirs} of the same workflow, so its older version was not released`;
+      const message = `This run (${ours}) was superseded by ${theirs} of the same workflow, so its older version was not released`;
       return finding('run-order', where, message, 'To release it anyway, re-run this job');
     }
     case 'deliberate': {
-      const message = `this is ${ours}, which is older than ${theirs}: it replaces the newer version with an older one`;
+      const message = `This run (${ours}) is older than ${theirs}, so it replaces the newer version with an older one.`;
       return finding('run-order', where, message, null, { severity: 'warning' });
     }
     case 'in-order':

@@ -18,7 +18,7 @@ import type { Container, Deployment } from './deployment/read/shape.ts';
 export type Requests = Result<readonly Request[], string>;
 
 export const notOurs = (ref: ObjectRef): Requests =>
-  problem(`${refText(ref)} does not carry this run's mark, so it is left alone.`);
+  problem(`${refText(ref)} is not locked by this run, so it was not changed.`);
 
 /** With preconditions from the read that showed our mark. */
 export const planRemoval = (

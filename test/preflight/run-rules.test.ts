@@ -42,7 +42,7 @@ const forbidding = (): FakeCluster => {
   cluster.interfere((verb) => (verb === 'list' ? FORBIDDEN : undefined));
   return cluster;
 };
-const NOT_CHECKED = naming('warning rbac-unreadable', 'forbidden', 'Guard');
+const NOT_CHECKED = naming('note rbac-unreadable', 'forbidden', 'Guard');
 
 describe('kinds that are looked into', () => {
   test('are read where they are served', async () => {

@@ -4,7 +4,7 @@ import { error, type Rule, warning } from './rule.ts';
 export const CLUSTER_CATALOG = {
   'allow-unused': warning(
     'invalid-config',
-    'An entry of `allow` is not a rule id, and no finding of this run offers it. Fix the typo or remove the entry.',
+    'An entry of `allow` is not a rule id, and matches no finding in this run. Fix the typo or remove the entry.',
   ),
   'api-unreachable': error(
     'cluster-unreachable',
@@ -56,7 +56,7 @@ export const CLUSTER_CATALOG = {
   ),
   'kubeconfig-plain-http': error(
     'cluster-unreachable',
-    'The `server` uses plain HTTP to another machine, which exposes the credentials. Use HTTPS.',
+    'The `server` uses plain HTTP to a remote host, which exposes the credentials. Use HTTPS.',
   ),
   'kubeconfig-credentials': error(
     'cluster-unreachable',
@@ -76,7 +76,7 @@ export const CLUSTER_CATALOG = {
   ),
   'provider-credentials-expiry': error(
     'credentials-expire',
-    'The credentials of a metrics provider cannot be renewed and may expire during the rollout. Use credentials that last longer or renew themselves.',
+    'The credentials of a metrics provider cannot be refreshed and may expire during the rollout. Use credentials that last longer or refresh.',
   ),
   'namespace-missing': error(
     'deployment-not-found',
@@ -92,7 +92,7 @@ export const CLUSTER_CATALOG = {
   ),
   'rbac-autoscaler': error(
     'autoscaler',
-    'An autoscaler targets stable, and the credentials cannot hold or copy it. Apply the Role in the report.',
+    'An autoscaler targets stable, and the credentials cannot pin or copy it. Apply the Role in the report.',
   ),
   'rbac-anonymous': error(
     'forbidden',
@@ -104,15 +104,15 @@ export const CLUSTER_CATALOG = {
   ),
   'rbac-unreadable': warning(
     'policy-mismatch',
-    'Some kinds could not be listed, so their rules did not run. Grant `list` on them, as in the Role that `command: plan` prints.',
+    'Some kinds could not be listed, so their checks were skipped. It is a note if RBAC denies them and none is a network policy. Grant `list` on them, as in the Role that `command: plan` prints.',
   ),
   'route-none-found': error(
     'route-not-found',
-    'No supported route leads to the Service; the reason code is `forbidden` if some kinds could not be listed. Set `route: KIND/NAME`, or `route: replicas` to split by pod count.',
+    'No supported route points to the Service; the reason code is `forbidden` if some kinds could not be listed. Set `route: KIND/NAME`, or `route: replicas` to split by pod count.',
   ),
   'route-ambiguous': error(
     'ambiguous-route',
-    'Several routes lead to the Service. List those to split in `route`; the report has a block to paste.',
+    'Several routes point to the Service. List those to split in `route`; the report has a block to paste.',
   ),
   'route-missing': error(
     'route-not-found',
@@ -120,7 +120,7 @@ export const CLUSTER_CATALOG = {
   ),
   'route-without-service': error(
     'route-not-found',
-    'No Service selects the pods, so no route can lead to them. For queue workers, set `route: replicas`.',
+    'No Service selects the pods, so no route can reach them. For queue workers, set `route: replicas`.',
   ),
   'route-mixed-routers': error(
     'route-unsupported',
@@ -136,7 +136,7 @@ export const CLUSTER_CATALOG = {
   ),
   'route-group-unsupported': error(
     'route-not-found',
-    'The named route exists only in an unsupported API group. The message names the alternative.',
+    'The named route exists only in an unsupported API group. See the message for an alternative.',
   ),
   'route-mesh-unsupported': error(
     'route-unsupported',
@@ -144,11 +144,11 @@ export const CLUSTER_CATALOG = {
   ),
   'route-write-impossible': error(
     'route-unsupported',
-    'A write of the rollout cannot be planned from the objects as they are. Fix the object that the message names.',
+    'The rollout cannot plan a change to an object in its current state. Fix the object that the message names.',
   ),
   'weight-granularity': warning(
     'route-unsupported',
-    "The route's controller is not known to support weights this fine, so they are rounded. Use coarser weights, or allow the word in the message to keep them; the id only hides the warning.",
+    "The route's controller is not known to support weights this fine, so they are rounded. Use coarser weights, or allow the value in the message to keep them; the id only hides the warning.",
   ),
   'mirror-unsupported': error(
     'route-unsupported',
@@ -168,7 +168,7 @@ export const CLUSTER_CATALOG = {
   ),
   'app-already-running': warning(
     'invalid-config',
-    'A first release creates a Deployment whose image already runs under another name. To update that Deployment, use its name in the manifest.',
+    'A first release creates a Deployment whose image already runs under a different name. To update that Deployment, use its name in the manifest.',
   ),
   'helm-release-name': error(
     'invalid-config',
@@ -176,7 +176,7 @@ export const CLUSTER_CATALOG = {
   ),
   'manifest-stale-config': warning(
     'invalid-config',
-    'The pods read a ConfigMap that differs between the manifest and the cluster, and it is not released. Give each content its own name and apply it first.',
+    'The pods read a ConfigMap that differs between the manifest and the cluster, and it is not released. Give each version a unique name and apply it first.',
   ),
   'manifest-unreleased-objects': warning(
     'invalid-config',
@@ -184,7 +184,7 @@ export const CLUSTER_CATALOG = {
   ),
   'container-memory-unit': warning(
     'invalid-config',
-    'A memory request or limit is in bytes or millibytes, such as `400m`. Write `400Mi`.',
+    'A memory request or limit is in bytes or millibytes, such as `400m`. Use `400Mi`.',
   ),
   'probe-port-undeclared': warning(
     'invalid-config',
@@ -212,11 +212,11 @@ export const CLUSTER_CATALOG = {
   ),
   'check-fails-on-stable': warning(
     'check-failed',
-    'An HTTP check fails on stable or could not be tried there. Fix the check, unless only the new version is meant to pass it.',
+    'An HTTP check fails on stable or could not be run there. Fix the check, unless only the new version is meant to pass it.',
   ),
   'check-job-placeholder': error(
     'invalid-config',
-    'A check Job uses a placeholder that has no value in this release. Write the address or image instead.',
+    'A check Job uses a placeholder that has no value in this release. Specify the address or image instead.',
   ),
   'check-job-namespace': error(
     'invalid-config',
@@ -224,7 +224,7 @@ export const CLUSTER_CATALOG = {
   ),
   'check-job-labels': error(
     'invalid-config',
-    "The pods of a check Job match the app's selector and could receive user traffic. Give them other labels.",
+    "The pods of a check Job match the app's selector and could receive user traffic. Change their labels.",
   ),
   'workflow-no-token': error(
     'invalid-config',

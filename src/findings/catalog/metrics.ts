@@ -3,7 +3,7 @@ import { error, note, type Rule, warning } from './rule.ts';
 export const METRICS_CATALOG = {
   'metrics-provider-unreachable': error(
     'metrics-unreachable',
-    'The metrics provider did not answer, or refused the credentials. Check its address, headers and login.',
+    'The metrics provider did not answer, or rejected the credentials. Check its address, headers and authentication.',
   ),
   'metrics-duplicate-name': error(
     'invalid-config',
@@ -23,7 +23,7 @@ export const METRICS_CATALOG = {
   ),
   'query-rejected': error(
     'metric-invalid',
-    'The provider rejects the query, or its result is not of the type that the metric needs. Try the query in the provider, with the names of stable for the placeholders.',
+    'The provider rejects the query, or its result is not of the type that the metric needs. Try the query in the provider, with the placeholders filled in for stable.',
   ),
   'query-no-data': error(
     'metric-not-found',
@@ -43,7 +43,7 @@ export const METRICS_CATALOG = {
   ),
   'query-range-too-short': error(
     'metric-not-found',
-    'A range is shorter than two scrape intervals, so a rate over it is empty. Write `[{{window}}]`.',
+    'A range is shorter than two scrape intervals, so a rate over it is empty. Use `[{{window}}]`.',
   ),
   'query-empty-result': error(
     'metric-not-found',
@@ -59,7 +59,7 @@ export const METRICS_CATALOG = {
   ),
   'query-stable-beyond-threshold': warning(
     'metric-failed',
-    'Stable itself violates `min` or `max`, so a version like it is rolled back. Check the threshold and its unit.',
+    'Stable itself violates `min` or `max`, so an identical canary would be rolled back. Check the threshold and its unit.',
   ),
   'query-stable-zero': warning(
     'metric-no-data',
@@ -103,11 +103,11 @@ export const METRICS_CATALOG = {
   ),
   'counter-decreases': error(
     'metric-invalid',
-    "A web endpoint's counters fell between two requests, as when pods answer in turn. Return the total of all pods, or use `scrape`.",
+    "A web endpoint's counters fell between two requests, as happens behind a load balancer. Return the total of all pods, or use `scrape`.",
   ),
   'counter-no-failures': warning(
     'metric-invalid',
-    "`failures` found nothing in stable's recent history. If it never matches, every release succeeds. Try it over a time in which requests failed.",
+    "`failures` found nothing in stable's recent history. If it never matches, every release succeeds. Test it on a period with errors.",
   ),
   'counter-running-total': warning(
     'metric-invalid',
@@ -136,19 +136,19 @@ export const METRICS_CATALOG = {
   ),
   'preset-no-data': error(
     'metric-not-found',
-    "The provider has none of the preset's series for stable. Check that stable is scraped and gets requests, or give `requests` and `failures`.",
+    "The provider has none of the preset's series for stable. Check that stable is scraped and gets requests, or set `requests` and `failures`.",
   ),
   'preset-no-status': error(
     'metric-not-found',
-    "The preset's request counter exists, but has no status that shows failures. Give `requests` and `failures`.",
+    "The preset's request counter exists, but has no status that shows failures. Set `requests` and `failures`.",
   ),
   'preset-ambiguous-counter': error(
     'metric-not-found',
-    '`preset: auto` found counters with a status, but cannot tell served requests from sent ones. Name the counter in `requests` and `failures`.',
+    '`preset: auto` found counters with a status, but cannot distinguish incoming from outgoing requests. Name the counter in `requests` and `failures`.',
   ),
   'preset-auto-selected': note(
     'metric-not-found',
-    '`preset: auto` chose a preset or a counter, and may choose another next time. Write the choice into `metrics` to pin it.',
+    '`preset: auto` chose a preset or a counter, and may choose another next time. Set it in `metrics` to pin it.',
   ),
   'preset-one-protocol': warning(
     'metric-not-found',
@@ -176,7 +176,7 @@ export const METRICS_CATALOG = {
   ),
   'scrape-fallback': warning(
     'metric-not-found',
-    'The scraped pods do not export the metric, so Prometheus answers it and sees new pods later. Check the port and the path if the pods should export it.',
+    'The scraped pods do not export the metric, so it is read from Prometheus, which discovers new pods later. Check the port and the path if the pods should export it.',
   ),
   'scrape-proxy-permission': warning(
     'metrics-unreachable',

@@ -4,7 +4,7 @@ import { error, type Rule, warning } from './rule.ts';
 export const POLICIES_CATALOG = {
   'network-policy-mismatch': error(
     'policy-mismatch',
-    'A NetworkPolicy of Kubernetes, Cilium or Calico covers only one version. Let it select both, or grant the RBAC permissions to copy it.',
+    'A NetworkPolicy of Kubernetes, Cilium or Calico covers only one version. Select both, or grant the RBAC permissions to copy it.',
   ),
   'network-policy-peer-mismatch': error(
     'policy-mismatch',
@@ -32,11 +32,11 @@ export const POLICIES_CATALOG = {
   ),
   'monitor-label-shared': warning(
     'invalid-config',
-    'A query tells the versions apart by a label that both get from their Service. Select by `pod=~"{{pods}}"`.',
+    'A query distinguishes the versions by a label that both get from their Service. Select by `pod=~"{{pods}}"`.',
   ),
   'mesh-policy-mismatch': error(
     'policy-mismatch',
-    "An Istio or Linkerd policy selects only one version's pods. Let it select both, or grant the RBAC permissions to copy it.",
+    "An Istio or Linkerd policy selects only one version's pods. Select both, or grant the RBAC permissions to copy it.",
   ),
   'service-policy-mismatch': error(
     'policy-mismatch',
@@ -60,7 +60,7 @@ export const POLICIES_CATALOG = {
   ),
   'mesh-consistent-hash': warning(
     'policy-mismatch',
-    'Consistent hashing in Istio or Consul keeps a caller on a pod but not on a version. Keep session state where both versions can read it.',
+    'Consistent hashing in Istio or Consul pins a client to a pod but not to a version. Keep session state where both versions can read it.',
   ),
   'linkerd-service-profile': error(
     'policy-mismatch',
@@ -76,13 +76,13 @@ export const POLICIES_CATALOG = {
   ),
   'consul-config-mismatch': error(
     'policy-mismatch',
-    "A ServiceDefaults, ServiceIntentions or ServiceResolver covers only stable's service. Write the same for the canary's.",
+    "A ServiceDefaults, ServiceIntentions or ServiceResolver covers only stable's service. Create the same for the canary.",
   ),
   'consul-protocol-mismatch': error(
     'policy-mismatch',
-    "The canary's ServiceDefaults has another protocol than stable's. Give both the same.",
+    "The canary's ServiceDefaults has a different protocol than stable's. Give both the same.",
   ),
-  'kuma-policy-mismatch': warning('policy-mismatch', 'A Kuma policy covers only stable. Let it cover the canary too.'),
+  'kuma-policy-mismatch': warning('policy-mismatch', 'A Kuma policy covers only stable. Extend it to the canary.'),
   'envoy-gateway-consistent-hash': error(
     'policy-mismatch',
     'With `ConsistentHash`, Envoy Gateway ignores weights. Choose another type, or give the backend a filter.',
@@ -101,7 +101,7 @@ export const POLICIES_CATALOG = {
   ),
   'preview-pod-policy': error(
     'policy-mismatch',
-    'A policy covers stable but not the preview pod. Let it cover both, or leave `preview` out.',
+    'A policy covers stable but not the preview pod. Extend it, or remove `preview`.',
   ),
   'preview-policies-unlisted': error(
     'policy-mismatch',

@@ -7,19 +7,19 @@ export const ROLLOUT_CATALOG = {
   ),
   'weights-without-baseline': error(
     'invalid-config',
-    'At 100 % stable gets no traffic, so a metric that compares the canary with stable cannot be analysed. Begin with a small weight. With `max-increase`, end below 100 or use `max`.',
+    'At 100% stable gets no traffic, so a metric that compares the canary with stable cannot be analysed. Start with a small weight. With `max-increase`, end below 100 or use `max`.',
   ),
   'weights-need-more-replicas': error(
     'route-unsupported',
-    'Traffic is split by the number of pods, and stable has too few for a weight. Choose other weights, run more stable pods, or use a route that splits requests.',
+    'Traffic is split by pod count, and stable has too few for a weight. Choose other weights, run more stable pods, or use a route that splits requests.',
   ),
   'weights-merged': warning(
     'route-unsupported',
-    'Traffic is split by the number of pods, and several weights need the same number. They run as one step.',
+    'Traffic is split by pod count, and several weights need the same number. They run as one step.',
   ),
   'scrape-interval-slow': warning(
     'metric-no-data',
-    'A long scrape interval delays the rollback of a bad release. Scrape at least every 15 s.',
+    'A long scrape interval delays the rollback of a bad release. Scrape at least every 15s.',
   ),
   'route-object-exists': error(
     'object-exists',

@@ -10,13 +10,13 @@ export const WORKLOAD_CATALOG = {
     'deployment-not-found',
     'The name belongs to a workload that is not a Deployment, such as a StatefulSet. The message says how to release it.',
   ),
-  'stable-terminating': error('stable-not-healthy', 'Stable is being deleted. Create it again first.'),
+  'stable-terminating': error('stable-not-healthy', 'Stable is being deleted. Recreate it first.'),
   'stable-paused': error('stable-not-healthy', 'Stable is paused. Run `kubectl rollout resume`.'),
   'stable-zero-replicas': error(
     'stable-not-healthy',
     'Stable has no pods to compare the canary with. Scale it up first.',
   ),
-  'stable-not-ready': error('stable-not-healthy', 'Stable is not fully ready. Wait for it, or repair it first.'),
+  'stable-not-ready': error('stable-not-healthy', 'Stable is not fully ready. Wait for it, or fix it first.'),
   'stable-rolling-out': error(
     'stable-not-healthy',
     'Stable is in the middle of a rolling update. Wait for it, or undo it.',
@@ -64,12 +64,12 @@ export const WORKLOAD_CATALOG = {
   ),
   'image-container-ambiguous': error(
     'invalid-config',
-    'Several containers could get the image. Write `container=image`.',
+    'Several containers could get the image. Use `container=image`.',
   ),
   'image-container-repeated': error('invalid-config', 'One container is given two images. Remove one.'),
   'image-repository-unknown': error(
     'invalid-config',
-    'No container runs the repository of one of the images. Write `container=image`.',
+    'No container runs the repository of one of the images. Use `container=image`.',
   ),
   'image-container-left-behind': warning(
     'invalid-config',
@@ -77,7 +77,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'image-worker-left-behind': warning(
     'invalid-config',
-    "A worker Deployment runs stable's image and keeps it. Update it after the promotion.",
+    "A worker Deployment runs stable's image and is not updated. Update it after the promotion.",
   ),
   'image-mutable-tag': warning(
     'invalid-config',
@@ -97,7 +97,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'manifest-zero-replicas': error(
     'invalid-config',
-    'The manifest of a new Deployment has `replicas: 0`. Write at least 1.',
+    'The manifest of a new Deployment has `replicas: 0`. Set it to 1 or more.',
   ),
   'manifest-misplaced-field': warning(
     'invalid-config',
@@ -170,7 +170,7 @@ export const WORKLOAD_CATALOG = {
   'preview-name-taken': error('object-exists', 'Another object has a name that `preview` needs. Rename or remove it.'),
   'preview-pod-selected': error(
     'unsafe-labels',
-    'A Service or Deployment would select the preview pod. Narrow its selector, or leave `preview` out.',
+    'A Service or Deployment would select the preview pod. Narrow its selector, or remove `preview`.',
   ),
   'copies-too-large': error(
     'policy-mismatch',
@@ -215,11 +215,11 @@ export const WORKLOAD_CATALOG = {
   ),
   'quota-exceeded': error(
     'policy-mismatch',
-    "A ResourceQuota has no room for the rollout's peak. Raise it, or use `promote-at: last-step`.",
+    "A ResourceQuota is too small for the rollout's peak. Raise it, or use `promote-at: last-step`.",
   ),
   'node-capacity': warning(
     'policy-mismatch',
-    "The nodes have no room for the rollout's peak. Add nodes, unless an autoscaler does.",
+    "The nodes lack capacity for the rollout's peak. Add nodes, unless an autoscaler does.",
   ),
   'node-capacity-unchecked': note(
     'policy-mismatch',
@@ -254,15 +254,15 @@ export const WORKLOAD_CATALOG = {
   ),
   'hpa-scaling-up': error(
     'autoscaler',
-    'Stable has fewer pods than `minReplicas`, and pods are the weight. Wait for the scale-up.',
+    'Stable has fewer pods than `minReplicas`, and the pod count sets the weight. Wait for the scale-up.',
   ),
   'hpa-owned': error(
     'autoscaler',
-    'A controller owns the HPA and would undo the held `minReplicas`. Hold the minimum through that owner.',
+    'A controller owns the HPA and would undo the pinned `minReplicas`. Set the minimum through that owner.',
   ),
   'hpa-shared-metrics': warning(
     'autoscaler',
-    "The canary's HPA scales by Object or External metrics, which count both versions. The canary may grow as large as stable.",
+    "The canary's HPA scales on Object or External metrics, which count both versions. The canary may grow as large as stable.",
   ),
   'keda-paused-replicas': error(
     'autoscaler',
@@ -273,13 +273,13 @@ export const WORKLOAD_CATALOG = {
     "A VerticalPodAutoscaler resizes only stable's pods. Set `updateMode: Off` during the release.",
   ),
   // Your own canary Deployment
-  'pair-missing': error('deployment-not-found', '`canary-deployment` does not exist. Fix the name, or leave it out.'),
+  'pair-missing': error('deployment-not-found', '`canary-deployment` does not exist. Fix the name, or remove the input.'),
   'pair-is-stable': error('invalid-config', '`canary-deployment` names stable. Name the other Deployment.'),
   'pair-made-by-rollout': error(
     'object-exists',
-    '`canary-deployment` names a canary that a rollout created. Leave it out.',
+    '`canary-deployment` names a canary that a rollout created. Remove the input.',
   ),
-  'pair-in-use': error('lock-held', 'The rollout of another Deployment uses `canary-deployment`. Wait until it ends.'),
+  'pair-in-use': error('lock-held', 'Another Deployment's rollout uses `canary-deployment`. Wait until it ends.'),
   'pair-not-healthy': error(
     'canary-not-ready',
     '`canary-deployment` is paused, being deleted or rolling out. Resume it, or wait.',
@@ -302,7 +302,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'pair-rollback-template': error(
     'invalid-config',
-    'The previous revision differs in more than images, and `canary-deployment` only gets images. Leave it out.',
+    'The previous revision differs in more than images, and `canary-deployment` only gets images. Remove the input.',
   ),
   'pair-template-differs': warning(
     'invalid-config',
@@ -322,7 +322,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'pair-direct-service': warning(
     'invalid-config',
-    'A Service selects only `canary-deployment`. Its callers get the new version whatever the weight.',
+    'A Service selects only `canary-deployment`. Its callers get the new version regardless of the weight.',
   ),
   'pair-capacity': error(
     'route-unsupported',
@@ -339,7 +339,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'owner-reference': error(
     'owned-by-controller',
-    "An object has an owner reference, so an operator may undo the rollout's writes. Use `until: promotion`, and update the owner.",
+    "An object has an owner reference, so an operator may undo the rollout's changes. Use `until: promotion`, and update the owner.",
   ),
   'gitops-owns-stable': error(
     'owned-by-controller',
@@ -355,7 +355,7 @@ export const WORKLOAD_CATALOG = {
   ),
   'gitops-owns-autoscaler': warning(
     'owned-by-controller',
-    'A GitOps controller may reset the held autoscaler. Add the ignore rules from the message.',
+    'A GitOps controller may reset the pinned autoscaler. Add the ignore rules from the message.',
   ),
   'helm-managed': warning(
     'owned-by-controller',

@@ -68,7 +68,7 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
       getProxied(sender, { ...get(servicePath(service, path), '*/*'), headers }, signal),
     podProxy: async (pod, path, signal) => {
       const whole = podPath(pod, path);
-      if (whole === null) return { kind: 'invalid', message: 'the path would leave the pod', causes: [] };
+      if (whole === null) return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
       const call: Call = { ...get(whole, METRICS_TEXT), isOnce: true, largestBytes: LARGEST_POD_ANSWER_BYTES };
       return getProxied(sender, call, signal);
     },

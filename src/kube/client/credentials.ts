@@ -88,7 +88,7 @@ export const useCredential = (loaded: LoadedKubeconfig, credential: () => Promis
 /** Its path is not quoted: people put the token itself there. */
 const readTokenFile = ({ path, spare }: OwnCredential & { readonly kind: 'token-file' }): Credential => {
   const token = contentOf(path) || spare;
-  if (token === null) throw new CredentialError('the tokenFile of the kubeconfig cannot be read, or is empty', false);
+  if (token === null) throw new CredentialError("the kubeconfig's tokenFile is unreadable or empty", false);
   return { token, cert: null, key: null, expiresAt: null };
 };
 
@@ -146,7 +146,7 @@ const outputOf = (exec: Exec, env: NodeJS.ProcessEnv): Promise<string> =>
     );
     const end = (code: number | null, signal: NodeJS.Signals | null): void => {
       const ending = signal ?? `exit code ${code}`;
-      const person = exec.needsPerson ? '; it wants a person at a terminal (interactiveMode: Always)' : '';
+      const person = exec.needsPerson ? '; it requires an interactive terminal (interactiveMode: Always)' : '';
       if (code === 0) resolve(output);
       else
         reject(new CredentialError(`${pluginName(exec)} failed (${ending}${person})${inWords(lastLine(complaint))}`));
@@ -162,18 +162,18 @@ const outputOf = (exec: Exec, env: NodeJS.ProcessEnv): Promise<string> =>
 const BROUGHT_BY: ReadonlyMap<string, string> = new Map([
   [
     'kubelogin',
-    'for AKS, `azure/use-kubelogin` installs it, and `azure/aks-set-context` with `use-kubelogin` writes a kubeconfig that asks no person',
+    'for AKS, use `azure/use-kubelogin`, and `azure/aks-set-context` with `use-kubelogin` for a non-interactive kubeconfig',
   ],
-  ['aws-iam-authenticator', 'for EKS, `aws eks update-kubeconfig` writes a kubeconfig that does without it'],
+  ['aws-iam-authenticator', 'for EKS, `aws eks update-kubeconfig` writes a kubeconfig that does not need it'],
   [
     'gke-gcloud-auth-plugin',
-    '`google-github-actions/setup-gcloud` does with `install_components: gke-gcloud-auth-plugin`',
+    'use `google-github-actions/setup-gcloud` with `install_components: gke-gcloud-auth-plugin`',
   ],
 ]);
 
 const howToGet = (exec: Exec): string => {
   const known = BROUGHT_BY.get(fileName(exec));
-  return `: install it in a step before this one${known === undefined ? '' : `; ${known}`}`;
+  return `: install it in an earlier step${known === undefined ? '' : `; ${known}`}`;
 };
 
 const fileName = ({ command }: Exec): string => command.split(/[\\/]/).at(-1) ?? '';

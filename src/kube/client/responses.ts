@@ -39,11 +39,11 @@ export const statusIn = (body: string): StatusBody | null => {
 export const problemOf = (call: Call, answer: Answer, redact: (text: string) => string): CallProblem => {
   const status = statusIn(answer.body);
   const said = redact(status?.message ?? '');
-  const message = said === '' ? `the API server answered ${answer.status}` : said;
+  const message = said === '' ? `the API server returned HTTP ${answer.status}` : said;
   const authHint = answer.authHint === undefined ? '' : `. ${answer.authHint}`;
   switch (answer.status) {
     case 401:
-      return { kind: 'unauthorised', message: `the API server refuses the credentials: ${message}${authHint}` };
+      return { kind: 'unauthorised', message: `the API server rejected the credentials: ${message}${authHint}` };
     case 403:
       return { kind: 'forbidden', message };
     case 404:
@@ -54,7 +54,7 @@ export const problemOf = (call: Call, answer: Answer, redact: (text: string) => 
       return { kind: 'conflict', message };
     case 422:
       return isFailedTest(call, status)
-        ? { kind: 'conflict', message: 'the object is not as it was when the change was planned' }
+        ? { kind: 'conflict', message: 'the object changed after the update was planned' }
         : { kind: 'invalid', message, causes: status?.causes ?? [] };
     case 429:
       return { kind: 'throttled', message, retryAfterMs: answer.retryAfterMs };
@@ -80,7 +80,10 @@ const otherProblem = (answer: Answer, message: string, status: StatusBody | null
   }
   if (answer.status >= 500) return { kind: 'unreachable', message };
   if (answer.status >= 300 && answer.status < 400) {
-    return { kind: 'unreachable', message: `answered ${answer.status}: redirects are not followed with credentials` };
+    return {
+      kind: 'unreachable',
+      message: `the server returned HTTP ${answer.status}: redirects are not followed with credentials`,
+    };
   }
   return { kind: 'invalid', message, causes: status?.causes ?? [] };
 };
@@ -94,5 +97,5 @@ export const jsonOf = (call: Call, answer: Answer, redact: (text: string) => str
   const value = parseJson(answer.body);
   return isFields(value)
     ? { kind: 'ok', value }
-    : { kind: 'unreachable', message: 'what answers is not a Kubernetes API server: it sent no JSON object' };
+    : { kind: 'unreachable', message: 'the server is not a Kubernetes API server: the response is not a JSON object' };
 };

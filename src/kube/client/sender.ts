@@ -117,7 +117,7 @@ const expiryOf = ({ config, own }: LoadedKubeconfig): number | null => {
 const ended = ({ expiresAt }: Session): string | null => {
   const end = new Date(expiresAt ?? Number.NaN);
   return end.getTime() <= Date.now()
-    ? `Those of the kubeconfig expired on ${end.toISOString().slice(0, 16).replace('T', ' at ')} UTC: store one with new ones`
+    ? `The kubeconfig's credentials expired on ${end.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Update the secret with new credentials`
     : null;
 };
 
@@ -313,13 +313,13 @@ const textOf = async (response: IncomingMessage, largestBytes: number): Promise<
     chunks.push(chunk);
     size += chunk.length;
     if (size > largestBytes)
-      throw new TooLargeError(`the answer is larger than ${largestBytes / 1024 / 1024} MiB`, false);
+      throw new TooLargeError(`the response is larger than ${largestBytes / 1024 / 1024} MiB`, false);
   }
   return Buffer.concat(chunks).toString('utf8');
 };
 
 const LEGACY_AUTH_PROVIDER =
-  'the kubeconfig logs in by an `auth-provider`, which gave no token and which kubectl does not know any more; write the file anew, for a login by `gke-gcloud-auth-plugin` (GKE) or `kubelogin` (AKS)';
+  'the kubeconfig uses an `auth-provider`, which returned no token and which kubectl no longer supports; regenerate the kubeconfig with `gke-gcloud-auth-plugin` (GKE) or `kubelogin` (AKS)';
 
 const asTransportError = (error: unknown, signal: AbortSignal): TransportError => {
   if (error instanceof TransportError) return error;
@@ -327,18 +327,19 @@ const asTransportError = (error: unknown, signal: AbortSignal): TransportError =
     return new TransportError(error.message, false, error.isOfPlugin ? 'credential-plugin' : undefined);
   if (signal.aborted) {
     const isDeadline = signal.reason instanceof DOMException && signal.reason.name === 'TimeoutError';
-    return new TransportError(isDeadline ? 'no answer in time' : 'the call was given up', isDeadline);
+    return new TransportError(isDeadline ? 'the request timed out' : 'the request was cancelled', isDeadline);
   }
   if (!(error instanceof Error)) return new TransportError('the connection failed', true);
   // client-node 2.0.1, gcp_auth.js and azure_auth.js: the error has the whole command.
   if (/^(?:Failed to refresh token|Token is expired)/.test(error.message))
     return new TransportError(LEGACY_AUTH_PROVIDER, false);
   const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
-  if (/CERT|SIGNATURE/.test(code)) return new TransportError(`its certificate is not trusted (${code})`, false);
+  if (/CERT|SIGNATURE/.test(code))
+    return new TransportError(`the server's certificate is not trusted (${code})`, false);
   // Node quotes the path, and people put the key itself where its path belongs.
   if (code === 'ENOENT' || 'path' in error) {
     return new TransportError(
-      `a file that the kubeconfig names cannot be read (${code}); \`kubectl config view --raw --flatten --minify\` prints one that has everything in it, and content belongs under a key with \`-data\`, such as \`certificate-authority-data\``,
+      `a file referenced by the kubeconfig cannot be read (${code}); \`kubectl config view --raw --flatten --minify\` prints a self-contained kubeconfig, and inline content needs a key ending in \`-data\`, such as \`certificate-authority-data\``,
       false,
       'kubeconfig-file',
     );

@@ -51,5 +51,5 @@ export const copyPermissions = (kinds: readonly CopiedKind[]): readonly Permissi
     group: groupOf(COPIED[kind]),
     resource: COPIED[kind].plural,
     verbs: ['get', 'list', 'create', 'patch', 'delete'],
-    why: `\`copy: ${kind}\`: make copies for the canary, mark and remove them`,
+    why: `\`copy: ${kind}\`: create, label and delete copies for the canary`,
   }));

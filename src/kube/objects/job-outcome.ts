@@ -22,7 +22,7 @@ const exitOf = (statuses: readonly ContainerStatus[]): string | null => {
   for (const status of statuses) {
     const { exitCode, reason = 'Error' } = status.state?.terminated ?? {};
     if (typeof exitCode === 'number' && exitCode !== 0)
-      return `container ${status.name} ended with exit code ${exitCode}${reason === 'Error' ? '' : ` (${reason})`}`;
+      return `container ${status.name} exited with code ${exitCode}${reason === 'Error' ? '' : ` (${reason})`}`;
   }
   return null;
 };
@@ -66,7 +66,7 @@ export const podTrouble = (pods: readonly KubeObject[]): string | null => {
 const underWay = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
   const waiting = waitingOf(pods);
   if (waiting !== undefined && HOPELESS.includes(waiting.reason)) return outcome('unasked', reasonAndMessage(waiting));
-  const why = asKind('Job', job).spec?.suspend === true ? 'it is suspended' : podTrouble(pods);
+  const why = asKind('Job', job).spec?.suspend === true ? 'the Job is suspended' : podTrouble(pods);
   const hasBegun = pods.some((pod) => phaseOf(pod) !== 'Pending');
   return outcome(hasBegun ? 'started' : 'asked', why);
 };

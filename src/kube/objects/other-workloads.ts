@@ -14,7 +14,7 @@ export interface OtherWorkload extends ResourceKind {
   readonly workload?: string;
 }
 
-const USE_OWN_TOOLING = 'Name a Deployment, or release it by its own means';
+const USE_OWN_TOOLING = 'Set `deployment` to a Deployment, or release this workload with its own tooling';
 
 export const KNATIVE_SERVICE: OtherWorkload = {
   apiVersion: 'serving.knative.dev/v1',
@@ -22,8 +22,8 @@ export const KNATIVE_SERVICE: OtherWorkload = {
   plural: 'services',
   title: 'Knative Service',
   words: ['ksvc', 'kservice'],
-  why: 'Knative makes, scales and removes its Deployments itself',
-  advice: 'Release the Service itself, by its image: `deployment: ksvc/NAME`',
+  why: 'Knative creates, scales and deletes its Deployments',
+  advice: 'Release the Knative Service itself with `image` and `deployment: ksvc/NAME`',
   workload: 'knative',
 };
 
@@ -34,7 +34,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     plural: 'statefulsets',
     title: 'StatefulSet',
     words: ['statefulset', 'statefulsets', 'sts'],
-    why: 'its pods have identities and volumes of their own, which a second copy would not share',
+    why: 'its pods have their own identities and volumes, which a copy would not share',
     advice: USE_OWN_TOOLING,
   },
   {
@@ -43,7 +43,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     plural: 'daemonsets',
     title: 'DaemonSet',
     words: ['daemonset', 'daemonsets', 'ds'],
-    why: 'it runs one pod on each node, so the size of a canary cannot be chosen',
+    why: 'it runs one pod per node, so a canary cannot be sized',
     advice: `${USE_OWN_TOOLING}: \`kubectl set image daemonset/NAME\` updates it node by node`,
   },
   {
@@ -52,7 +52,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     plural: 'rollouts',
     title: 'Rollout',
     words: ['rollout', 'rollouts', 'ro'],
-    why: 'Argo Rollouts releases it step by step already',
+    why: 'Argo Rollouts already manages its releases',
     advice: USE_OWN_TOOLING,
   },
   {
@@ -61,8 +61,8 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     plural: 'deploymentconfigs',
     title: 'DeploymentConfig',
     words: ['deploymentconfig', 'deploymentconfigs', 'dc'],
-    why: 'OpenShift updates it by pods of its own',
-    advice: 'Make a Deployment of it, and name that',
+    why: 'OpenShift updates it with deployer pods',
+    advice: 'Convert it to a Deployment, and set `deployment` to that Deployment',
   },
   KNATIVE_SERVICE,
 ];
@@ -78,4 +78,4 @@ export const otherWorkload = (word: string): OtherWorkload | null => {
 export const onlyDeployments = (name: string, { title, why, workload }: OtherWorkload): string =>
   workload === undefined
     ? `${name} is a ${title}; only Deployments can be rolled out, because ${why}`
-    : `${name} is a ${title}, and here a Deployment is needed: ${why}`;
+    : `${name} is a ${title}, but a Deployment is required: ${why}`;

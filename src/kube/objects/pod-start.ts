@@ -28,15 +28,15 @@ const LONGEST = 300;
 const refusal = (message: string): string | null => {
   if (REFUSED.test(message))
     return ABSENT.test(message)
-      ? 'does not exist, or the nodes may not pull it'
-      : 'may not be pulled: see to `imagePullSecrets`';
-  return ABSENT.test(message) ? 'does not exist: push it first, or correct its name' : null;
+      ? 'does not exist, or the nodes are not authorized to pull it'
+      : 'cannot be pulled: check `imagePullSecrets`';
+  return ABSENT.test(message) ? 'does not exist: push it first, or fix the image name' : null;
 };
 
 const hopeless = (status: ContainerStatus, hasReadyPod: boolean): string | null => {
   const { reason = '', message = '' } = status.state?.waiting ?? {};
   const image = status.image || 'its image';
-  if (reason === 'InvalidImageName') return `${image} is no name of an image`;
+  if (reason === 'InvalidImageName') return `${image} is not a valid image name`;
   if (PULLING.has(reason)) {
     const why = PASSING.test(message) ? null : refusal(message);
     return why === null ? null : `${image} ${why} (${reason}: ${message})`;
@@ -44,7 +44,7 @@ const hopeless = (status: ContainerStatus, hasReadyPod: boolean): string | null 
   const restarts = status.restartCount ?? 0;
   if (reason !== 'CrashLoopBackOff' || restarts < RESTARTS || hasReadyPod) return null;
   const code = countOf(status.lastState?.terminated?.exitCode);
-  return `${reason}: it ended ${restarts + 1} times${code === null ? '' : `, last with exit code ${code}`}`;
+  return `${reason}: exited ${restarts + 1} times${code === null ? '' : `, last exit code ${code}`}`;
 };
 
 /**

@@ -12,21 +12,21 @@ export const OWN_PERMISSIONS: readonly Permission[] = [
     verbs: LIFE,
     // Without it the commands are looked for every four seconds.
     optional: ['watch'],
-    why: 'keep the state of the rollout',
+    why: "save the rollout's state",
   },
   {
     group: 'coordination.k8s.io',
     resource: 'leases',
     verbs: LIFE,
-    why: 'lock the Deployment against a second rollout',
+    why: 'lock the Deployment against concurrent rollouts',
   },
-  { group: '', resource: 'pods/log', verbs: ['get'], why: 'show the last lines of failing canary pods' },
+  { group: '', resource: 'pods/log', verbs: ['get'], why: 'show the last log lines of failing canary pods' },
   {
     group: 'metrics.k8s.io',
     resource: 'pods',
     verbs: [],
     optional: ['list'],
-    why: 'report CPU and memory of both versions',
+    why: 'report CPU and memory usage of both versions',
   },
 ];
 
@@ -104,8 +104,7 @@ const SERVICE_ACCOUNT = /^system:serviceaccount:([^:]+):([^:]+)$/;
 /** Who the API server says is asking, as a RoleBinding names it. null, when that is not known: a place to fill in. */
 const subjectText = (user: string | null, namespace: string): string => {
   if (user === null)
-    return `  # Not known here: put the account of the kubeconfig in its place (\`kubectl auth whoami\` tells it).
-  - { kind: ServiceAccount, name: YOUR-ACCOUNT, namespace: ${JSON.stringify(namespace)} }`;
+    return `  # Replace this placeholder with the kubeconfig's identity (see \`kubectl auth whoami\`).\n  - { kind: ServiceAccount, name: YOUR-ACCOUNT, namespace: ${JSON.stringify(namespace)} }`;
   const [, home, name] = SERVICE_ACCOUNT.exec(user) ?? [];
   return home === undefined
     ? `  - { kind: User, apiGroup: rbac.authorization.k8s.io, name: ${JSON.stringify(user)} }`

@@ -19,4 +19,4 @@ export const differingSettings = (one: Fields, other: Fields): readonly string[]
 };
 
 /** What keeps two balancers of one Service apart. */
-export const APART = 'Give both the same, or name the port by its number in one and by its name in the other.';
+export const APART = 'Use the same settings in both, or reference the port by number in one and by name in the other.';

@@ -6,13 +6,10 @@ const PLACEHOLDER =
 const HINTS: readonly (readonly [found: RegExp, hint: string])[] = [
   // What `jq -r`, JavaScript and Python print for a missing value.
   [/(?:^|:)(?:null|undefined|None)$/, 'looks like a missing value; check the step that prints the version'],
-  [/^refs\/(?:heads|tags|pull)\//, 'looks like a ref of git; write the repository of the image, `:` and its tag'],
-  [TAG_ALONE, 'looks like a tag alone; write its repository before it, as in `ghcr.io/acme/checkout:TAG`'],
-  [PLACEHOLDER, 'looks like a placeholder that nothing has replaced; set `image`, or replace it before this step'],
-  [
-    /:[A-Z]+_[A-Z_]+$/,
-    'looks like a placeholder that nothing has replaced; set `image`, or replace it before this step',
-  ],
+  [/^refs\/(?:heads|tags|pull)\//, 'looks like a git ref; use the form `REPOSITORY:TAG`'],
+  [TAG_ALONE, 'looks like a tag without a repository; use the full name, such as `ghcr.io/acme/checkout:TAG`'],
+  [PLACEHOLDER, 'looks like an unreplaced placeholder; set `image`, or replace it before this step'],
+  [/:[A-Z]+_[A-Z_]+$/, 'looks like an unreplaced placeholder; set `image`, or replace it before this step'],
 ];
 
 /** Why an image is probably a mistake, to follow its name in a sentence; null: nothing suggests it. It may exist all the same. */

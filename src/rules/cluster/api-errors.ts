@@ -25,12 +25,13 @@ const OWN_MACHINE = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0
 const reachable = (server: string, problem: CallProblem): string => {
   const { kind } = problem;
   const local = problem.kind === 'unreachable' ? problem.local : undefined;
-  if (kind === 'unauthorised') return `is ${server} the right cluster, and are the credentials still valid?`;
-  if (local === 'credential-plugin') return `see to the login, without which ${server} was not asked`;
-  if (local === 'kubeconfig-file') return `see to the kubeconfig, without which ${server} was not asked`;
+  if (kind === 'unauthorised')
+    return `Check that ${server} is the right cluster and that the credentials are still valid.`;
+  if (local === 'credential-plugin') return `Fix the credential plugin. No request was sent to ${server}.`;
+  if (local === 'kubeconfig-file') return `Fix the kubeconfig. No request was sent to ${server}.`;
   return kind === 'unreachable' && OWN_MACHINE.test(server)
-    ? `${server} is an address of the machine that this job runs on: if the cluster is elsewhere, write the one that others reach it by as its \`server\` into the kubeconfig`
-    : `is ${server} the right cluster, can this runner reach it, and are the credentials still valid?`;
+    ? `${server} is a local address of this runner. If the cluster runs elsewhere, set \`server\` in the kubeconfig to its external address.`
+    : `Check that ${server} is the right cluster, that this runner can reach it, and that the credentials are still valid.`;
 };
 
 /** A call that went wrong, as the finding that refuses the rollout. */

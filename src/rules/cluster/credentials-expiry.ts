@@ -7,7 +7,7 @@ import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
 const ADVICE =
-  'use credentials that live longer (`kubectl create token NAME --duration=…` for a ServiceAccount) or that renew themselves (a kubeconfig with an `exec` plugin or a `tokenFile`), or plan a shorter rollout';
+  'Use longer-lived credentials (`kubectl create token NAME --duration=…` for a ServiceAccount) or credentials that refresh (an `exec` plugin or a `tokenFile` in the kubeconfig), or shorten the rollout.';
 
 /**
  * Credentials that end before the rollout may would leave nobody to roll back. `endsAt`: epoch ms; null: they renew
@@ -17,14 +17,14 @@ export const credentialsEnd = (endsAt: Ms | null, now: Ms, plan: Plan): readonly
   if (endsAt === null) return [];
   const left = Math.max(0, endsAt - now);
   const needed = shortestDuration(plan) + plan.timings.readyMs;
-  const ends = `the cluster credentials end in ${inMinutes(left)}`;
+  const ends = `The cluster credentials expire in ${inMinutes(left)}`;
   if (left < needed) {
-    const message = `${ends}, the rollout needs about ${inMinutes(needed)}: nobody could finish it or roll it back then`;
+    const message = `${ends}, but the rollout needs about ${inMinutes(needed)}. It could be neither finished nor rolled back after that.`;
     return [finding('kubeconfig-expiry', 'kubeconfig', message, ADVICE)];
   }
   const { timeoutMs } = plan.timings;
   if (left >= timeoutMs) return [];
-  const message = `${ends}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`)`;
+  const message = `${ends}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
   return [finding('kubeconfig-expiry', 'kubeconfig', message, ADVICE, { severity: 'warning' })];
 };
 
@@ -45,13 +45,13 @@ export const sourceCredentialsEnd = (
   return (source?.credentialEnds?.() ?? []).flatMap(({ where, at, isKnown, from, advice }): readonly Finding[] => {
     const left = Math.max(0, at - now);
     const needed = shortestDuration(plan) + (from === 'login' ? readyMs : 0);
-    const when = isKnown ? `end in ${inMinutes(left)}` : 'usually end an hour after they were issued';
-    const ends = `the credentials for the metrics cannot be renewed and ${when}`;
+    const when = isKnown ? `expire in ${inMinutes(left)}` : 'usually expire one hour after they are issued';
+    const ends = `The metrics credentials cannot be refreshed and ${when}`;
     if (left < needed && isKnown && (from === 'login' || isMissed)) {
-      const message = `${ends}; the rollout needs about ${inMinutes(needed)}, and could not be judged to its end`;
+      const message = `${ends}. The rollout needs about ${inMinutes(needed)}, so the canary analysis could not finish.`;
       return [finding('provider-credentials-expiry', where, message, advice)];
     }
-    const message = `${ends}; the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`)`;
+    const message = `${ends}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
     if (isKnown && left >= timeoutMs) return [];
     const found = finding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
     return [left < needed && isMissed ? predictingRollback(found, 'no-series') : found];

@@ -25,12 +25,15 @@ const tooLittleMemory = (container: Fields, file: string): readonly Finding[] =>
     const [, number, milli] = /^([1-9]\d{0,4})(m?)$/.exec(String(written)) ?? [];
     if (number === undefined) return [];
     const unit = milli === '' ? 'bytes' : 'thousandths of a byte';
-    const effect = part === 'limits' ? 'with which no container starts' : 'so that no node keeps memory for it';
+    const effect =
+      part === 'limits'
+        ? 'which is too little to start a container'
+        : 'so the scheduler reserves almost no memory for it';
     return finding(
       'container-memory-unit',
       file,
-      `\`resources.${part}.memory\` of \`${String(container['name'])}\` is ${number} ${unit}, ${effect}`,
-      `write \`${number}Mi\` if that is meant`,
+      `\`resources.${part}.memory\` of container \`${String(container['name'])}\` is ${number} ${unit}, ${effect}.`,
+      `Did you mean \`${number}Mi\`?`,
       part === 'limits' ? NO_START : {},
     );
   });
@@ -43,12 +46,12 @@ const probesWithoutPort = (container: Fields, file: string): readonly Finding[] 
     const { port } = fieldsOf(httpGet ?? tcpSocket);
     if (typeof port !== 'string' || /^\d+$/.test(port) || declared.includes(port)) return [];
     const preventsStart = probe !== 'livenessProbe';
-    const effect = preventsStart ? 'the pods never become ready' : 'it can never run';
+    const effect = preventsStart ? 'the pods never become ready' : 'the probe can never run';
     return finding(
       'probe-port-undeclared',
       file,
-      `the \`${probe}\` of \`${String(container['name'])}\` uses the port \`${port}\`, which that container does not declare, so ${effect}`,
-      'give a port in `ports` this `name`, or write its number',
+      `The \`${probe}\` of container \`${String(container['name'])}\` uses port \`${port}\`, which the container does not declare, so ${effect}.`,
+      'Add a port with this `name` to `ports`, or use the port number.',
       preventsStart ? NO_START : {},
     );
   });

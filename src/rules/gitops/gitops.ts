@@ -90,7 +90,7 @@ const metadata = ({ name, namespace }: Owner): readonly string[] => [
 ];
 
 /** With RespectIgnoreDifferences a sync takes lists of custom resources whole from the cluster: https://github.com/argoproj/argo-cd/issues/17694. */
-const ARGO_CD_NOTE = ['# While this is there, a sync does not change these lists; take it out to change them in git.'];
+const ARGO_CD_NOTE = ['# While this is set, a sync does not update these lists. Remove it to change them in git.'];
 
 /** https://argo-cd.readthedocs.io/en/stable/user-guide/diffing/ and …/sync-options/#respect-ignore-difference-configs */
 const argoCd = (owner: Owner, ref: ObjectRef, fields: readonly string[]): readonly string[] => {
@@ -124,7 +124,7 @@ const target = (ref: ObjectRef, indent: string): readonly string[] =>
   ].map((line) => `${indent}${line}`);
 
 const KUSTOMIZATION_NOTE = [
-  '# kustomize-controller 1.9 or later; before that, on the object in git, the annotation',
+  '# Needs kustomize-controller 1.9 or later. On older versions, annotate the object in git with',
   '# kustomize.toolkit.fluxcd.io/ssa: IfNotPresent (Merge is not enough: these lists have one owner).',
 ];
 
@@ -142,7 +142,7 @@ const kustomization = (owner: Owner, ref: ObjectRef, pointers: readonly string[]
 
 /** https://cloud.google.com/kubernetes-engine/config-sync/docs/how-to/ignore-object-mutations */
 const CONFIG_SYNC = [
-  '# On the object in git. While it is there, no change from git reaches the object.',
+  '# Add this to the object in git. While it is set, changes in git are not applied to the object.',
   'metadata:',
   '  annotations:',
   '    client.lifecycle.config.k8s.io/mutation: ignore',
@@ -174,8 +174,8 @@ const findKeel = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const metadata = objectIn(cache, ref)?.metadata;
   const policy = metadata?.annotations?.[KEEL] ?? metadata?.labels?.[KEEL];
   if (policy === undefined || !UPDATING.test(policy)) return [];
-  const message = `${refText(ref)} has \`${KEEL}: ${plain(policy)}\`: Keel may give stable an image as soon as it is pushed, without steps, and also one that was rolled back`;
-  const advice = `leave the image to the releases: remove ${KEEL} from the Deployment`;
+  const message = `${refText(ref)} has \`${KEEL}: ${plain(policy)}\`. Keel may deploy an image to stable as soon as it is pushed, without canary steps, even after a rollback.`;
+  const advice = `Remove ${KEEL} from the Deployment, so that only releases change the image.`;
   return [finding('keel-policy', refText(ref), message, advice)];
 };
 
@@ -215,8 +215,8 @@ const findTriggers = (cache: ObjectCache, target: Target): readonly Finding[] =>
   const text = objectIn(cache, ref)?.metadata.annotations?.[TRIGGERS];
   const trigger = text === undefined ? undefined : activeIn(text).find((one) => isOfRelease(one, target));
   if (trigger === undefined) return [];
-  const message = `${refText(ref)} has an image trigger of OpenShift: whatever is promoted, it puts the image of ImageStreamTag ${plain(trigger.stream)} back`;
-  const advice = `leave the image to the releases: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``;
+  const message = `${refText(ref)} has an OpenShift image trigger, which reverts any promoted image to ImageStreamTag ${plain(trigger.stream)}.`;
+  const advice = `Disable the trigger: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``;
   return [finding('openshift-image-trigger', refText(ref), message, advice)];
 };
 
@@ -243,9 +243,9 @@ const ownerIn = (cache: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[]
 
 /** When the owner's version comes back, as far as the object tells. */
 const RETURNS: Readonly<Record<Exclude<Owner['tool'], 'helm'>, string>> = {
-  'argo-cd': 'at its next sync, and within seconds where it heals by itself, which the object does not tell',
+  'argo-cd': 'at its next sync, or within seconds if self-heal is enabled',
   kustomization: 'at its next reconciliation',
-  'helm-release': 'at its next upgrade, and earlier with `driftDetection`, which the object does not tell',
+  'helm-release': 'at its next upgrade, or earlier if `driftDetection` is enabled',
   'config-sync': 'within seconds',
 };
 
@@ -260,8 +260,8 @@ const firstFlux = (cache: ObjectCache, ref: ObjectRef): readonly Finding[] => {
   const annotations = objectIn(cache, ref)?.metadata.annotations ?? {};
   const mark = OF_FIRST_FLUX.find((key) => annotations[key] !== undefined);
   if (mark === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
-  const text = 'Flux 1 has applied it: if that still runs, its next sync brings the old version back';
-  const advice = `set \`until: promotion\`, and commit the version to git once the canary has passed (docs/guides/gitops.md); if Flux 1 is gone, remove the annotation ${mark}`;
+  const text = 'Flux 1 applied this object. If Flux 1 is still running, its next sync restores the old version.';
+  const advice = `Set \`until: promotion\`, and commit the version to git once the canary has passed (docs/guides/gitops.md). If Flux 1 is no longer running, remove the annotation ${mark}.`;
   return [finding('flux-v1-managed', refText(ref), `${refText(ref)}: ${text}`, advice)];
 };
 
@@ -294,7 +294,7 @@ const findOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): r
   const advice =
     own === undefined
       ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/guides/gitops.md).'
-      : 'Release through its owner.';
+      : 'Release through the owning resource.';
   const stable =
     spec.conduct.until?.kind === 'promotion'
       ? []
@@ -305,7 +305,7 @@ const findOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): r
       : of(
           deploymentRef(target, 'canary'),
           'it may reset the image and replicas while the canary has traffic',
-          'Name a Deployment without an owner, or leave `canary-deployment` out.',
+          'Use a Deployment without an owner, or remove `canary-deployment`.',
         );
   const routes = own === undefined ? target.routes : [];
   return [...stable, ...canary, ...routes.flatMap((ref) => of(ref, 'it may reset the weights', null))];
@@ -321,12 +321,12 @@ const stableFindings = ({ spec, target, plan }: Situation, cache: ObjectCache): 
   // Then the owner itself updates stable.
   if (spec.conduct.until?.kind === 'promotion') return [];
   const what = target.template === null ? 'image' : 'pod template';
-  const text = `${ownerText(owner)} owns its ${what}: after the promotion it would put its own version back, ${RETURNS[owner.tool]}`;
+  const text = `its ${what} is managed by ${ownerText(owner)}, which would revert the promotion ${RETURNS[owner.tool]}.`;
   const canLeave =
     own === undefined && (plan === null || (plan.abilities.allTraffic && plan.promoteAt === 'all-traffic'));
   const leave =
-    '`until: promotion` ends the job with all traffic on the canary: commit the new version to git, and `command: resume` finishes (docs/guides/gitops.md)';
-  const first = 'release through git instead of this step, and let the owner update stable';
+    'Set `until: promotion` to end the job with all traffic on the canary. Then commit the new version to git, and finish with `command: resume` (docs/guides/gitops.md).';
+  const first = 'Release through git instead of this step, and let the GitOps controller update stable.';
   return [
     finding('gitops-owns-stable', refText(ref), `${refText(ref)}: ${text}`, canLeave ? leave : first, {
       allow: 'drift',
@@ -339,11 +339,11 @@ const stableFindings = ({ spec, target, plan }: Situation, cache: ObjectCache): 
  * the chart changed or not (https://helm.sh/docs/faq/changes_since_helm2/#improved-upgrade-strategy-3-way-strategic-merge-patches).
  */
 const helmText = (owner: Owner): string =>
-  `${ownerText(owner)} owns it: after a promotion, the next \`helm upgrade\` brings the old version back`;
+  `it is managed by ${ownerText(owner)}. After a promotion, the next \`helm upgrade\` restores the old version.`;
 
 /** The warning is shown after a rollback too, so it does not name the new tag. */
 const HELM_ADVICE =
-  'Update the values of the chart (often `image.tag`) in a step that runs only if the release was promoted (docs/guides/gitops.md).';
+  "Update the chart's values (often `image.tag`) in a step that runs only after a promotion (docs/guides/gitops.md).";
 
 // --- what else is written ---------------------------------------------------------
 
@@ -352,13 +352,13 @@ const canaryFindings = ({ target }: Situation, cache: ObjectCache): readonly Fin
   const ref = deploymentRef(target, 'canary');
   const owner = ownerIn(cache, ref, [...templatePaths(target), ['f:spec', 'f:replicas']]);
   if (owner === null || owner.tool === 'helm') return [];
-  const text = `${ownerText(owner)} owns the canary, whose image and replicas the rollout sets: it may put them back while it has traffic`;
+  const text = `the canary is managed by ${ownerText(owner)}, which may revert its image and replicas while it has traffic.`;
   return [
     finding(
       'gitops-owns-canary',
       refText(ref),
       `${refText(ref)}: ${text}`,
-      'let it ignore both (docs/guides/gitops.md)',
+      'Configure it to ignore both fields (docs/guides/gitops.md).',
       {
         allow: 'drift',
       },
@@ -373,13 +373,13 @@ const routeFindings = ({ target, plan, fields }: Situation, cache: ObjectCache):
     const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
     const early =
       plan?.abilities.unit === 'requests' && !plan.abilities.zeroWeightEntry
-        ? 'The canary has an entry from the first weight on, so that this is found no earlier'
-        : `Before any traffic moves, the new entry has to stand${settleTime}`;
+        ? 'The canary backend is only added at the first weight, so a revert cannot be detected earlier'
+        : `Before any traffic shifts, the canary backend must stay in place${settleTime}`;
     const when =
       owner.tool === 'argo-cd' || owner.tool === 'config-sync'
-        ? `${early}; whenever it is put back, the traffic returns to stable.`
-        : `${early}, but Flux comes by less often than that; when it puts the entry back, the traffic returns to stable.`;
-    const text = `${ownerText(owner)} owns the entries that the rollout writes, and may put them back. ${when} To have them left alone, add:`;
+        ? `${early}. If it is reverted at any time, traffic returns to stable.`
+        : `${early}, but Flux reconciles less often than that. If Flux reverts the backend, traffic returns to stable.`;
+    const text = `the route backends are managed by ${ownerText(owner)}, which may revert the rollout's changes. ${when} To make it ignore them, add:`;
     return [finding('gitops-owns-route', refText(route), `${refText(route)}: ${text}`, snippet)];
   });
 
@@ -392,7 +392,7 @@ const autoscalerFindings = ({ target: { autoscaler } }: Situation, cache: Object
   const owner = ownerIn(cache, autoscaler.ref, pointers.map(pathOfPointer));
   const snippet = owner === null ? null : snippetFor(owner, autoscaler.ref, pointers);
   if (owner === null || snippet === null) return [];
-  const text = `${ownerText(owner)} owns what the rollout holds stable's size with, and may put it back: stable could then shrink while it is the way back. To have it left alone, add:`;
+  const text = `the autoscaler fields that pin stable's size are managed by ${ownerText(owner)}, which may revert them. Stable could then be too small for a rollback. To make it ignore them, add:`;
   return [finding('gitops-owns-autoscaler', refText(autoscaler.ref), `${refText(autoscaler.ref)}: ${text}`, snippet)];
 };
 

@@ -36,7 +36,7 @@ export interface Empty {
 export const emptyFailures = (metric: string, selector: Selector, requests: Selector): Empty => ({
   metric,
   what: '`failures`',
-  effect: 'nothing counts as a failure',
+  effect: 'no request counts as a failure',
   selector,
   others: [requests],
 });
@@ -124,8 +124,8 @@ const onlyOfOthers = async (
       if (ofStable.every(({ has }) => has === 'never')) {
         if (comesWithFailure(matcher)) return [];
         const there = await theyHave(seriesIndex, about, metric);
-        const message = `can match nothing: of ${shown(metric)} only other apps have the label ${shown(label)}, not stable's series.${there}`;
-        return [selectorFinding('label', about, 'error', message, 'Ask for a label that they have')];
+        const message = `can never match: in ${shown(metric)}, only other apps' series have the label ${shown(label)}, and stable's do not.${there}`;
+        return [selectorFinding('label', about, 'error', message, "Use a label that stable's series have.")];
       }
       // Only where it is clear what was meant: the pods before these may have had any value.
       const corrections = ofStable.flatMap(({ values }) => {
@@ -213,10 +213,10 @@ const noMetric = async (seriesIndex: SeriesIndex, about: Empty, metric: string):
     'metric',
     about,
     'warning',
-    `matches nothing yet: there is no metric ${shown(metric)}. Until there is one, ${about.effect}.`,
+    `matches nothing yet: metric ${shown(metric)} does not exist. Until it does, ${about.effect}.`,
     isOther
-      ? `There is ${shown(other)}: see which of them is right.`
-      : 'See that the name is right: a counter that comes with the first failure looks the same as one that does not exist.',
+      ? `Metric ${shown(other)} exists. Check which name is correct.`
+      : 'Check the name. A counter that only appears with the first error looks the same as a typo.',
   );
 };
 
@@ -229,17 +229,17 @@ const noLabel = async (
   const { label } = matcher;
   const isForFailures = comesWithFailure(matcher);
   if (has === 'never' && (isForFailures || !isOfStable)) {
-    const why = isForFailures ? ', which comes with the first failure' : '';
+    const why = isForFailures ? ', which only appears with the first error' : '';
     const message = `matches nothing yet: no series of ${shown(metric)} has the label ${shown(label)}${why}. Until one does, ${about.effect}.`;
-    return selectorFinding('label', about, 'warning', message, isForFailures ? null : 'See that the label is right.');
+    return selectorFinding('label', about, 'warning', message, isForFailures ? null : 'Check the label name.');
   }
   const there = await theyHave(seriesIndex, about, metric);
   return selectorFinding(
     'label',
     about,
     has === 'never' ? 'error' : 'warning',
-    `can match nothing: no series of ${shown(metric)} has the label ${shown(label)}${has === 'past' ? ' any more' : ''}.${there}`,
-    'Ask for a label that they have',
+    `can never match: no series of ${shown(metric)} has the label ${shown(label)}${has === 'past' ? ' any more' : ''}.${there}`,
+    'Use a label that the series have.',
   );
 };
 
@@ -256,7 +256,7 @@ const theyHave = async (seriesIndex: SeriesIndex, { others }: Empty, metric: str
     }),
   );
   const more = labels.length > described.length ? ' and others' : '';
-  return described.length === 0 ? '' : ` They have: ${described.join(', ')}${more}.`;
+  return described.length === 0 ? '' : ` Available labels: ${described.join(', ')}${more}.`;
 };
 
 const noValue = async (
@@ -273,7 +273,7 @@ const noValue = async (
   const message = `matches nothing yet: no series of ${shown(metric)} has ${codeOf(matcher.text)}; ${there}. Until one does, ${about.effect}.`;
   return prospect.kind === 'will'
     ? { ...NOTHING, notices: [selectorFinding('value', about, 'warning', message, null)] }
-    : { ...NOTHING, findings: [selectorFinding('value', about, 'warning', message, 'See that the value is right.')] };
+    : { ...NOTHING, findings: [selectorFinding('value', about, 'warning', message, 'Check the label value.')] };
 };
 
 const neverHas = (
@@ -283,13 +283,13 @@ const neverHas = (
   values: readonly string[],
   instead: string | null,
 ): Finding => {
-  const message = `can match nothing: in ${shown(metric)} ${whatItIs(matcher, values)}, and never ${codeOf(matcher.text)}.`;
+  const message = `can never match: in ${shown(metric)}, ${whatItIs(matcher, values)}, and never ${codeOf(matcher.text)}.`;
   return selectorFinding(
     'value',
     about,
     'error',
     message,
-    instead === null ? 'Ask for a value that it can have' : `Write ${codeOf(instead)}`,
+    instead === null ? 'Use a value that the label can have.' : `Use ${codeOf(instead)}.`,
   );
 };
 

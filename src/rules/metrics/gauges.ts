@@ -35,7 +35,7 @@ export const gaugesIn = (query: Counters, why: (name: string) => string | null):
 
 /** A name is only a convention. Preflight refuses the series if stable's history shows that they fall. */
 export const recordedRatesIn = (query: Counters): readonly Finding[] =>
-  gaugesIn(query, (name) => (isRecordedRate(name) ? 'is a recorded rate by its name' : null)).map((one) => ({
+  gaugesIn(query, (name) => (isRecordedRate(name) ? 'is named like a recorded rate' : null)).map((one) => ({
     ...one,
     severity: 'warning',
   }));
@@ -44,7 +44,7 @@ const gauge = ({ metric }: Counters, key: string, what: string): Finding =>
   finding(
     'counter-is-gauge',
     whereOf({ metric }),
-    `\`${key}\` needs counters, whose increase is taken here, and ${what}.`,
-    'Select the counters that it was made from, or judge the number by `query`',
+    `\`${key}\` must select counters, but ${what}.`,
+    'Select the raw counters, or use `query` for this value.',
     { allow: METRIC_ALLOWANCES.gauge },
   );

@@ -24,7 +24,7 @@ export const keepsFailures = (
     finding(
       'selector-keeps-failures',
       where,
-      `${codeOf(text)} leaves nothing out, so every failure counts as a success: ${why}.`,
+      `${codeOf(text)} excludes nothing, so every failure counts as a success: ${why}.`,
       advice,
       { allow: METRIC_ALLOWANCES.unseen },
     ),
@@ -39,9 +39,7 @@ const problemOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
       Object.keys(labels).filter((one) => one !== 'le' && isStatus(labels[one] ?? '')),
     );
     const advice =
-      names.length === 0
-        ? 'Take a metric that counts by the status'
-        : `They have the status in: ${listed([...new Set(names)])}`;
+      names.length === 0 ? 'Use a metric with a status label.' : `The status is in: ${listed([...new Set(names)])}.`;
     return { text, why: `no series of stable has the label ${shown(label)}`, advice };
   }
   const prospect = prospectOf({ ...matcher, matches: (value) => !matches(value) }, values);
@@ -49,7 +47,7 @@ const problemOf = (matcher: Matcher, found: readonly LabelledSeries[]) => {
   return {
     text,
     why: `${shown(label)} is ${listed(values)}`,
-    advice: `Write ${codeOf(prospect.instead.replace('=~', '!~'))}`,
+    advice: `Use ${codeOf(prospect.instead.replace('=~', '!~'))}.`,
   };
 };
 
@@ -73,8 +71,8 @@ export const keepsSuccesses = (
       finding(
         'selector-keeps-successes',
         where,
-        `${codeOf(text)} leaves no success out, so every request counts as a failure: ${shown(label)} is ${listed(values)}.`,
-        `Write ${codeOf(instead)}`,
+        `${codeOf(text)} excludes no successes, so every request counts as a failure: ${shown(label)} is ${listed(values)}.`,
+        `Use ${codeOf(instead)}.`,
         { allow: METRIC_ALLOWANCES.unseen },
       ),
     ];

@@ -26,8 +26,8 @@ export const beyondLastBucket = (
     finding(
       'histogram-max-unreachable',
       whereOf(query),
-      `\`max: ${max}\` of ${whereOf(query)} can never be exceeded: the last bucket of stable's histogram ends at ${most}, and so does every quantile.`,
-      `See that the limit is in the unit of the query and below ${most}, or give the histogram more buckets.`,
+      `\`max: ${max}\` of ${whereOf(query)} can never be exceeded. The highest bucket of stable's histogram is ${most}, so no quantile can be higher.`,
+      `Check that the threshold uses the query's unit and is below ${most}, or add buckets to the histogram.`,
       {
         // Beside others that judge, it is no reason to stop a workflow that works.
         severity: isAlone ? 'error' : 'warning',

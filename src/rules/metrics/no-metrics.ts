@@ -9,8 +9,8 @@ export const noMetrics = (spec: Pick<Spec, 'metrics' | 'smoke' | 'workflows' | '
         finding(
           'metrics-not-configured',
           'metrics',
-          `no metrics: the canary is judged by its pods being ready${spec.smoke.length + (spec.workflows ?? spec.jobs ?? []).length === 0 ? '' : ' and by `checks`'}, and nothing else`,
-          'add `metrics`',
+          `No metrics are configured. The canary is only checked for pod readiness${spec.smoke.length + (spec.workflows ?? spec.jobs ?? []).length === 0 ? '' : ' and with `checks`'}.`,
+          'Add `metrics` to enable canary analysis.',
           { code: 'metric-no-data' },
         ),
       ];

@@ -9,8 +9,8 @@ export const towardsOneNumber = (query: string): string => {
   const parts = partsOf(parseQuery(query));
   const isGrouped = parts.some((part) => part.kind === 'call' && part.grouping !== null);
   if (parts.some((part) => isCall(part, 'histogram_quantile')))
-    return 'Sum the buckets by their bound alone: histogram_quantile(0.99, sum by (le) (rate(…)))';
+    return 'Aggregate the buckets by `le` only: histogram_quantile(0.99, sum by (le) (rate(…)))';
   if (parts.some((part) => isOperator(part, '/') && constantOf(part.args[1]) === null))
-    return `Sum each side before dividing${isGrouped ? ', by no label' : ''}: sum(…) / sum(…)`;
-  return 'Take the worst of them, max(…) or min(…), or sum(…) for what all pods do together';
+    return `Sum each side before dividing${isGrouped ? ', without `by`' : ''}: sum(…) / sum(…)`;
+  return 'Aggregate with max(…) or min(…) for the worst series, or sum(…) for the total of all pods';
 };

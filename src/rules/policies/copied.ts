@@ -43,15 +43,15 @@ const scrapedIn = (cache: ObjectCache, target: Target): readonly Scraped[] => {
 /** What the cluster refuses is told where it is asked. */
 const hindrances = (scraped: Scraped, cache: ObjectCache, { namespace, companions }: Target): readonly string[] => {
   const ref = scrapedCopyRef(scraped.service, namespace);
-  if (isTaken(cache, ref)) return [`rename or remove ${refText(ref)}, whose name the canary's copy needs`];
+  if (isTaken(cache, ref)) return [`Rename or delete ${refText(ref)}, because the canary's copy needs that name.`];
   return monitorsLacking(scraped, namespace, companions).map(
     ({ kind, object }) =>
-      `${kind} ${object.metadata.name} selects by labels that no copy of a Service carries, and needs a copy too: \`copy: ${kind}\` prints the Role for that`,
+      `${kind} ${object.metadata.name} selects labels that a copied Service does not have, so it must be copied too. \`copy: ${kind}\` prints the Role for that.`,
   );
 };
 
 const OTHER_WAYS =
-  'scrape the pods by a PodMonitor in its place, or let the action read them with `scrape`. What the router counts is not affected.';
+  'scrape the pods with a PodMonitor instead, or let the action read them with `scrape`. Router metrics are not affected.';
 
 /** Charts often have a Service for the port of metrics, and a monitor of that. Without a copy of it nothing finds the canary. */
 const findSecondServiceMonitors = ({ target, spec }: Situation, cache: ObjectCache): readonly Finding[] => {
@@ -65,10 +65,10 @@ const findSecondServiceMonitors = ({ target, spec }: Situation, cache: ObjectCac
     monitor === undefined
       ? `Service ${namespace}/${name}`
       : `${monitor.kind} ${namespace}/${monitor.object.metadata.name}`;
-  const finder = monitor === undefined ? `what reads the annotation ${SCRAPE}` : where;
-  const message = `${finder} finds stable's pods through Service ${name}, which does not select the canary's: the store gets nothing of what the canary's pods count, and a metric that needs it ends the release as \`metric-no-data\``;
+  const finder = monitor === undefined ? `The scrape job for annotation ${SCRAPE}` : where;
+  const message = `${finder} discovers stable's pods through Service ${name}, which does not select the canary's pods. The canary would not be scraped, and a metric that depends on it would end the release with \`metric-no-data\`.`;
   const [hindrance] = all.flatMap((one) => hindrances(one, cache, target));
-  const advice = hindrance === undefined ? OTHER_WAYS : `${hindrance}; or ${OTHER_WAYS}`;
+  const advice = hindrance === undefined ? OTHER_WAYS : `${hindrance} Alternatively, ${OTHER_WAYS}`;
   return [predictingRollback(finding('monitor-second-service', where, message, advice), 'no-series')];
 };
 
@@ -155,8 +155,8 @@ const byName = ({ target, spec }: Situation, metric: AskedMetric, monitored: Mon
   const blind = finding(
     'monitor-label-selects-stable',
     `metric "${metric.name}"`,
-    `metric "${metric.name}" would find nothing of the canary: \`${found.text}\` is stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} calls series after their Service, and the canary's is ${copy}`,
-    `Leave it out, as \`{{pods}}\` tells whose they are, or write \`${found.label}${instead}\`.`,
+    `Metric "${metric.name}" would find no canary series, because \`${found.text}\` selects only stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} labels series with their Service name, and the canary's Service is ${copy}.`,
+    `Remove that matcher, since \`{{pods}}\` already selects the version, or use \`${found.label}${instead}\`.`,
     refuses ? { allow: METRIC_ALLOWANCES.unseen } : { severity: 'warning' },
   );
   return [decides ? predictingRollback(blind, 'no-series') : blind];
@@ -189,8 +189,8 @@ const byLabel = ({ target }: Situation, metric: AskedMetric, monitored: Monitore
     finding(
       'monitor-label-shared',
       `metric "${metric.name}"`,
-      `metric "${metric.name}" would take the canary's series for stable's by \`${found.text}\`: they get that label from Service ${monitored.copy}, which has the labels of ${monitored.name}`,
-      'Select by `pod=~"{{pods}}"` in its place.',
+      `Metric "${metric.name}" would count the canary's series as stable's, because of \`${found.text}\`. They get that label from Service ${monitored.copy}, which has the same labels as ${monitored.name}.`,
+      'Select by `pod=~"{{pods}}"` instead.',
     ),
   ];
 };
@@ -218,28 +218,28 @@ const ofNetworkPolicy: Consequence = (policy, all, { pods }, { deployment }) => 
   const texts = directionsOf(policy).map((direction) =>
     direction === 'ingress'
       ? isClosed(direction)
-        ? `what may reach ${deployment} could not reach the canary`
-        : 'everybody could reach the canary'
+        ? `clients that can reach ${deployment} could not reach the canary`
+        : 'ingress to the canary would be unrestricted'
       : isClosed(direction)
-        ? `the canary could not reach what ${deployment} may reach`
-        : 'the canary could reach everything',
+        ? `the canary could not reach the destinations that ${deployment} can`
+        : 'egress from the canary would be unrestricted',
   );
-  return texts.join(', and ') || 'the two versions would not run under the same rules';
+  return texts.join(', and ') || 'the two versions would run under different policies';
 };
 
-const unscraped: Consequence = () =>
-  'the metrics of the canary would not be collected, so it could not be judged by them';
+const unscraped: Consequence = () => 'the canary would not be scraped, so its metrics could not be analysed';
 
 /** Of the kinds that have a check here; the others tell their own (mesh.ts, services.ts). */
 const CONSEQUENCES: Partial<Readonly<Record<CopiedKind, Consequence>>> = {
   NetworkPolicy: ofNetworkPolicy,
-  PodDisruptionBudget: () => 'draining nodes could take all pods of the canary at once',
+  PodDisruptionBudget: () => 'a node drain could evict all canary pods at once',
   ServiceMonitor: unscraped,
   PodMonitor: unscraped,
   PodMonitoring: unscraped,
   VMServiceScrape: unscraped,
   VMPodScrape: unscraped,
-  DestinationRule: () => 'connections to the canary would be made with other settings for TLS, balancing and ejection',
+  DestinationRule: () =>
+    'connections to the canary would use different TLS, load balancing and outlier detection settings',
 };
 
 const peerFindings = (target: Target, policies: readonly KubeObject[], covered: Covered): readonly Finding[] =>
@@ -249,12 +249,12 @@ const peerFindings = (target: Target, policies: readonly KubeObject[], covered: 
       mismatch('network-policy-peer-mismatch', target, {
         kind: 'NetworkPolicy',
         name: policy.metadata.name,
-        fact: `lets pods of Deployment ${target.deployment} through and not the canary's`,
+        fact: `allows the pods of Deployment ${target.deployment} but not the canary's`,
         consequence: missing
           .map(({ direction }) =>
             direction === 'ingress'
-              ? `the canary could not reach the pods that it protects, and ${target.deployment} can`
-              : `the pods that it holds back could not reach the canary, and can reach ${target.deployment}`,
+              ? `the canary could not reach the pods that the policy protects, while ${target.deployment} can`
+              : `the pods that the policy restricts could reach ${target.deployment} but not the canary`,
           )
           .join(', and '),
         advice: copyAdvice('NetworkPolicy'),
@@ -265,13 +265,13 @@ const peerFindings = (target: Target, policies: readonly KubeObject[], covered: 
 const FACTS: Partial<Readonly<Record<CopiedKind, string>>> = {
   ServiceMonitor: 'selects Service',
   VMServiceScrape: 'selects Service',
-  DestinationRule: 'is for the host of Service',
+  DestinationRule: 'applies to the host of Service',
 };
 
 const lackingFinding = (rule: RuleId, kind: CopiedKind, name: string, target: Target, consequence: string): Finding => {
   const verb = FACTS[kind];
   if (verb === undefined) return oneSided(rule, target, kind, name, 'stable', consequence);
-  const fact = `${verb} ${target.service ?? ''} and not the canary's`;
+  const fact = `${verb} ${target.service ?? ''} but not the canary's`;
   return mismatch(rule, target, { kind, name, fact, consequence, advice: copyAdvice(kind) });
 };
 
@@ -314,14 +314,14 @@ export const networkPolicies = check(
   'network-policies',
   'network-policy-mismatch',
   ['NetworkPolicy'],
-  'tell policies that miss the canary',
+  'detect NetworkPolicies that do not cover the canary',
 );
 
 export const disruptionBudgets = check(
   'disruption-budgets',
   'pdb-misses-canary',
   ['PodDisruptionBudget'],
-  'tell budgets that miss the canary',
+  'detect PodDisruptionBudgets that do not cover the canary',
 );
 
 const WARNED: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPodScrape'];
@@ -330,7 +330,7 @@ const WARNED: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPo
 const asWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
 
 export const monitors: ClusterRule = {
-  ...check('monitors', 'monitor-misses-canary', MONITOR_KINDS, 'tell monitors that miss the canary'),
+  ...check('monitors', 'monitor-misses-canary', MONITOR_KINDS, 'detect monitors that do not scrape the canary'),
   reads: ({ target }) =>
     [...MONITOR_KINDS.map((kind) => COPIED[kind]), SERVICE].map((type) => listRef(type, target.namespace)),
   find: (situation, cache) => [

@@ -41,7 +41,9 @@ const CONSUL_KINDS = [DEFAULTS, INTENTIONS, RESOLVER];
 const consulReads = ({ router, namespace }: Target): readonly ListRef[] =>
   router === 'consul' ? CONSUL_KINDS.map((type) => listRef(type, namespace)) : [];
 
-const CONSUL_PERMISSIONS = CONSUL_KINDS.map((type) => listing(type, 'tell settings of Consul that miss the canary'));
+const CONSUL_PERMISSIONS = CONSUL_KINDS.map((type) =>
+  listing(type, 'detect Consul config entries that do not cover the canary'),
+);
 
 interface Services {
   readonly stable: string;
@@ -57,9 +59,9 @@ const isEntryFor =
 const CONSEQUENCES: Readonly<Record<string, string>> = {
   // agent/consul/discoverychain/compile.go (recordServiceProtocol)
   [DEFAULTS.kind]:
-    'the canary would have the protocol of ProxyDefaults, or tcp, and Consul takes no splitter between two protocols',
-  [INTENTIONS.kind]: 'callers of the canary would be let in or refused by other rules than those of stable',
-  [RESOLVER.kind]: 'requests to the canary would have other timeouts, another failover and another choice of pods',
+    'the canary would use the protocol from ProxyDefaults, or tcp, and Consul rejects a splitter across two protocols',
+  [INTENTIONS.kind]: 'the canary would have different authorization rules than stable',
+  [RESOLVER.kind]: 'requests to the canary would use different timeout, failover and load balancing settings',
 };
 
 const ofStableAlone = (cache: ObjectCache, target: Target, { stable, canary }: Services): readonly Finding[] =>
@@ -70,9 +72,9 @@ const ofStableAlone = (cache: ObjectCache, target: Target, { stable, canary }: S
       mismatch('consul-config-mismatch', target, {
         kind: type.kind,
         name,
-        fact: `is for service ${stable} of Consul, and none is for the canary's`,
+        fact: `applies to Consul service ${stable}, and the canary's service has no equivalent`,
         consequence: CONSEQUENCES[type.kind] ?? '',
-        advice: `write the same ${type.kind} for service ${canary}; it can stay, and may be there before the service`,
+        advice: `Create the same ${type.kind} for service ${canary}. It can be permanent, and can exist before the service does.`,
       }),
     );
   });
@@ -88,9 +90,9 @@ const otherProtocol = (cache: ObjectCache, target: Target, { stable, canary }: S
     mismatch('consul-protocol-mismatch', target, {
       kind: DEFAULTS.kind,
       name: copy.metadata.name,
-      fact: `gives service ${canary} the protocol ${protocolOf(copy)}, and service ${stable} has ${protocolOf(own)}`,
-      consequence: 'Consul takes no splitter between two protocols',
-      advice: `write \`protocol: ${protocolOf(own)}\` for both`,
+      fact: `sets protocol ${protocolOf(copy)} for service ${canary}, but service ${stable} uses ${protocolOf(own)}`,
+      consequence: 'Consul rejects a splitter across two protocols',
+      advice: `Set \`protocol: ${protocolOf(own)}\` for both.`,
     }),
   ];
 };
@@ -106,9 +108,9 @@ const asCaller = (cache: ObjectCache, target: Target, { stable, canary }: Servic
       mismatch('consul-config-mismatch', target, {
         kind: INTENTIONS.kind,
         name: intentions.metadata.name,
-        fact: `has a rule for calls by service ${stable}, and none for those by the canary's`,
-        consequence: 'the canary could be refused what stable may call, or the other way round',
-        advice: `add the same source with \`name: ${canary}\`; it can stay`,
+        fact: `has a rule for calls from service ${stable}, but not for calls from the canary`,
+        consequence: 'the canary could be denied calls that stable is allowed, or the reverse',
+        advice: `Add the same source with \`name: ${canary}\`. It can be permanent.`,
       }),
     ];
   });
@@ -127,9 +129,9 @@ const hashed = (cache: ObjectCache, target: Target, { stable }: Services): reado
       mismatch('mesh-consistent-hash', target, {
         kind: RESOLVER.kind,
         name,
-        fact: 'holds each caller on one pod by a hash, and nothing holds them on one version',
-        consequence: 'beside the canary, requests of one caller go to both',
-        advice: 'see that no pod alone remembers what a user did before',
+        fact: 'pins each client to a pod by hash, but not to a version',
+        consequence: "during the rollout, one client's requests go to both versions",
+        advice: 'Make sure that the app does not keep session state in a single pod.',
       }),
     );
 
@@ -150,28 +152,28 @@ const kuma = (kind: string, plural: string): ResourceKind => ({ apiVersion: 'kum
 const OF_DESTINATIONS: readonly Policy[] = [
   {
     type: kuma('MeshCircuitBreaker', 'meshcircuitbreakers'),
-    consequence: 'callers would go on asking pods of the canary that fail, and stop asking such pods of stable',
+    consequence: 'clients would eject failing stable pods, but keep calling failing canary pods',
   },
   {
     type: kuma('MeshHealthCheck', 'meshhealthchecks'),
-    consequence: 'callers would look for the health of stable alone',
+    consequence: 'clients would health-check only stable',
   },
   {
     type: kuma('MeshLoadBalancingStrategy', 'meshloadbalancingstrategies'),
-    consequence: 'callers would choose among the pods of the canary in another way',
+    consequence: 'clients would use different load balancing for the canary',
   },
-  { type: kuma('MeshTimeout', 'meshtimeouts'), consequence: 'connections to the canary would have other timeouts' },
+  { type: kuma('MeshTimeout', 'meshtimeouts'), consequence: 'connections to the canary would use different timeouts' },
 ];
 
 /** What holds for the proxies of the pods that it selects. */
 const OF_PODS: readonly Policy[] = [
   {
     type: kuma('MeshTrafficPermission', 'meshtrafficpermissions'),
-    consequence: 'callers of the canary would be let in or refused by other rules than those of stable',
+    consequence: 'the canary would have different authorization rules than stable',
   },
   {
     type: kuma('MeshRateLimit', 'meshratelimits'),
-    consequence: 'requests to the canary would have another limit than those to stable',
+    consequence: 'the canary would have a different rate limit than stable',
   },
 ];
 
@@ -181,7 +183,7 @@ const ALL = [...OF_DESTINATIONS, ...OF_PODS];
 const kumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
   router === 'kuma' ? ALL.map(({ type }) => listRef(type, namespace)) : [];
 
-const KUMA_PERMISSIONS = ALL.map(({ type }) => listing(type, 'tell policies of Kuma that miss the canary'));
+const KUMA_PERMISSIONS = ALL.map(({ type }) => listing(type, 'detect Kuma policies that do not cover the canary'));
 
 /** By name, by the tag `checkout_shop_svc_80`, or by the label that Kuma gives its MeshService. */
 const names = (ref: Fields, service: string, namespace: string): boolean => {
@@ -204,8 +206,8 @@ const ofDestinations = (cache: ObjectCache, target: Target, policy: Policy): rea
   const { service, canaryService, namespace } = target;
   const objects = listIn(cache, listRef(policy.type, namespace));
   if (service === null || canaryService === null || objects.some(isFor(canaryService, namespace))) return [];
-  const fact = `is for MeshService ${service} and not the canary's`;
-  const advice = `add an entry to \`to\` for MeshService ${canaryService}; it can stay`;
+  const fact = `applies to MeshService ${service} but not the canary's`;
+  const advice = `Add an entry for MeshService ${canaryService} to \`to\`. It can be permanent.`;
   return objects
     .filter(isFor(service, namespace))
     .map(({ metadata }) => warning(target, policy, metadata.name, fact, advice));
@@ -225,8 +227,8 @@ const ofPods = (cache: ObjectCache, target: Target, policy: Policy): readonly Fi
     const coverage = coverageOf((labels) => wanted.every(([key, value]) => labels[key] === value), covered.pods);
     const isStables = wanted.length > 0 && coverage === 'stable';
     if (!(isStables || names(ref, service, namespace))) return [];
-    const fact = `selects the pods of Deployment ${target.deployment} and not the canary's`;
-    return [warning(target, policy, metadata.name, fact, 'let it select by labels that both versions have')];
+    const fact = `selects the pods of Deployment ${target.deployment} but not the canary's`;
+    return [warning(target, policy, metadata.name, fact, 'Select by labels that both versions have.')];
   });
 };
 
@@ -263,32 +265,32 @@ const POLICIES: readonly MeshPolicy[] = [
   {
     type: istio('security', 'AuthorizationPolicy', 'authorizationpolicies'),
     selector: byLabels,
-    consequence: 'callers of the canary would be let in or refused by other rules than those of stable',
+    consequence: 'the canary would have different authorization rules than stable',
   },
   {
     type: istio('security', 'PeerAuthentication', 'peerauthentications'),
     selector: byLabels,
-    consequence: 'the canary would ask its callers for mutual TLS in another way than stable, and could refuse them',
+    consequence: 'the canary would have a different mTLS mode than stable, and could reject its clients',
   },
   {
     type: istio('security', 'RequestAuthentication', 'requestauthentications'),
     selector: byLabels,
-    consequence: 'the tokens of requests to the canary would not be checked as those to stable are',
+    consequence: 'the canary would not validate request tokens the way stable does',
   },
   {
     type: istio('networking', 'Sidecar', 'sidecars'),
     selector: byLabels,
-    consequence: 'the proxies of the canary would know other Services and ports than those of stable',
+    consequence: "the canary's proxies would see different Services and ports than stable's",
   },
   {
     type: { ...istio('networking', 'EnvoyFilter', 'envoyfilters'), apiVersion: 'networking.istio.io/v1alpha3' },
     selector: byLabels,
-    consequence: 'the proxies of the canary would have other settings than those of stable',
+    consequence: "the canary's proxies would be configured differently from stable's",
   },
   {
     type: { apiVersion: 'policy.linkerd.io/v1beta3', kind: 'Server', plural: 'servers' },
     selector: serverSelector,
-    consequence: 'callers of the canary would be let in or refused by other rules than those of stable',
+    consequence: 'the canary would have different authorization rules than stable',
   },
 ];
 
@@ -324,10 +326,10 @@ export const meshPolicies: ClusterRule = {
   ],
   permissions: [
     ...[DESTINATION_RULE, ...POLICIES.map(({ type }) => type)].map((type) =>
-      listing(type, 'tell policies that miss the canary'),
+      listing(type, 'detect mesh policies that do not cover the canary'),
     ),
-    listing(SERVICE_PROFILE, 'tell what Linkerd reads in place of a route'),
-    listing(MIDDLEWARE, 'tell headers that lead past the canary'),
+    listing(SERVICE_PROFILE, 'detect Linkerd ServiceProfiles that override the route'),
+    listing(MIDDLEWARE, 'detect headers that bypass the canary'),
     ...KUMA_PERMISSIONS,
     ...CONSUL_PERMISSIONS,
   ],

@@ -46,7 +46,7 @@ export const hasCopy = (target: Target, of: KubeObject): boolean => {
 
 const labelText = ({ relabel }: Target): string => {
   const changed = Object.entries(relabel).map(([key, value]) => `${key}=${value}`);
-  return changed.length === 0 ? '' : ` (the canary's have ${changed.join(', ')})`;
+  return changed.length === 0 ? '' : ` (the canary's pods have ${changed.join(', ')})`;
 };
 
 export interface Mismatch {
@@ -72,7 +72,7 @@ export const mismatch = (
 
 /** What these credentials may copy is copied unasked, and never found. */
 export const copyAdvice = (kind: string): string =>
-  `these credentials may not copy it for the canary: \`copy: ${kind}\` prints the Role that lets them`;
+  `Missing RBAC permissions to copy it for the canary. Set \`copy: ${kind}\` to print the required Role.`;
 
 /** A policy that selects the pods of one version only. */
 export const oneSided = (
@@ -87,18 +87,16 @@ export const oneSided = (
     ? mismatch(rule, target, {
         kind,
         name,
-        fact: `selects the pods of Deployment ${target.deployment} and not the canary's`,
+        fact: `selects the pods of Deployment ${target.deployment} but not the canary's`,
         consequence,
-        advice: isCopied(kind)
-          ? copyAdvice(kind)
-          : `let it select the pods of both versions by labels that both have${labelText(target)}`,
+        advice: isCopied(kind) ? copyAdvice(kind) : `Select by labels that both versions have${labelText(target)}.`,
       })
     : mismatch(rule, target, {
         kind,
         name,
-        fact: `selects the canary's pods and not those of Deployment ${target.deployment}`,
-        consequence: 'the two versions would not run under the same rules',
-        advice: `let it select other pods, or those of both versions${labelText(target)}`,
+        fact: `selects the canary's pods but not those of Deployment ${target.deployment}`,
+        consequence: 'the two versions would run under different policies',
+        advice: `Change its selector to match both versions or neither${labelText(target)}.`,
       });
 
 /** Policies for one version, unless the other has its own or gets a copy. */

@@ -112,7 +112,7 @@ export const calicoSelector = (text: string): Test | null => {
   return read?.rest === '' ? read.value : null;
 };
 
-const CONSEQUENCE = 'the canary could not reach or be reached as stable can, or could where stable cannot';
+const CONSEQUENCE = 'the canary would have different network access than stable';
 
 const CALICO: readonly ResourceKind[] = [
   { apiVersion: 'projectcalico.org/v3', kind: 'NetworkPolicy', plural: 'networkpolicies' },
@@ -140,7 +140,7 @@ const notUnderstood = (target: Target, name: string): Finding =>
   finding(
     'calico-selector-unknown',
     `${CALICO_NAME} ${target.namespace}/${name}`,
-    `the selector of Calico's NetworkPolicy ${target.namespace}/${name} is not understood, so whether it covers the canary was not checked`,
+    `Could not parse the selector of Calico NetworkPolicy ${target.namespace}/${name}, so it is unknown whether the policy covers the canary.`,
   );
 
 const findCalico = (cache: ObjectCache, target: Target): readonly Finding[] => {
@@ -166,6 +166,6 @@ const KINDS = [COPIED.CiliumNetworkPolicy, ...CALICO];
 export const networkPlugins: ClusterRule = {
   name: 'network-plugins',
   reads: ({ target }) => KINDS.map((type) => listRef(type, target.namespace)),
-  permissions: KINDS.map((type) => listing(type, 'tell policies that miss the canary')),
+  permissions: KINDS.map((type) => listing(type, 'detect Cilium and Calico policies that do not cover the canary')),
   find: ({ target }, cache) => [...findCilium(cache, target), ...findCalico(cache, target)],
 };

@@ -72,9 +72,9 @@ const onRouteAlone = (target: Target, cache: ObjectCache, kind: string, policy: 
     return mismatch('preview-route-policy', target, {
       kind,
       name: policy.metadata.name,
-      fact: `is attached to ${route.kind} ${route.name}, and not to ${copy.name}, which the rollout makes beside it`,
-      consequence: `whoever sends the ${target.preview?.cohort.kind} would get past it`,
-      advice: `attach it to ${copy.kind} ${copy.name} too; it may name it before the route is there`,
+      fact: `is attached to ${route.kind} ${route.name}, but not to ${copy.name}, which the rollout creates`,
+      consequence: `requests with the ${target.preview?.cohort.kind} would bypass it`,
+      advice: `Attach it to ${copy.kind} ${copy.name} too. It can reference the route before the route exists.`,
     });
   });
 
@@ -82,8 +82,8 @@ const unread = (ref: ListRef): Finding =>
   finding(
     'preview-policies-unlisted',
     ref.kind,
-    `${ref.plural}.${groupOf(ref)} cannot be listed: a login that is attached to the route would not hold for the one that the rollout makes beside it.`,
-    'give the runner the right to list them',
+    `Cannot list ${ref.plural}.${groupOf(ref)}. An authentication policy attached to your route would not apply to the route that the rollout creates.`,
+    'Grant `list` on this resource.',
     { allow: UNREAD },
   );
 
@@ -108,8 +108,8 @@ const missingThePod = (situation: Situation, cache: ObjectCache): readonly Findi
     .map((one) => ({
       ...one,
       rule: 'preview-pod-policy',
-      message: `${one.where} holds for stable and not for the pod of \`preview\`: whoever asks for that would get past it.`,
-      advice: `let it cover Service ${own.service} and the pod with ${labels.join(', ')} too, or leave \`preview\` out`,
+      message: `${one.where} applies to stable but not to the \`preview\` pod, so preview requests would bypass it.`,
+      advice: `Extend it to Service ${own.service} and the pod with ${labels.join(', ')}, or remove \`preview\`.`,
     }));
 };
 
@@ -117,7 +117,7 @@ export const previewPolicies: ClusterRule = {
   name: 'preview-policies',
   reads: () => [],
   optional: listsOf,
-  permissions: OF_ROUTES.map((one) => listing(one, 'tell logins that miss a preview')),
+  permissions: OF_ROUTES.map((one) => listing(one, 'detect authentication policies that do not cover a preview')),
   find: (situation, cache) => [
     ...listsOf(situation).flatMap((ref) =>
       cache.lists.has(refKey(ref))

@@ -124,8 +124,8 @@ const findHashed = (cache: ObjectCache, target: Target, policies: readonly KubeO
         name,
         fact: `has loadBalancer.type ConsistentHash for ${ref.kind} ${ref.name}`,
         consequence:
-          'Envoy Gateway does not read weights then, from 1.5 on: beside 3 pods of stable, one of the canary would get 25 % in place of 5 %',
-        advice: `choose another type for the release, or give the backend of ${ref.kind} ${ref.name} a filter (a RequestHeaderModifier will do): with one, each version is a cluster of its own, and weights count`,
+          'Envoy Gateway 1.5 and later then ignore weights, so with 3 stable pods, one canary pod would get 25% instead of 5%',
+        advice: `Use another load balancer type during the release, or add a filter (such as a RequestHeaderModifier) to the backend of ${ref.kind} ${ref.name}. With a filter, each version is a separate Envoy cluster and weights apply.`,
       }),
     );
   });
@@ -192,9 +192,9 @@ const findingOf = (target: Target, name: string, fields: readonly string[]): Fin
   const finding = mismatch('gloo-upstream-settings', target, {
     kind: UPSTREAM.kind,
     name,
-    fact: `was discovered, and somebody wrote ${fields.join(', ')} into it`,
-    consequence: "discovery makes the canary's without that, so requests to the canary could fail",
-    advice: `write the same into the annotation \`${CONFIG}\` of Service ${target.service}, as JSON: the canary's Service gets it too`,
+    fact: `was created by discovery, and ${fields.join(', ')} was added to it manually`,
+    consequence: "the canary's discovered Upstream would lack these settings, so requests to the canary could fail",
+    advice: `Put the same settings, as JSON, in the \`${CONFIG}\` annotation of Service ${target.service}. The canary's Service inherits it.`,
   });
   return fields.some((field) => SPOKEN.includes(field)) ? finding : { ...finding, severity: 'warning' };
 };
@@ -274,8 +274,8 @@ export const findSharedBalancers = (cache: ObjectCache, target: Target): readonl
         mismatch('traefik-shared-balancer', target, {
           kind: other.kind,
           name: other.metadata.name,
-          fact: `reaches Service ${target.service} with another ${[...new Set(fields)].join(', ')} than IngressRoute ${route.metadata.name}`,
-          consequence: 'beside the canary, Traefik would take the settings of one of them for both',
+          fact: `reaches Service ${target.service} with a different ${[...new Set(fields)].join(', ')} than IngressRoute ${route.metadata.name}`,
+          consequence: "during the rollout, Traefik would apply one route's settings to both",
           advice: APART,
         }),
       ];
@@ -289,16 +289,15 @@ const BACKEND_TRAFFIC_POLICY = resource(
   'backendtrafficpolicies',
 );
 
-const SETTINGS = 'the canary would get its traffic with other settings than stable';
-const HEALTH =
-  'the load balancer would look for the health of the canary in another way than of stable, or find it ill';
+const SETTINGS = 'the canary would receive traffic with different settings than stable';
+const HEALTH = 'the load balancer would health-check the canary differently from stable, and could mark it unhealthy';
 
 /** Policies that name a Service, by the controllers that have them. A newer or older version of a kind is found too. */
 const POLICIES: readonly Policy[] = [
   {
     // https://gateway-api.sigs.k8s.io/api-types/backendtlspolicy/
     type: resource('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
-    consequence: 'the gateway would not speak TLS with the canary as it does with stable, so requests to it could fail',
+    consequence: "the gateway would not use stable's TLS settings for the canary, so requests to it could fail",
   },
   {
     type: resource('gateway.networking.k8s.io/v1alpha2', 'BackendLBPolicy', 'backendlbpolicies'),
@@ -344,15 +343,15 @@ export const onStableAlone = (
   if (service === null || canaryService === null) return [];
   const isOn = (name: string) => (policy: KubeObject) => targetServices(policy, namespace).includes(name);
   if (policies.some(isOn(canaryService))) return [];
-  const attach = `attach one to Service ${canaryService} too; it may name it before the Service is there`;
+  const attach = `Attach one to Service ${canaryService} too. It can reference the Service before the Service exists.`;
   const alone = policies.filter((policy) => isOn(service)(policy) && !hasCopy(target, policy));
   return alone.map(({ metadata }) =>
     mismatch('service-policy-mismatch', target, {
       kind: type.kind,
       name: metadata.name,
-      fact: `is attached to Service ${service}, and none is to the canary's`,
+      fact: `is attached to Service ${service}, and the canary's Service has no equivalent`,
       consequence,
-      advice: copied === null ? attach : `${copyAdvice(copied)}; or ${attach}`,
+      advice: copied === null ? attach : `${attach} ${copyAdvice(copied)}`,
     }),
   );
 };
@@ -368,7 +367,7 @@ export const gatewayPolicies: ClusterRule = {
     target.canaryService === null
       ? []
       : [...POLICIES.map((one) => listRef(one.type, target.namespace)), ...upstreamReads(cache, target)],
-  permissions: POLICIES.map((one) => listing(one.type, 'tell policies that miss the canary')),
+  permissions: POLICIES.map((one) => listing(one.type, 'detect gateway policies that do not cover the canary')),
   find: ({ target }, cache) => [
     ...POLICIES.flatMap(findIn(cache, target)),
     ...findHashed(cache, target, listIn(cache, listRef(BACKEND_TRAFFIC_POLICY, target.namespace))),

@@ -56,9 +56,9 @@ const findUndefinedSubsets = (
     );
     if (missing.length === 0) return [];
     const where = refText(ref);
-    const message = `${where} leads to the subset ${someOf([...new Set(missing)])} of Service ${service}, which no DestinationRule of namespace ${namespace} defines`;
+    const message = `${where} routes to subset ${someOf([...new Set(missing)])} of Service ${service}, which no DestinationRule in namespace ${namespace} defines.`;
     const advice =
-      'Unless one of another namespace does, these requests are answered 503: define it, or take `subset` out.';
+      'Unless a DestinationRule in another namespace defines it, these requests get a 503. Define the subset, or remove `subset`.';
     return [finding('istio-undefined-subset', where, message, advice)];
   });
 };
@@ -76,9 +76,9 @@ const findLeftSubsets = (cache: ObjectCache, target: Target): readonly Finding[]
       mismatch('istio-subset-labels', target, {
         kind: 'DestinationRule',
         name: rule.metadata.name,
-        fact: `has ${names.length === 1 ? 'the subset' : 'the subsets'} ${names.join(', ')} for the labels of stable's pods, and the new version's have others`,
-        consequence: 'once it is promoted, requests that a VirtualService sends to that subset would be answered 503',
-        advice: 'let the subset select by labels that both versions have',
+        fact: `has ${names.length === 1 ? 'subset' : 'subsets'} ${names.join(', ')} matching stable's pod labels, but the new version has different labels`,
+        consequence: 'after promotion, requests that a VirtualService routes to that subset would get a 503',
+        advice: 'Select the subset by labels that both versions have.',
       }),
     ];
   });
@@ -106,8 +106,8 @@ const findHashedCallers = (cache: ObjectCache, target: Target): readonly Finding
       finding(
         'mesh-consistent-hash',
         `DestinationRule ${namespace}/${name}`,
-        `DestinationRule ${namespace}/${name} holds each caller on one pod by consistentHash, and nothing holds them on one version: beside the canary, requests of one caller go to both.`,
-        'see that no pod alone remembers what a user did before',
+        `DestinationRule ${namespace}/${name} uses consistentHash, which pins each client to a pod but not to a version. During the rollout, one client's requests go to both versions.`,
+        'Make sure that the app does not keep session state in a single pod.',
       ),
     );
 };
@@ -156,9 +156,9 @@ export const findServiceProfiles = (cache: ObjectCache, target: Target): readonl
       mismatch('linkerd-service-profile', target, {
         kind: SERVICE_PROFILE.kind,
         name: metadata.name,
-        fact: 'is for the Service that is the parent of the route',
-        consequence: 'Linkerd reads the profile in place of the route, so no request would be split',
-        advice: 'write its retries and timeouts as annotations of the route, and delete the ServiceProfile',
+        fact: "applies to the route's parent Service",
+        consequence: 'Linkerd uses the profile instead of the route, so traffic would not be split',
+        advice: 'Move its retries and timeouts to route annotations, and delete the ServiceProfile.',
       }),
     );
 };
@@ -195,8 +195,8 @@ export const findMiddlewares = (cache: ObjectCache, target: Target): readonly Fi
       finding(
         'linkerd-override-middleware',
         `Middleware ${target.namespace}/${name}`,
-        `Middleware ${name} writes Service ${target.service} into \`${OVERRIDE}\` of each request. Where the proxy of Linkerd goes by it, the canary gets none`,
-        'In a mesh, name its own route in place of the IngressRoute (docs/routers/README.md).',
+        `Middleware ${name} sets the \`${OVERRIDE}\` header to Service ${target.service} on every request. If the Linkerd proxy honours that header, the canary gets no traffic.`,
+        "Set `route` to the mesh's own route instead of the IngressRoute (docs/routers/README.md).",
       ),
     );
 };
@@ -229,9 +229,9 @@ const opaque = (target: Target, service: KubeObject, routes: readonly KubeObject
     mismatch('linkerd-opaque-port', target, {
       kind: SERVICE.kind,
       name: service.metadata.name,
-      fact: `has the port of ${route.kind} ${route.metadata.name} in ${OPAQUE}`,
-      consequence: 'Linkerd passes its connections on without the route, so no request would be split',
-      advice: 'take the port out of that annotation, also on the pods, or use `route: replicas`',
+      fact: `lists the port of ${route.kind} ${route.metadata.name} in ${OPAQUE}`,
+      consequence: 'Linkerd forwards these connections without using the route, so traffic would not be split',
+      advice: 'Remove the port from that annotation, on the pods too, or use `route: replicas`.',
     }),
   ];
 };
@@ -246,8 +246,8 @@ const splitTwice = (target: Target, { metadata }: KubeObject, routes: readonly K
     finding(
       'istio-split-twice',
       where,
-      `${where} has ${THROUGH_WAYPOINT}: what the gateway leaves to stable is split again by the waypoint, so that its users meet the canary up to twice as often as the weight says`,
-      'Name in `route` only the one whose parent is the Service: the requests of the gateway pass it too.',
+      `${where} has ${THROUGH_WAYPOINT}. The waypoint splits the gateway's stable traffic a second time, so the canary gets up to twice its weight.`,
+      'Set `route` to only the route whose parent is the Service. Gateway traffic goes through that route too.',
     ),
   ];
 };
@@ -276,8 +276,8 @@ const hostOfCaller = (
     finding(
       'istio-host-of-caller',
       'route',
-      `the VirtualService is for calls to ${plain(String(host))}, the Service of other pods: calls to ${target.service} are not split`,
-      `Write ${target.service} in \`hosts\`; who calls is told by \`sourceLabels\` in \`match\`.`,
+      `The VirtualService handles calls to ${plain(String(host))}, which is another workload's Service. Calls to ${target.service} are not split.`,
+      `Put ${target.service} in \`hosts\`. To match on the caller, use \`sourceLabels\` in \`match\`.`,
     ),
   ];
 };

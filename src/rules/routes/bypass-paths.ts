@@ -53,19 +53,19 @@ export const canariesElsewhere = (target: Target, cache: ObjectCache): readonly 
         classOf(rival) === classOf(own) ? placesOf(rival).find(({ place }) => ours.includes(place)) : undefined;
       if (hit === undefined) return [];
       const name = `Ingress ${rival.metadata.namespace}/${rival.metadata.name}`;
-      const message = `${refText(ref)}: ${name} is a canary of ${plain(hit.place)} already, and a rule has one at most`;
-      const advice = `Remove ${name}: the rollout makes its own`;
+      const message = `${refText(ref)}: ${name} is already a canary for ${plain(hit.place)}, and a rule can have only one.`;
+      const advice = `Delete ${name}. The rollout creates its own canary Ingress.`;
       return [finding('nginx-canary-elsewhere', refText(ref), message, advice, { allow: 'canary-elsewhere' })];
     });
   });
 };
 
 const ownAddress = (service: KubeObject): string | null => {
-  if (asKind('Service', service).spec?.type === 'LoadBalancer') return 'is of the type LoadBalancer';
+  if (asKind('Service', service).spec?.type === 'LoadBalancer') return 'is of type LoadBalancer';
   const isGiven = Object.keys(service.metadata.annotations ?? {}).some((key) =>
     AUTONEG.some((one) => key.startsWith(one)),
   );
-  return isGiven ? 'is given to a balancer of Google by autoneg' : null;
+  return isGiven ? 'is attached to a Google Cloud load balancer by autoneg' : null;
 };
 
 /** The Service that the route leads to has an address of its own, whose callers no weight reaches. */
@@ -77,8 +77,8 @@ const ofLoadBalancer = (target: Target, services: readonly KubeObject[]): readon
       finding(
         'bypass-load-balancer',
         `Service ${target.namespace}/${service.metadata.name}`,
-        `Service ${service.metadata.name} ${ownAddress(service)}: who calls its own address comes past the route, and stays on stable until promotion`,
-        'Send these users by the route, or split by the number of pods: `route: replicas`.',
+        `Service ${service.metadata.name} ${ownAddress(service)}. Clients that use its address bypass the route and stay on stable until promotion.`,
+        'Send these clients through the route, or set `route: replicas` to split by pod count.',
       ),
     );
 
@@ -87,8 +87,7 @@ const INGRESS: ResourceKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingre
 /** As many are named; a namespace may hold hundreds. */
 const MOST_NAMED = 5;
 
-const UNSPLIT =
-  'requests that come that way are not split: stable answers them, with the old version until it is updated itself';
+const UNSPLIT = 'That traffic is not split, and gets the old version until stable is updated.';
 
 // --- what leads to stable -----------------------------------------------------
 
@@ -202,8 +201,8 @@ const ofServices = (situation: Situation, services: readonly KubeObject[]): read
       'bypass-service',
       situation,
       others,
-      `${named(others)} ${verb} stable's pods beside Service ${target.service}: ${UNSPLIT}`,
-      `Callers that should be split must come by the route to Service ${target.service}. One that is only scraped, or leads to a port without users, has no such callers.`,
+      `${named(others)} ${verb} stable's pods in addition to Service ${target.service}. ${UNSPLIT}`,
+      `To be split, traffic must go through the route to Service ${target.service}. Ignore this for a Service that is only scraped or has no user traffic.`,
     ),
   ];
 };
@@ -235,37 +234,35 @@ const toPaste = (situation: Situation, found: readonly KubeObject[]): string | n
   ];
   const what =
     joining.length === found.length
-      ? 'Name all of them to split all of them'
-      : 'Some can be split together with the route, the others cannot';
+      ? 'List all routes to split all traffic'
+      : 'Only some of them can be split together with the route';
   return `${what}:\nroute: |\n${lines.join('\n')}`;
 };
 
 const ofIngresses = (situation: Situation, found: readonly KubeObject[]): readonly Finding[] => {
   if (found.length === 0) return [];
-  const verb = found.length === 1 ? 'leads' : 'lead';
   return [
     warning(
       'bypass-ingress',
       situation,
       found,
-      `${named(found)} ${verb} to stable's pods past the route: ${UNSPLIT}`,
+      `${named(found)} ${found.length === 1 ? 'sends' : 'send'} traffic to stable's pods, bypassing the route. ${UNSPLIT}`,
       toPaste(situation, found) ??
-        'Move its hosts and paths to the route, or count on it that these users are on stable during the release.',
+        'Move its hosts and paths to the route, or accept that these users stay on stable during the release.',
     ),
   ];
 };
 
 const ofRoutes = (situation: Situation, found: readonly KubeObject[]): readonly Finding[] => {
   if (found.length === 0) return [];
-  const verb = found.length === 1 ? 'leads' : 'lead';
   return [
     warning(
       'bypass-route',
       situation,
       found,
-      `${named(found)} ${verb} to stable's pods too, and ${found.length === 1 ? 'is' : 'are'} not named in \`route\`: their users stay on stable until promotion`,
+      `${named(found)} also ${found.length === 1 ? 'sends' : 'send'} traffic to stable's pods, but ${found.length === 1 ? 'is' : 'are'} not listed in \`route\`. That traffic stays on stable until promotion.`,
       toPaste(situation, found) ??
-        'Only routes to the Service that is released can be split with it, and only those of one router.',
+        'Routes can only be split together if they point to the released Service and use the same router.',
     ),
   ];
 };
@@ -278,8 +275,8 @@ const ofJoined = (found: readonly KubeObject[]): readonly Finding[] =>
         finding(
           'route-also-split',
           named(found.slice(0, 1)),
-          `the users of ${named(found)} meet the canary too: the router splits all that leads to one port of a Service`,
-          'Name them in `route` if that is meant; to spare them, give them a Service of their own.',
+          `Traffic through ${named(found)} also reaches the canary, because the router splits all traffic to a Service port.`,
+          'If that is intended, list them in `route`. To exclude them, give them their own Service.',
         ),
       ];
 
@@ -303,7 +300,7 @@ export const bypassPaths: ClusterRule = {
       resource: INGRESS.plural,
       verbs: [],
       optional: ['list'],
-      why: "warn of Ingresses that lead to stable's pods",
+      why: "detect Ingresses that send traffic to stable's pods",
     },
   ],
   find: (situation, cache) => {

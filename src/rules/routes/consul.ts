@@ -47,18 +47,18 @@ const ofAnnotations = (pods: Registered): readonly Finding[] => {
       : refuse(
           'consul-service-annotation',
           pods,
-          `has the annotation ${CONNECT_SERVICE}: ${name} in its pod template, so that Consul would take the canary's pods for service ${name}, which gets requests whatever the weight is`,
+          `has the annotation ${CONNECT_SERVICE}: ${name} in its pod template. Consul would register canary pods as service ${name}, so they would get traffic regardless of the weight`,
           pods.isPair
-            ? `Write \`${pods.service}\` there, or remove the annotation.`
-            : 'Remove the annotation, so that pods are registered by the name of their Service, and let the route name that. Or keep a canary Deployment of your own (`canary-deployment`), with an annotation of its own.',
+            ? `Set it to \`${pods.service}\`, or remove the annotation.`
+            : 'Remove the annotation so that pods are registered under their Service name, and use that name in the route. Or use your own canary Deployment (`canary-deployment`) with a different annotation value.',
         )),
     ...(source === null || source === pods.service
       ? []
       : refuse(
           'consul-service-annotation',
           pods,
-          `has the annotation ${KUBERNETES_SERVICE}: ${source} in its pod template, so that Consul would register no pod of Service ${pods.service}`,
-          'Remove the annotation, and give the other Services of these pods the label `consul.hashicorp.com/service-ignore: "true"`.',
+          `has the annotation ${KUBERNETES_SERVICE}: ${source} in its pod template, so Consul would not register the pods of Service ${pods.service}`,
+          'Remove the annotation, and label the pods\' other Services with `consul.hashicorp.com/service-ignore: "true"`.',
         )),
   ];
 };
@@ -76,10 +76,10 @@ const ofAccount = (cache: ObjectCache, target: Target, pods: Registered): readon
   return refuse(
     'consul-service-account',
     pods,
-    `runs its pods as ServiceAccount ${account}, and Consul has ACLs: pods of service ${pods.service} start as ServiceAccount ${pods.service} only`,
+    `runs as ServiceAccount ${account}. With Consul ACLs enabled, pods of service ${pods.service} can only start as ServiceAccount ${pods.service}`,
     pods.isPair
-      ? `Create that ServiceAccount, and write \`serviceAccountName: ${pods.service}\` in the pod template.`
-      : `Keep a canary Deployment of your own (\`canary-deployment\`), with \`serviceAccountName: ${pods.service}\` in its pod template.`,
+      ? `Create that ServiceAccount, and set \`serviceAccountName: ${pods.service}\` in the pod template.`
+      : `Use your own canary Deployment (\`canary-deployment\`) with \`serviceAccountName: ${pods.service}\` in its pod template.`,
   );
 };
 

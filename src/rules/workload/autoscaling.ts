@@ -12,12 +12,12 @@ const frozenFindings = ({ target }: Situation): readonly Finding[] => {
   const { ref, fields } = autoscaler;
   const isPaused = ref.kind === 'ScaledObject';
   if (!isPaused && !fields.some(({ path }) => path === MAX_REPLICAS)) return [];
-  const how = isPaused ? 'is paused' : 'has its minimum and maximum held at the number of pods that stable has now';
-  const why = isPaused ? '' : ', because pods are the weight';
-  const message = `${refText(ref)} ${how} while the rollout runs${why}: Deployment ${namespace}/${deployment} does not scale until the end`;
+  const how = isPaused ? 'is paused' : "has minReplicas and maxReplicas pinned to stable's current pod count";
+  const why = isPaused ? '' : ', because the pod count sets the weight';
+  const message = `${refText(ref)} ${how} during the rollout${why}. Deployment ${namespace}/${deployment} does not autoscale until the rollout ends.`;
   const advice = isPaused
-    ? 'release when load is steady, or with as many pods as the peak needs'
-    : 'split traffic by a route, and stable scales up during the rollout';
+    ? 'Release when load is steady, or scale for peak load first.'
+    : 'Split traffic with a route to let stable scale up during the rollout.';
   return [finding('autoscaler-frozen', refText(ref), message, advice)];
 };
 
@@ -31,8 +31,8 @@ const sharedSignals = ({ target }: Situation): readonly Finding[] =>
       const types = items(fieldsOf(fieldsOf(body)['spec'])['metrics']).map(({ type }) => textOf(type) ?? '');
       const foreign = [...new Set(types.filter((type) => FOREIGN_SIGNALS.includes(type)))].sort();
       if (foreign.length === 0) return [];
-      const message = `${refText(ref)}, the canary's copy, scales by ${foreign.join(' and ')} metrics too: they count the load of both versions, so the canary may grow to as many pods as stable`;
-      return [finding('hpa-shared-metrics', refText(ref), message, 'see docs/guides/autoscaling.md')];
+      const message = `${refText(ref)}, the canary's copy, also scales on ${foreign.join(' and ')} metrics. They measure the load on both versions, so the canary may scale to stable's size.`;
+      return [finding('hpa-shared-metrics', refText(ref), message, 'See docs/guides/autoscaling.md.')];
     });
 
 /** What scales stable while the rollout counts on its pods. It is found and held by `src/workloads`. */

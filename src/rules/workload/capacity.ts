@@ -66,7 +66,7 @@ const shortOf = (quota: KubeObject, demand: Demand): readonly string[] => {
     const left = most - Math.max(quantityOf(status?.used?.[name]) ?? 0, known.get(name) ?? 0);
     const text = (amount: number): string => formatAmount(resourceOf(name), amount);
     return isMore(needed, left)
-      ? [`${name}: ${text(needed)} more, ${text(Math.max(0, left))} of ${text(most)} left`]
+      ? [`${name}: ${text(needed)} more needed, ${text(Math.max(0, left))} of ${text(most)} left`]
       : [];
   });
 };
@@ -80,10 +80,10 @@ const quotaFindings = (quota: KubeObject, target: Target, demand: Demand): reado
   const missing = shortOf(quota, demand);
   if (missing.length === 0) return [];
   const where = `ResourceQuota ${target.namespace}/${plain(quota.metadata.name)}`;
-  const message = `${where} has no room for the plan, which runs up to ${demand.pods} pods at a time: ${missing.slice(0, 10).join('; ')}`;
+  const message = `${where} is too small for the rollout, which runs up to ${demand.pods} pods at a time (${missing.slice(0, 10).join('; ')})`;
   const advice =
-    'Raise the quota, run fewer stable pods, or use `promote-at: last-step`, which needs no second full copy';
-  const scoped = `${message}. It has scopes, and whether they cover these pods was not looked at.`;
+    'Raise the quota, run fewer stable pods, or use `promote-at: last-step`, which avoids a second full set of pods.';
+  const scoped = `${message}. The quota has scopes, which may or may not apply to these pods.`;
   return hasScopes(quota)
     ? [finding('quota-exceeded', where, scoped, advice, { severity: 'warning' })]
     : [finding('quota-exceeded', where, `${message}.`, advice, { allow: `ResourceQuota/${quota.metadata.name}` })];
@@ -97,8 +97,15 @@ const nodeFindings = (situation: Situation, plan: Plan, cache: ObjectCache, dema
   const lists = nodeLists(situation);
   if (stable === null || lists.length === 0) return [];
   if (lists.some((list) => !cache.lists.has(refKey(list)))) {
-    const message = 'free node capacity was not checked: nodes, or the pods of all namespaces, cannot be read';
-    return [finding('node-capacity-unchecked', 'nodes', message, 'a ClusterRole that may list both lets `plan` look')];
+    const message = 'Free node capacity was not checked, because nodes or pods cannot be listed cluster-wide.';
+    return [
+      finding(
+        'node-capacity-unchecked',
+        'nodes',
+        message,
+        'To check it in `plan`, grant `list` on nodes and pods in a ClusterRole.',
+      ),
+    ];
   }
   // Stable runs somewhere: a cluster that lists no nodes does not show them, and nothing can be said of their room.
   if (listIn(cache, NODES).length === 0) return [];
@@ -107,8 +114,8 @@ const nodeFindings = (situation: Situation, plan: Plan, cache: ObjectCache, dema
   const room = roomFor(requests, pods, nodes, listIn(cache, PODS_OF_ALL));
   if (room >= pods) return [];
   const each = [...requests].map(([name, amount]) => formatAmount(name, amount)).join(', ');
-  const message = `the plan starts up to ${pods} more pods${each === '' ? '' : ` of ${each} each`}, and the ${nodes.length} nodes that can take them now have room for ${room}`;
-  const advice = 'add nodes, where none come by themselves';
+  const message = `The rollout starts up to ${pods} more pods${each === '' ? '' : ` requesting ${each} each`}, but the ${nodes.length} eligible nodes have capacity for only ${room}.`;
+  const advice = 'Add nodes, unless the cluster autoscales.';
   return [predictingRollback(finding('node-capacity', 'nodes', message, advice), 'no-nodes')];
 };
 
@@ -123,7 +130,7 @@ export const capacity: ClusterRule = {
       resource: 'resourcequotas',
       verbs: [],
       optional: ['list'],
-      why: 'tell whether the quota has room for the canary',
+      why: 'check that the quota allows the canary',
     },
   ],
   find: (situation, cache) => {

@@ -35,15 +35,17 @@ const portFindings = ({ target, plan }: Situation, cache: ObjectCache): readonly
   const { unavailable, surge } = fenceposts(stable);
   const needed = demand.pods - (unavailable > 0 ? surge : 0);
   const where = refText(deploymentRef(target, 'stable'));
-  const what = `${where} takes ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} of its nodes (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so no two pods can share one: the plan needs ${needed}`;
+  const what = `${where} binds host ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so its pods cannot share a node. The rollout needs ${needed} nodes`;
   if (!cache.lists.has(refKey(NODES))) {
-    const advice = `See that the cluster has ${needed} nodes for it.`;
-    return [finding('host-port', where, `${what}. Nodes cannot be read.`, advice, { severity: 'warning' })];
+    const advice = `Check that the cluster has ${needed} eligible nodes.`;
+    return [finding('host-port', where, `${what}, and nodes cannot be listed.`, advice, { severity: 'warning' })];
   }
   const nodes = usableNodes(listIn(cache, NODES), pod).length;
-  const advice = 'Reach the pods through a Service and leave the host port out, or add nodes';
+  const advice = 'Remove the host port and reach the pods through a Service, or add nodes.';
   if (nodes >= needed) return [];
-  return [finding('host-port', where, `${what}, and ${nodes} can take it.`, advice, { allow: 'hostPort' })];
+  return [
+    finding('host-port', where, `${what}, and the cluster has ${nodes} eligible.`, advice, { allow: 'hostPort' }),
+  ];
 };
 
 /**
@@ -81,9 +83,9 @@ const affinityFindings = ({ target, plan }: Situation, cache: ObjectCache): read
   const nodes = usableNodes(listIn(cache, NODES), newPodSpec(cache, target, stable)).length;
   if (nodes >= needed) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  const message = `${where} lets none of its pods share a node (podAntiAffinity): the plan needs ${needed} nodes, and ${nodes} can take them.`;
+  const message = `${where} has a required podAntiAffinity, so its pods cannot share a node. The rollout needs ${needed} nodes, and the cluster has ${nodes} eligible.`;
   const advice =
-    'Unless nodes are added on demand, new pods find none, and the release ends there: prefer other nodes (preferredDuringSchedulingIgnoredDuringExecution) in place of requiring them.';
+    'Unless the cluster autoscales, new pods stay Pending and the release fails. Use preferredDuringSchedulingIgnoredDuringExecution instead.';
   return [predictingRollback(finding('pod-anti-affinity', where, message, advice), 'no-nodes')];
 };
 

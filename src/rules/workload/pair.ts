@@ -24,11 +24,11 @@ const capacityFindings = ({ target, plan }: Situation): readonly Finding[] => {
   if (target.pair === null || target.canaryService !== null || plan === null || first === undefined) return [];
   const { replicas } = target.pair;
   const where = refText(objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
-  const text = `${where} runs ${pods(replicas)} of the version before, which leave the Service for the time of the rollout: until the canary grows, the ${pods(plan.stableReplicas)} of stable serve everybody`;
+  const text = `${where} runs ${pods(replicas)} of the previous version, which leave the Service during the rollout. Until the canary scales up, stable's ${pods(plan.stableReplicas)} serve all traffic`;
   if (replicas === 0) return [];
   if (replicas <= first) return [finding('pair-capacity', where, text, null, { severity: 'warning' })];
-  const message = `${text}. The first weight brings only ${first} of them back`;
-  const advice = `Scale it to ${pods(first)} or fewer first, begin with a larger weight, or run more stable pods`;
+  const message = `${text}. The first step restores only ${first} of them.`;
+  const advice = `Scale it to ${pods(first)} or fewer first, start with a higher weight, or run more stable pods.`;
   return [finding('pair-capacity', where, message, advice, { allow: `Deployment/${target.canaryDeployment}` })];
 };
 
@@ -62,8 +62,8 @@ const splitFindings = (route: KubeObject, target: Target, services: readonly str
       finding(
         'pair-already-routed',
         where,
-        `${where} already sends requests to Service ${name}, which leads to ${target.canaryDeployment} alone: they would meet the new version before it is judged.`,
-        `Set the weight of ${name} to 0, or take it out of the route: the rollout adds an entry of its own.`,
+        `${where} already sends requests to Service ${name}, which selects only ${target.canaryDeployment}. Those requests would reach the new version before it is analysed.`,
+        `Set the weight of ${name} to 0, or remove it from the route. The rollout adds its own backend.`,
       ),
     );
 };

@@ -35,8 +35,8 @@ const findings = (target: Target, cache: ObjectCache): readonly Finding[] => {
   const [first] = serving;
   if (first === undefined || serving.some(hasProbe)) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  const message = `${where} has no readinessProbe on container ${plain(String(first.name))}. New pods get traffic before the app listens, and those requests fail`;
-  const advice = 'Add a readinessProbe to the container';
+  const message = `${where} has no readinessProbe on container ${plain(String(first.name))}. New pods get traffic before the app is listening, and those requests fail.`;
+  const advice = 'Add a readinessProbe to the container.';
   return [finding('readiness-probe-missing', where, message, advice)];
 };
 

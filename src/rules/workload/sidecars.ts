@@ -101,7 +101,7 @@ const injected = ({ spec }: Situation, { where, sent, admitted }: Compared): rea
   const names = without(namesOf(admitted['spec']), namesOf(sent['spec']));
   if (names.length === 0 || spec.command !== 'plan') return [];
   const verb = names.length === 1 ? 'is' : 'are';
-  const message = `${list(names)} ${verb} injected into the canary's pods too: their readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name`;
+  const message = `${list(names)} ${verb} also injected into the canary's pods. Pod readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name.`;
   return [finding('sidecar-injected', where, message)];
 };
 
@@ -112,9 +112,9 @@ const uneven = ({ where, admitted, sent, stable, pod }: Compared): readonly Find
   const inStable = without(namesOf(pod['spec']), namesOf(stable.template['spec']));
   const lost = inStable.filter((name) => !inCanary.includes(name));
   const gained = inCanary.filter((name) => !inStable.includes(name));
-  const advice = 'See how the injector chooses pods, and restart stable where its pods are older than the injector.';
-  const stableOnly = `stable's pods have ${list(lost)} injected, and the canary's would not`;
-  const canaryOnly = `the canary's pods would have ${list(gained)} injected, and stable's have not`;
+  const advice = 'Check how the injector selects pods. Restart stable if its pods predate the injector.';
+  const stableOnly = `Stable's pods have ${list(lost)} injected, but the canary's would not.`;
+  const canaryOnly = `The canary's pods would have ${list(gained)} injected, but stable's do not.`;
   return [
     ...(lost.length === 0 ? [] : [finding('sidecar-stable-only', where, stableOnly, advice)]),
     ...(gained.length === 0 ? [] : [finding('sidecar-canary-only', where, canaryOnly, advice)]),
@@ -130,8 +130,8 @@ const rewritten = ({ where, sent, admitted, stable, pod }: Compared): readonly F
     (path) => !inStable.has(path) && !isInjected(path) && !isDefaulted(path) && !OF_A_POD.test(path),
   );
   if (paths.length === 0) return [];
-  const message = `admission changes the canary's pods where it left stable's alone: ${list(paths)}`;
-  const advice = 'A mutating webhook does it. What it makes of the copy is what is judged.';
+  const message = `Admission modifies fields of the canary's pods that it did not modify for stable: ${list(paths)}.`;
+  const advice = 'A mutating webhook causes this. The canary is analysed with these changes.';
   return [finding('admission-changes-canary', where, message, advice)];
 };
 

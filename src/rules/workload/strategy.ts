@@ -34,8 +34,8 @@ export const gateFindings = (cache: ObjectCache, target: Target, stable: Deploym
   const gate = gatesOf(newPodSpec(cache, target, stable)).find((one) => OF_TARGET_GROUP.test(one) && kept.has(one));
   if (gate === undefined) return [];
   const where = refText(deploymentRef(target, 'stable'));
-  const message = `${where} has ${plain(gate)} among its readinessGates: the canary's pods are not in that target group, and would never be ready.`;
-  const advice = `Take it out of the template, and let the controller give each pod its own: \`kubectl label namespace ${namespace} elbv2.k8s.aws/pod-readiness-gate-inject=enabled\``;
+  const message = `${where} has ${plain(gate)} in its readinessGates. The canary's pods are not in that target group, so they would never become ready.`;
+  const advice = `Remove it from the pod template, and let the controller inject the gate: \`kubectl label namespace ${namespace} elbv2.k8s.aws/pod-readiness-gate-inject=enabled\``;
   return [finding('readiness-gate', where, message, advice, { allow: 'readinessGates' })];
 };
 
@@ -45,16 +45,16 @@ type Context = Situation & { readonly stable: Deployment; readonly where: string
 const isAside = ({ plan }: Situation): boolean =>
   plan?.abilities.allTraffic === true && plan.promoteAt === 'all-traffic';
 
-const REST = 'who calls stable past the route, or over a connection that is still open, would be answered by nobody';
+const REST = 'requests that bypass the route or reuse an open connection to stable would fail';
 
 const allowable = (context: Context, allow: string): Pick<Finding, 'allow'> => (isAside(context) ? { allow } : {});
 const consequence = (context: Context): string =>
-  isAside(context) ? ` The canary has all traffic then, but ${REST}.` : '';
+  isAside(context) ? ` The canary has all routed traffic by then, but ${REST}.` : '';
 
 /** What gives the Deployment a strategy that leaves no gap. */
 const command = ({ target }: Situation): string => {
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
-  return `\`kubectl -n ${target.namespace} patch deployment ${target.deployment} -p '${JSON.stringify({ spec: { strategy } })}'\`, and in the chart or file that it comes from`;
+  return `\`kubectl -n ${target.namespace} patch deployment ${target.deployment} -p '${JSON.stringify({ spec: { strategy } })}'\`, and make the same change in your chart or manifest`;
 };
 
 /** Whether it may be allowed depends on the plan. */
@@ -63,7 +63,7 @@ const mayBeAllowed = ({ plan, spec }: Context): boolean =>
 
 const recreate = (context: Context): readonly Finding[] => {
   if (!isRecreate(context.stable) || mayBeAllowed(context)) return [];
-  const message = `${context.where} has the strategy Recreate: promotion would stop every stable pod before a new one starts.${consequence(context)}`;
+  const message = `${context.where} uses the Recreate strategy, so promotion would stop every stable pod before a new one starts.${consequence(context)}`;
   const advice = `Use RollingUpdate: ${command(context)}.`;
   return [finding('strategy-recreate', context.where, message, advice, allowable(context, 'Recreate'))];
 };
@@ -80,9 +80,9 @@ const unavailable = (context: Context): readonly Finding[] => {
   const allows = `allows ${pods} to be unavailable during an update (maxUnavailable and maxSurge)`;
   const advice = `Set maxUnavailable: 0 and maxSurge: 1: ${command(context)}.`;
   // Without a surge it says what Recreate says: two versions must not run together.
-  const alone = `${context.where} ${allows}: the canary's pods may serve alone for that time.`;
+  const alone = `${context.where} ${allows}, so the canary's pods may be the only ones serving during promotion.`;
   if (surge > 0 && isCovered(plan)) return [finding('strategy-canary-serves-alone', context.where, alone, advice)];
-  const message = `${context.where} ${allows}, so promotion could leave none.${consequence(context)}`;
+  const message = `${context.where} ${allows}, so promotion could leave stable without a ready pod.${consequence(context)}`;
   return [finding('strategy-max-unavailable', context.where, message, advice, allowable(context, 'maxUnavailable'))];
 };
 
@@ -92,11 +92,11 @@ const minReady = (context: Context): readonly Finding[] => {
   const limit = context.spec.readyTimeoutMs;
   if (ms === 0 || 2 * ms <= limit) return [];
   const numbers = `minReadySeconds is ${formatDuration(ms)}, and \`ready-timeout\` is ${formatDuration(limit)}`;
-  const advice = `Give \`ready-timeout\` ${formatDuration(ms)} more than pods take to start.`;
+  const advice = `Set \`ready-timeout\` to at least the pod startup time plus ${formatDuration(ms)}.`;
   const { where } = context;
-  const never = `${where} could never have new pods in time: ${numbers}.`;
+  const never = `New pods of ${where} can never become available in time: ${numbers}.`;
   if (ms >= limit) return [finding('min-ready-exceeds-timeout', where, never, advice)];
-  const message = `${where} leaves new pods ${formatDuration(limit - ms)} to start: ${numbers}.`;
+  const message = `New pods of ${where} have only ${formatDuration(limit - ms)} to start: ${numbers}.`;
   return [finding('min-ready-near-timeout', where, message, advice)];
 };
 
@@ -109,14 +109,14 @@ const progressDeadline = (context: Context): readonly Finding[] => {
   // With `until: promotion` a long one is for whoever updates stable, and no wish for pods that start slowly.
   const isForOthers = context.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
   if (ms === 0 || ms >= limit || isForOthers) return [];
-  const message = `${context.where} gives up on new pods after ${formatDuration(ms)} (progressDeadlineSeconds), before \`ready-timeout\` (${formatDuration(limit)}) does: pods have the shorter of the two.`;
-  const advice = 'Raise progressDeadlineSeconds, or lower `ready-timeout` to it.';
+  const message = `${context.where} has a progressDeadlineSeconds of ${formatDuration(ms)}, which is shorter than \`ready-timeout\` (${formatDuration(limit)}). The shorter limit applies.`;
+  const advice = 'Raise progressDeadlineSeconds, or lower `ready-timeout` to match.';
   return [finding('progress-deadline-short', context.where, message, advice)];
 };
 
 const history = ({ stable, where }: Context): readonly Finding[] => {
   if (asKind('Deployment', stable.object).spec?.revisionHistoryLimit !== 0) return [];
-  const message = `${where} keeps no earlier version (revisionHistoryLimit: 0): \`command: rollback\` will find none after this release.`;
+  const message = `${where} has revisionHistoryLimit: 0, so \`command: rollback\` will not find a previous version after this release.`;
   return [finding('revision-history-zero', where, message, 'Set revisionHistoryLimit to 1 or more.')];
 };
 

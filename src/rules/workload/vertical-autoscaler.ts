@@ -15,8 +15,8 @@ const autoscalers = ({ target }: Situation): ListRef => listRef(VERTICAL_POD_AUT
 /** What it does to pods by its mode; `Auto` is the default. null: nothing, it only recommends. */
 const effectOf = (mode: string): string | null => {
   if (mode === 'Off') return null;
-  const uneven = 'only stable gets its requests, so the two versions may differ in CPU and memory';
-  return mode === 'Initial' ? uneven : `it may restart pods of stable at any time, and ${uneven}`;
+  const uneven = 'only stable gets its resource recommendations, so the two versions may differ in CPU and memory';
+  return mode === 'Initial' ? uneven : `it may restart stable's pods at any time, and ${uneven}`;
 };
 
 export const verticalAutoscaler: ClusterRule = {
@@ -28,7 +28,7 @@ export const verticalAutoscaler: ClusterRule = {
       resource: 'verticalpodautoscalers',
       verbs: [],
       optional: ['list'],
-      why: 'warn of one that restarts pods of stable',
+      why: "detect a VerticalPodAutoscaler that restarts stable's pods",
     },
   ],
   find: (situation, cache) =>
@@ -40,8 +40,8 @@ export const verticalAutoscaler: ClusterRule = {
       const effect = effectOf(mode);
       if (effect === null) return [];
       const where = `VerticalPodAutoscaler ${situation.target.namespace}/${plain(object.metadata.name)}`;
-      const message = `${where} is on stable (updateMode ${plain(mode)}): ${effect}`;
-      const advice = 'set updateMode: Off for the time of the release';
+      const message = `${where} targets stable (updateMode ${plain(mode)}): ${effect}.`;
+      const advice = 'Set updateMode: Off during the release.';
       return [finding('vpa-on-stable', where, message, advice)];
     }),
 };

@@ -40,7 +40,7 @@ const modeOf = (claim: KubeObject): Mode => {
   return modes.includes('ReadWriteOnce') ? 'one-node' : modes.includes('ReadWriteOncePod') ? 'one-pod' : 'shared';
 };
 
-const SHARE = 'Use a volume that can be mounted ReadWriteMany, or keep that state outside the pods.';
+const SHARE = 'Use a ReadWriteMany volume, or keep that state outside the pods.';
 
 const find = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const listed = listIn(cache, claims(target));
@@ -50,15 +50,15 @@ const find = (cache: ObjectCache, target: Target): readonly Finding[] => {
     const where = `PersistentVolumeClaim ${target.namespace}/${plain(name)}`;
     const allow = `PersistentVolumeClaim/${plain(name)}`;
     if (claim === undefined) {
-      const message = `${where} does not exist, and the new version's pods would wait for it.`;
+      const message = `${where} does not exist, so the new version's pods would stay Pending.`;
       return [finding('pvc-missing', where, message, 'Create it first.', { allow })];
     }
     const mode = modeOf(claim);
     if (mode === 'one-pod') {
-      const message = `${where} is ReadWriteOncePod: a canary pod could not start beside stable’s.`;
+      const message = `${where} is ReadWriteOncePod, so a canary pod cannot start while stable uses it.`;
       return [finding('pvc-read-write-once-pod', where, message, SHARE)];
     }
-    const message = `${where} is ReadWriteOnce: only one node can mount it, so a canary pod on another would not start, and on the same node both versions would write to it.`;
+    const message = `${where} is ReadWriteOnce. A canary pod on another node would not start, and on the same node both versions would write to the volume.`;
     return mode === 'shared' ? [] : [finding('pvc-read-write-once', where, message, SHARE, { allow })];
   });
 };
@@ -74,7 +74,7 @@ export const volumes: ClusterRule = {
       resource: 'persistentvolumeclaims',
       verbs: [],
       optional: ['list'],
-      why: "tell whether two versions can mount stable's volumes",
+      why: "check that both versions can mount stable's volumes",
     },
   ],
   find: ({ target }, cache) => find(cache, target),

@@ -55,7 +55,7 @@ const nearlyTheirs = (discovery: Discovery, stable: Deployment): string | null =
   });
   return near === undefined
     ? ofTheSameName(discovery, stable)
-    : `Service ${near.metadata.name} would, but it asks for ${labelText(lacking(near, stable))} too, which the pods lack: take it out of the selector.`;
+    : `Service ${near.metadata.name} almost matches, but also requires ${labelText(lacking(near, stable))}, which the pods lack. Remove that from its selector.`;
 };
 
 const ofTheSameName = (discovery: Discovery, stable: Deployment): string | null => {
@@ -63,10 +63,10 @@ const ofTheSameName = (discovery: Discovery, stable: Deployment): string | null 
   if (service === undefined) return null;
   const required = lacking(service, stable);
   if (required.length === 0)
-    return `Service ${stable.name} has no selector: give it the labels of the pods (${labelText(Object.entries(stable.labels))}).`;
+    return `Service ${stable.name} has no selector. Set it to the pods' labels (${labelText(Object.entries(stable.labels))}).`;
   const had = Object.entries(stable.labels).filter(([key]) => required.some(([other]) => other === key));
-  const instead = had.length === 0 ? 'lack it' : `have ${labelText(had)}`;
-  return `Service ${stable.name} asks for ${labelText(required)}, and the pods ${instead}: correct its selector, or name the Deployment that it leads to.`;
+  const instead = had.length === 0 ? 'lack that label' : `have ${labelText(had)}`;
+  return `Service ${stable.name} selects ${labelText(required)}, but the pods ${instead}. Fix its selector, or set \`deployment\` to the Deployment that it selects.`;
 };
 
 const findNamed = (
@@ -85,8 +85,10 @@ const findNamed = (
   if (selects(service, stable.labels)) return { service, findings: [] };
   const wanted = lacking(service, stable);
   const none =
-    wanted.length === 0 ? 'None of the namespace does.' : `It asks for ${labelText(wanted)}, and they lack it.`;
-  const others = selecting.length === 0 ? none : `These do: ${names(selecting)}.`;
+    wanted.length === 0
+      ? 'No Service in the namespace selects them.'
+      : `It selects ${labelText(wanted)}, which the pods lack.`;
+  const others = selecting.length === 0 ? none : `These Services select them: ${names(selecting)}.`;
   const message =
     serviceSelector(service) === null
       ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
@@ -126,7 +128,7 @@ const likeliest = (
 const selectsAny = ({ deployments, pods }: Discovery, service: KubeObject): boolean =>
   [...deployments, ...pods.map(({ metadata }) => metadata)].some(({ labels = {} }) => selects(service, labels));
 
-const FOR_WORKERS = 'Without a Service there is nothing to route: use `route: replicas` for queue workers.';
+const FOR_WORKERS = 'Routing requires a Service. For queue workers, use `route: replicas`.';
 const MOST_IDLE = 3;
 
 /** A Service that selects nobody may have been meant for these pods, whatever it is called. */
@@ -136,11 +138,11 @@ const ofIdleServices = (discovery: Discovery, stable: Deployment): string => {
     .slice(0, MOST_IDLE)
     .map(
       (service) =>
-        `Service ${service.metadata.name} asks for ${labelText(lacking(service, stable))} and selects no pods`,
+        `Service ${service.metadata.name} requires ${labelText(lacking(service, stable))} and selects no pods`,
     );
   return idle.length === 0
     ? FOR_WORKERS
-    : `${idle.join('; ')}. If that is meant for these, correct its selector: they have ${labelText(Object.entries(stable.labels))}. ${FOR_WORKERS}`;
+    : `${idle.join('; ')}. If it should select this Deployment, fix its selector. The pods have ${labelText(Object.entries(stable.labels))}. ${FOR_WORKERS}`;
 };
 
 /** Without a Service the pods are taken for workers. One of their name that selects nobody was meant for them. */
@@ -160,19 +162,19 @@ const findByLabels = (discovery: Discovery, stable: Deployment, selecting: reado
   if (only !== undefined) {
     const message = `${selecting.length} Services select the pods of ${where}: ${names(selecting)}.`;
     const without =
-      discovery.request.unit === 'pods' ? '' : ' Without a route, split by the number of pods: `route: replicas`.';
+      discovery.request.unit === 'pods' ? '' : ' Without a route, set `route: replicas` to split by pod count.';
     return refused(
       'service-ambiguous',
       where,
       message,
-      `Name the one that the route leads to with \`service\`.${without}`,
+      `Set \`service\` to the Service that the route points to.${without}`,
     );
   }
   if (discovery.request.unit === 'pods') return { service: null, findings: leadsNowhere(discovery, stable) };
   return refused(
     'service-none-found',
     where,
-    `No Service of namespace ${discovery.request.namespace} selects the pods of ${where}.`,
+    `No Service in namespace ${discovery.request.namespace} selects the pods of ${where}.`,
     nearlyTheirs(discovery, stable) ?? ofIdleServices(discovery, stable),
   );
 };
@@ -196,19 +198,19 @@ export const hasPorts = ({ template }: Deployment): boolean =>
   entriesOf(podSpecOf(template).containers).some(({ ports }) => entriesOf(ports).length > 0);
 
 const ofDeployments = ({ request }: Discovery, stable: Deployment, others: readonly Deployment[]): string => {
-  const own = `the route lead to a Service that selects the pods of this Deployment only; \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\` makes one.`;
+  const own = `the route to a Service that selects only this Deployment's pods. To create one, run \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\`.`;
   const [first, ...more] = others;
-  if (first === undefined) return `Let ${own}`;
-  const withImage = request.version.kind === 'manifest' ? ', with `image` in the place of `manifest`' : '';
+  if (first === undefined) return `Point ${own}`;
+  const withImage = request.version.kind === 'manifest' ? ', with `image` instead of `manifest`' : '';
   if (more.length === 0 && request.unit === 'pods' && isCanaryOf(stable, first))
-    return `If ${first.name} is your canary, name it, and the release uses it: \`canary-deployment: ${first.name}\`${withImage}.`;
+    return `If ${first.name} is your canary, set \`canary-deployment: ${first.name}\`${withImage}.`;
   if (request.unit === 'requests' && isCanaryOf(stable, first) && hasPorts(first))
-    return `If ${first.name} is another version with users of its own, give each version a backend of its own in the route: a Service, or with Istio a subset. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. If it needs no requests, let ${own}`;
-  return `If ${first.name} only works in the background, name the port in the Service (\`targetPort: http\`) and in the pods that serve. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. Let ${own}`;
+    return `If ${first.name} is another version with its own users, give each version its own route backend (a Service, or an Istio subset). If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. If it should not get requests, point ${own}`;
+  return `If ${first.name} is a background worker, use a named port in the Service (\`targetPort: http\`) and in the serving pods. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. Otherwise, point ${own}`;
 };
 
 const OF_JOBS =
-  "They are a Job's and get a part of the requests, because the Service gives its targetPort as a number. Give the Job's pod template another label, or name the port: `targetPort: http`.";
+  "They belong to a Job, and receive some requests because the Service has a numeric targetPort. Change the labels in the Job's pod template, or use a named port: `targetPort: http`.";
 
 /** Whom else the Service sends requests: Deployments with replicas, and pods of none of them. */
 const othersBehind = (
@@ -253,7 +255,7 @@ const sharedServiceFindings = (discovery: Discovery, stable: Deployment, service
   ];
   if (found.length === 0) return [];
   const where = `Service ${discovery.request.namespace}/${service.metadata.name}`;
-  const message = `${where} selects not only the pods of Deployment ${stable.name} but also those of ${found.join(', ')}, so its traffic is not stable's alone.`;
+  const message = `${where} selects the pods of Deployment ${stable.name} and also those of ${found.join(', ')}, so not all of its traffic goes to stable.`;
   const advice = others.length === 0 && strays.every(isOfJob) ? OF_JOBS : ofDeployments(discovery, stable, others);
   return [finding('service-shared', where, message, advice)];
 };
@@ -265,7 +267,7 @@ export interface Sharing {
 }
 
 const BY_PODS =
-  "Select metrics by `{{pods}}` or `{{deployment}}`: by `{{service}}` the others would count as stable's.";
+  'Select metrics by `{{pods}}` or `{{deployment}}`. With `{{service}}`, the other pods would count as stable.';
 
 /** Where the versions have subsets, the others are neither workers nor idle: what is missing is the route by them. */
 const withSubset = (refusal: Finding, { request }: Discovery, { own }: Subsets): Finding =>
@@ -273,7 +275,7 @@ const withSubset = (refusal: Finding, { request }: Discovery, { own }: Subsets):
     ? refusal
     : {
         ...refusal,
-        advice: `Let a VirtualService send the requests by subsets, and name it with \`route\`: then only what goes to \`subset: ${plain(own[0] ?? '')}\` is split. For another router, give these pods a Service of their own.`,
+        advice: `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${plain(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`,
       };
 
 /** A Service with the pods of others is served where the router sends by subsets, and one of these is stable's alone. */
@@ -291,7 +293,7 @@ export const sharingOf = (
   if (subsets === null) return { findings: refusals };
   if (bySubsets !== true) return { findings: refusals.map((one) => withSubset(one, discovery, subsets)) };
   const where = `Service ${namespace}/${service.metadata.name}`;
-  const message = `${where} has the pods of others too: only what is sent to the subset ${plain(subsets.own.join(', '))} is split.`;
+  const message = `${where} also selects other workloads' pods. Only traffic to subset ${plain(subsets.own.join(', '))} is split.`;
   const advice = discovery.request.metricsByService === true ? BY_PODS : null;
   return { subsets, findings: [finding('service-split-by-subset', where, message, advice)] };
 };

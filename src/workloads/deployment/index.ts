@@ -25,36 +25,41 @@ const permissions: readonly Permission[] = [
     verbs: ['get', 'list', 'create', 'patch', 'delete'],
     // Without it a canary that dies is seen up to five seconds later.
     optional: ['watch'],
-    why: 'copy stable as the canary, scale and remove the canary, promote stable',
+    why: 'create, scale and delete the canary, and promote stable',
   },
   {
     group: '',
     resource: 'services',
     verbs: ['get', 'list', 'create', 'patch', 'delete'],
-    why: "find stable's Service, create, mark and remove the canary's",
+    why: "find stable's Service, and create, label and delete the canary's",
   },
-  { group: 'apps', resource: 'replicasets', verbs: ['list'], why: 'tell which pods belong to which version' },
+  { group: 'apps', resource: 'replicasets', verbs: ['list'], why: 'map pods to versions' },
   {
     group: '',
     resource: 'pods',
     verbs: ['list', 'create'],
-    why: "say why pods are not ready, send a pod of the canary's template as a dry run",
+    why: 'explain why pods are not ready, and dry-run a canary pod',
   },
-  { group: 'discovery.k8s.io', resource: 'endpointslices', verbs: ['list'], why: 'see pods ready for traffic' },
+  {
+    group: 'discovery.k8s.io',
+    resource: 'endpointslices',
+    verbs: ['list'],
+    why: 'check that pods are ready for traffic',
+  },
   {
     group: 'autoscaling',
     resource: 'horizontalpodautoscalers',
     verbs: ['list'],
     // Asked for when there is one.
     optional: ['get', 'create', 'patch', 'delete'],
-    why: "find an autoscaler of stable; where there is one, hold its minimum, and create and remove the canary's",
+    why: "find stable's autoscaler",
   },
   {
     group: 'keda.sh',
     resource: 'scaledobjects',
     verbs: ['list'],
     optional: ['get', 'patch'],
-    why: 'find an autoscaler of stable, where KEDA is, and pause it',
+    why: "find stable's KEDA ScaledObject",
   },
 ];
 

@@ -42,7 +42,7 @@ const pointBack = (cache: ObjectCache, target: Target, guard: Guard): Requests =
     return ok([]);
   const selector = selectorFor(cache, target, stable);
   return selector === null || (observeArm(cache, target, 'canary')?.ready ?? 0) === 0
-    ? problem(`${refText(ref)} leads to stable, and the canary has no ready pod to take its users again.`)
+    ? problem(`${refText(ref)} points to stable, and cannot be switched back because the canary has no ready pod.`)
     : ok([guarded(own, ref, guard, [addAt('/spec/selector', selector)])]);
 };
 
@@ -57,7 +57,7 @@ const planService = (cache: ObjectCache, target: Target, guard: Guard): Requests
   const stableRef = serviceRef(target, target.service);
   const stable = objectIn(cache, stableRef);
   if (stable === null) return missing(stableRef);
-  if (serviceSelector(stable) === null) return problem(`${refText(stableRef)} selects no pods any more.`);
+  if (serviceSelector(stable) === null) return problem(`${refText(stableRef)} no longer selects any pods.`);
   const selector = selectorFor(cache, target, stable);
   if (selector === null) return missing(deploymentRef(target, 'canary'));
   return ok([createCanaryService(stable, { name: target.canaryService, selector }, target, guard)]);
@@ -132,7 +132,7 @@ const planRevert = (
   const old = oldVersion(cache, target, stage);
   return old === null
     ? problem(
-        'The ReplicaSet of the old version is gone. Deploy the old version or a fix to stable, then run `command: abort` again.',
+        "The old version's ReplicaSet no longer exists. Deploy the old version or a fix to stable, then run `command: abort` again.",
       )
     : planUpdate(cache, { ...target, ...old }, guard);
 };
@@ -143,7 +143,9 @@ export const cannotUpdate = (cache: ObjectCache, target: Target, { holder }: Gua
   const stable = deploymentIn(cache, target, 'stable');
   if (stable === null || stable.object.metadata.deletionTimestamp !== undefined) return `${name} was deleted`;
   if (stable.paused) return `${name} is paused`;
-  return markOn(stable.object, holder) === null ? `${name} was replaced, or lost the labels of this rollout` : null;
+  return markOn(stable.object, holder) === null
+    ? `${name} was replaced, or this rollout's labels were removed from it`
+    : null;
 };
 
 const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: Guard): Requests => {
@@ -152,7 +154,7 @@ const planImages = (stable: Deployment, ref: ObjectRef, target: Target, guard: G
     found: stable.containers.find(({ name }) => name === wanted.container),
   }));
   const lost = changes.find(({ found }) => found === undefined);
-  if (lost !== undefined) return problem(`${refText(ref)} has no container "${lost.wanted.container}" any more.`);
+  if (lost !== undefined) return problem(`${refText(ref)} no longer has a container "${lost.wanted.container}".`);
   const operations = changes.flatMap(({ wanted, found }) =>
     found === undefined || isSameImage(found.image, wanted.image) ? [] : setImage(found, wanted.image),
   );

@@ -20,7 +20,7 @@ const exists = (cache: ObjectCache, ref: ObjectRef): boolean | null => {
 };
 
 const gone = (cache: ObjectCache, ref: ObjectRef, detail: string): Progress =>
-  exists(cache, ref) === false ? DONE : pending(`${refText(ref)} to be removed${detail}`);
+  exists(cache, ref) === false ? DONE : pending(`${refText(ref)} to be deleted${detail}`);
 
 const because = (arm: ArmStatus): string => (arm.problem === null ? '' : `: ${arm.problem}`);
 
@@ -42,7 +42,7 @@ const missingPods = (
   const { ready, available, observed } = deployment.status;
   if (ready < wanted) return `${ready} of ${wanted} pods ready${because(status)}`;
   if (available < wanted) return `${available} of ${wanted} pods ready for minReadySeconds`;
-  if (!observed) return `the Deployment controller to see ${deployment.name}`;
+  if (!observed) return `the Deployment controller to observe ${deployment.name}`;
   if (status.endpoints !== null && status.endpoints < wanted) {
     return `${status.endpoints} of ${wanted} pods in the endpoints of Service ${serviceOf(target, arm) ?? ''}`;
   }
@@ -53,8 +53,8 @@ const missingPods = (
 const notAdopted = (deployment: Deployment, target: Target, replicas: number): string | null => {
   const { status } = deployment;
   if (!isNewVersion(deployment, target)) return `the new image in ${refText(deploymentRef(target, 'canary'))}`;
-  if (!status.observed) return `the Deployment controller to see ${deployment.name}`;
-  if (replicas === 0 && status.replicas > 0) return `${status.replicas} pods of the version before to go`;
+  if (!status.observed) return `the Deployment controller to observe ${deployment.name}`;
+  if (replicas === 0 && status.replicas > 0) return `${status.replicas} pods of the previous version to terminate`;
   return status.updated < deployment.replicas
     ? `${status.updated} of ${deployment.replicas} pods on the new image`
     : oldPods(deployment);
@@ -80,7 +80,7 @@ const canaryProgress = (cache: ObjectCache, target: Target, replicas: number): P
 };
 
 const oldPods = ({ status }: Deployment): string | null =>
-  status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to go` : null;
+  status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to terminate` : null;
 
 /** `wanted`: the released version, or any other one. */
 const updateProgress = (cache: ObjectCache, target: Target, wanted: 'released' | 'other'): Progress => {
@@ -88,7 +88,7 @@ const updateProgress = (cache: ObjectCache, target: Target, wanted: 'released' |
   const deployment = deploymentIn(cache, target, 'stable');
   const arm = observeArm(cache, target, 'stable');
   if (deployment === null || arm === null) {
-    return { kind: 'failed', code: 'promote-failed', reason: `${refText(ref)} does not exist any more.` };
+    return { kind: 'failed', code: 'promote-failed', reason: `${refText(ref)} no longer exists.` };
   }
   if (isNewVersion(deployment, target) !== (wanted === 'released')) {
     return pending(
@@ -96,7 +96,7 @@ const updateProgress = (cache: ObjectCache, target: Target, wanted: 'released' |
     );
   }
   const { status, replicas } = deployment;
-  if (!status.observed) return pending(`the Deployment controller to see ${deployment.name}`);
+  if (!status.observed) return pending(`the Deployment controller to observe ${deployment.name}`);
   const updating =
     status.updated < replicas ? `${status.updated} of ${replicas} pods updated${because(arm)}` : oldPods(deployment);
   const missing = updating ?? missingPods(target, 'stable', arm, deployment, replicas);

@@ -114,8 +114,8 @@ const adviceFor = ({ services, request }: Discovery, what: string): string => {
     ({ metadata }) => what === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY] === MANAGER,
   );
   return own === undefined
-    ? `Let ${what} select pods by the value of a label that they have.`
-    : `Another rollout made it. If none is open, remove it with \`kubectl -n ${request.namespace} delete service ${own.metadata.name}\`.`;
+    ? `Change the selector of ${what} to match a label value of its own pods.`
+    : `Another rollout created it. If none is in progress, delete it with \`kubectl -n ${request.namespace} delete service ${own.metadata.name}\`.`;
 };
 
 /** Says why no labels do. `what` is the selector that nothing gets around. */
@@ -123,7 +123,7 @@ const noLabels = (discovery: Discovery, stable: Deployment, what: string): Findi
   finding(
     'labels-inseparable',
     `Deployment ${discovery.request.namespace}/${stable.name}`,
-    `No change of label values keeps the canary's pods apart from ${what}.`,
+    `The canary's pods cannot be labelled in a way that separates them from ${what}.`,
     adviceFor(discovery, what),
   );
 
@@ -145,8 +145,8 @@ const strangerFindings = (
     ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
   ].find(({ labels }) => selectors.some((selector) => matches(selector, labels)));
   if (found === undefined) return [];
-  const message = `The canary's selector would also select ${found.what}, which is not the canary's.`;
-  const advice = 'Remove it, or give it other labels.';
+  const message = `The canary's selector would also match ${found.what}, which is not part of the canary.`;
+  const advice = 'Delete it, or change its labels.';
   return [
     finding(
       'canary-selector-overlap',
@@ -160,7 +160,7 @@ const strangerFindings = (
 type Resolved = ReturnType<Workload['resolve']>;
 
 /** What a Deployment of this name is for where two versions are kept side by side. */
-const PAIRED = ' To have it as the canary, name it with `canary-deployment`.';
+const PAIRED = ' To use it as the canary, set `canary-deployment`.';
 
 const occupied = (discovery: Discovery, kind: string, object: KubeObject): Finding => {
   const { namespace } = discovery.request;
@@ -168,21 +168,23 @@ const occupied = (discovery: Discovery, kind: string, object: KubeObject): Findi
   const remove = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
   if (object.metadata.deletionTimestamp !== undefined) {
     const message = `${where} is still being deleted.`;
-    return finding('canary-name-terminating', where, message, 'Run again when it is gone.', { passes: 'perhaps' });
+    return finding('canary-name-terminating', where, message, 'Re-run the job once it is deleted.', {
+      passes: 'perhaps',
+    });
   }
   if (object.metadata.labels?.[MANAGED_BY] === MANAGER && kind in COPIED) {
     // One policy may be for the pods of several Deployments, and its copy in the middle of another's release.
-    const advice = `Wait until that one has ended; if none is open, remove it with \`${remove}\`.`;
-    const message = `${where} was made by another rollout, and the copy needs its name.`;
+    const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${remove}\`.`;
+    const message = `${where} was created by another rollout, and the canary's copy needs that name.`;
     return finding('canary-leftover', where, message, advice);
   }
   return object.metadata.labels?.[MANAGED_BY] === MANAGER
-    ? finding('canary-leftover', where, `${where} was left by another rollout.`, `Remove it with \`${remove}\`.`)
+    ? finding('canary-leftover', where, `${where} is left over from another rollout.`, `Delete it with \`${remove}\`.`)
     : finding(
         'canary-name-taken',
         where,
-        `${where} exists and is not ours, and the canary needs its name.`,
-        `Rename it, or remove it with \`${remove}\` if nothing needs it.${kind === 'Deployment' ? PAIRED : ''}`,
+        `${where} already exists and was not created by this action, but the canary needs that name.`,
+        `Rename it, or delete it with \`${remove}\` if it is unused.${kind === 'Deployment' ? PAIRED : ''}`,
       );
 };
 

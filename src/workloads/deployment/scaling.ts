@@ -80,7 +80,7 @@ export const holdAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard
   if (changed !== undefined) {
     const { path, now, was } = changed;
     return problem(
-      `${nameOf(path)} of ${refText(autoscaler.ref)} is ${text(now)} now and was ${text(was)} when the rollout was planned: run again.`,
+      `${nameOf(path)} of ${refText(autoscaler.ref)} changed from ${text(was)} to ${text(now)} after the rollout was planned. Re-run the job.`,
     );
   }
   if (open.length === 0) return ok([]);
@@ -94,7 +94,8 @@ export const raiseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guar
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const [field] = fieldsNow(object, autoscaler).filter((one) => !isHeld(one));
   if (field === undefined) return ok([]);
-  if (!isOurs(field) && !same(field.now, field.was)) return problem(`somebody set it to ${text(field.now)}`);
+  if (!isOurs(field) && !same(field.now, field.was))
+    return problem(`it was changed to ${text(field.now)} outside this rollout`);
   const raise = [testNow(object, field), addAt(field.path, field.held)];
   if (markOn(object, guard.holder) !== null) return ok([guarded(object, autoscaler.ref, guard, raise)]);
   const annotations = { ...object.metadata.annotations, [guard.holder.key]: guard.holder.value };
@@ -111,7 +112,7 @@ export const releaseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, gu
   const ours = fieldsNow(object, autoscaler).filter(isOurs);
   if (ours.length === 0) return ok([]);
   if (markOn(object, guard.holder) !== guard.holder.value)
-    return problem(`${refText(ref)} does not carry this run's mark, so it is left alone`);
+    return problem(`${refText(ref)} is not locked by this run, so it was not changed`);
   const operations = ours.flatMap((field) => [
     testOf(field.path, field.now),
     field.was === null ? removeAt(field.path) : addAt(field.path, field.was),
@@ -127,7 +128,7 @@ export const releaseNotes = (cache: ObjectCache, { autoscaler }: Target): readon
     .filter((field) => !isOurs(field) && !same(field.now, field.was))
     .map(
       ({ path, now, was, held }) =>
-        `somebody changed ${nameOf(path)} of ${refText(autoscaler.ref)} to ${text(now)} while the rollout held it at ${text(held)}: it is left so, and was ${text(was)} at the start`,
+        `${nameOf(path)} of ${refText(autoscaler.ref)} was changed to ${text(now)} while the rollout had it pinned at ${text(held)}. The new value was kept; the original was ${text(was)}`,
     );
 };
 
@@ -242,17 +243,16 @@ const boundFindings = (
   const stable = `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
   const findings: Finding[] = [];
   if (maximum < start) {
-    const message = `${stable} ${changes} allows at most ${maximum}: it is about to scale stable down.`;
-    findings.push(finding('hpa-scaling-down', where, message, 'Wait until it has, or raise maxReplicas.'));
+    const message = `${stable} ${changes} allows at most ${maximum}, so stable is about to be scaled down.`;
+    findings.push(finding('hpa-scaling-down', where, message, 'Wait for scaling to finish, or raise maxReplicas.'));
   }
   if (discovery.request.unit === 'pods' && (minimum ?? 1) > start) {
-    const message = `${stable} ${changes} wants at least ${minimum}: it is about to scale stable up, and every pod is a part of the weight.`;
-    findings.push(finding('hpa-scaling-up', where, message, 'Wait until it has.'));
+    const message = `${stable} ${changes} requires at least ${minimum}. Stable is about to be scaled up, which would change the weight.`;
+    findings.push(finding('hpa-scaling-up', where, message, 'Wait for scaling to finish.'));
   }
   if (owner === undefined) return findings;
-  const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would undo that the rollout holds its minimum.`;
-  const advice =
-    'Let its owner keep minReplicas at the number of pods that stable has now, for the time of the release.';
+  const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would revert the minReplicas that the rollout pins.`;
+  const advice = "Configure the owner to keep minReplicas at stable's current pod count during the release.";
   return [...findings, finding('hpa-owned', where, message, advice, { allow: `HorizontalPodAutoscaler/${name}` })];
 };
 
@@ -308,10 +308,12 @@ const scalingWithKeda = (discovery: Discovery, stable: Deployment, scaler: Scale
   const wanted = annotations[PAUSED_REPLICAS];
   if (wanted !== undefined) {
     if (Number(wanted) === startOf(stable)) return NOTHING;
-    const message = `${where} is paused at ${plain(JSON.stringify(wanted))} pods (${PAUSED_REPLICAS}), and stable has ${startOf(stable)}: KEDA is about to change them.`;
+    const message = `${where} is paused at ${plain(JSON.stringify(wanted))} pods (${PAUSED_REPLICAS}), but stable has ${startOf(stable)}. KEDA is about to scale it.`;
     return {
       ...NOTHING,
-      findings: [finding('keda-paused-replicas', where, message, 'Wait until it has, or remove the annotation.')],
+      findings: [
+        finding('keda-paused-replicas', where, message, 'Wait for scaling to finish, or remove the annotation.'),
+      ],
     };
   }
   if (isTrue(annotations[PAUSED])) return NOTHING;
@@ -342,16 +344,16 @@ const canaryFindings = (discovery: Discovery, companions: readonly CopiedResourc
       finding(
         'autoscaler-on-canary',
         whereOf(discovery, scaler),
-        `${whereOf(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, the canary, which the rollout sizes.`,
-        'Remove it for the time of the release.',
+        `${whereOf(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, but the rollout must control the canary's replicas.`,
+        'Delete it for the duration of the release.',
       ),
     ),
     ...taken.map(({ metadata: { name } }) =>
       finding(
         'canary-name-taken',
         `HorizontalPodAutoscaler ${namespace}/${name}`,
-        `HorizontalPodAutoscaler ${namespace}/${name} exists and is not ours, and the canary's needs its name.`,
-        `Rename it, or remove it with \`kubectl -n ${namespace} delete hpa ${name}\` if nothing needs it.`,
+        `HorizontalPodAutoscaler ${namespace}/${name} already exists and was not created by this action, but the canary's autoscaler needs that name.`,
+        `Rename it, or delete it with \`kubectl -n ${namespace} delete hpa ${name}\` if it is unused.`,
       ),
     ),
   ];
@@ -364,8 +366,11 @@ export const scalingOf = (discovery: Discovery, stable: Deployment): Scaling => 
   if (only === undefined) return { ...NOTHING, findings: canaryFindings(discovery, []) };
   if (scalers.length > 1) {
     const names = scalers.map((scaler) => whereOf(discovery, scaler)).sort();
-    const message = `Several autoscalers scale Deployment ${discovery.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller works with one only, and the rollout cannot hold what is in dispute.`;
-    return { ...NOTHING, findings: [finding('autoscaler-multiple', names[0] ?? '', message, 'Keep one of them.')] };
+    const message = `Several autoscalers target Deployment ${discovery.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller supports only one, so the rollout cannot pin stable's size.`;
+    return {
+      ...NOTHING,
+      findings: [finding('autoscaler-multiple', names[0] ?? '', message, 'Keep only one of them.')],
+    };
   }
   const scaling =
     only.kind === 'ScaledObject' ? scalingWithKeda(discovery, stable, only) : scalingWithHpa(discovery, stable, only);

@@ -35,10 +35,10 @@ const servesInstead = (discovery: Discovery, stable: Deployment): string | null 
   const other = discovery.deployments.find((one) => one.replicas > 0 && selects(service, one.labels));
   if (other === undefined) return null;
   const owner = controllerOf(other.object);
-  const serves = `Service ${stable.name} leads to Deployment ${other.name}`;
-  if (owner === undefined) return `${serves}: name that one.`;
+  const serves = `Service ${stable.name} selects Deployment ${other.name}`;
+  if (owner === undefined) return `${serves}. Set \`deployment\` to that name.`;
   const name = plain(`${owner.kind} ${owner.name}`);
-  return `${serves}, which ${name} owns: release through ${name}, or take the Deployment back from it first.`;
+  return `${serves}, which ${name} owns. Release through ${name}, or migrate the Deployment away from it first.`;
 };
 
 /**
@@ -53,7 +53,7 @@ const rolloutInstead = ({ replicaSets }: Discovery, stable: Deployment): string 
     .find(({ kind }) => kind === 'Rollout');
   if (owner === undefined) return null;
   const name = plain(`Rollout ${owner.name}`);
-  return `${name} of Argo Rollouts runs its pods: release through that, or remove it and scale the Deployment up first.`;
+  return `Its pods are managed by Argo Rollouts (${name}). Release through that Rollout, or delete it and scale the Deployment up first.`;
 };
 
 /** https://github.com/hjacobs/kube-downscaler/blob/master/README.rst */
@@ -63,10 +63,10 @@ const isDownscaled = ({ object }: Deployment): boolean =>
 const howToScaleUp = (discovery: Discovery, stable: Deployment): string => {
   const keda = scalersOf(discovery, stable.name).find(({ kind }) => kind === 'ScaledObject');
   if (keda !== undefined)
-    return `ScaledObject ${keda.object.metadata.name} scales it to 0 while there is nothing to do: set its minReplicaCount to 1 or more for the time of the release.`;
+    return `ScaledObject ${keda.object.metadata.name} scales it to 0 when idle. Set minReplicaCount to 1 or more during the release.`;
   return isDownscaled(stable)
-    ? 'kube-downscaler keeps it at 0 outside of its hours: release it while it is up, or give it the annotation `downscaler/exclude: "true"` and scale it up first.'
-    : 'Scale it up first: a canary is compared with stable under traffic.';
+    ? 'kube-downscaler scales it to 0 outside its uptime. Release during uptime, or add the annotation `downscaler/exclude: "true"` and scale it up first.'
+    : 'Scale it up first. Canary analysis needs a stable version that serves traffic.';
 };
 
 const withoutPods = (discovery: Discovery, stable: Deployment): string => {
@@ -74,29 +74,29 @@ const withoutPods = (discovery: Discovery, stable: Deployment): string => {
   if (other !== null) return other;
   const first = howToScaleUp(discovery, stable);
   const command = atOnce(discovery, stable);
-  return command === null ? first : `${first} Or release it without steps, as nobody uses it now: ${command}.`;
+  return command === null ? first : `${first} Or, since it has no traffic, deploy directly: ${command}.`;
 };
 
 /** A rollback with steps compares with stable too. */
 const repair = (discovery: Discovery, stable: Deployment): string => {
   const { version, namespace, deployment } = discovery.request;
   if (version.kind === 'previous')
-    return `Steps need a stable that serves. To bring the version before back at once: \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
+    return `Canary steps need a healthy stable. To restore the previous version immediately: \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
   const command = atOnce(discovery, stable);
-  const first = 'Repair stable first.';
-  return command === null ? first : `${first} If the new version is the repair, give it to all at once: ${command}.`;
+  const first = 'Fix stable first.';
+  return command === null ? first : `${first} If the new version is the fix, deploy it directly: ${command}.`;
 };
 
 const unhealthy = (discovery: Discovery, stable: Deployment): Problem | null => {
   const { status, replicas } = stable;
   if (stable.object.metadata.deletionTimestamp !== undefined)
-    return ['stable-terminating', 'is being deleted', 'Create it again first.'];
+    return ['stable-terminating', 'is being deleted', 'Recreate it first.'];
   if (stable.paused)
     return ['stable-paused', 'is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
   if (replicas === 0) return ['stable-zero-replicas', 'has 0 replicas', withoutPods(discovery, stable)];
   if (isRolledOut(stable)) return null;
   const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
-  const numbers = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} in all`;
+  const numbers = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
   if (!isRollingOut)
     return [
       'stable-not-ready',
@@ -160,8 +160,8 @@ export const missingDeployment = (cache: ObjectCache, discovery: Discovery): Fin
     names,
     'The namespace',
     namespace === 'default'
-      ? 'The namespace default has no Deployment, and is taken where the kubeconfig names none: give `namespace`.'
-      : `The namespace ${namespace} has no Deployment: see that \`namespace\` is the right one.`,
+      ? 'Namespace default has no Deployments. It is used when the kubeconfig has no namespace, so set `namespace`.'
+      : `Namespace ${namespace} has no Deployments. Check \`namespace\`.`,
   );
   return finding('deployment-missing', whereOf(discovery), message, advice);
 };
@@ -176,12 +176,12 @@ export const ownerFindings = (discovery: Discovery, stable: Deployment): readonl
       finding(
         'controller-owns-stable',
         whereOf(discovery),
-        `${whereOf(discovery)} is owned by ${kind} ${name} (${apiVersion}), which would undo what the rollout writes.`,
+        `${whereOf(discovery)} is owned by ${kind} ${name} (${apiVersion}), which would revert the rollout's changes.`,
         insteadOf(knativeService(stable)),
       ),
     );
 
 const insteadOf = (service: string | null): string =>
   service === null
-    ? 'Release through its owner, or roll out a Deployment that nothing owns.'
-    : `It is of the Knative Service ${service}. ${KNATIVE_SERVICE.advice}.`;
+    ? 'Release through the owning resource, or use a Deployment without an owner.'
+    : `It belongs to Knative Service ${service}. ${KNATIVE_SERVICE.advice}.`;

@@ -89,27 +89,26 @@ const NAME_LIMIT = 46;
 const healthFindings = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
   const refuse = refusalOf(request);
   const { name, deletionTimestamp } = service.metadata;
-  if (deletionTimestamp !== undefined)
-    return [refuse('stable-terminating', 'is being deleted', 'Create it again first.')];
+  if (deletionTimestamp !== undefined) return [refuse('stable-terminating', 'is being deleted', 'Recreate it first.')];
   if (!isTrue(conditionNow(service, 'Ready'))) {
     const why = complaintOf(service, 'Ready');
     const text = `is not ready${why === null ? '' : ` (${why})`}`;
-    return [refuse('stable-not-ready', text, 'Wait until it is, or repair it first.')];
+    return [refuse('stable-not-ready', text, 'Wait until it is ready, or fix it first.')];
   }
   if (textOf(fieldsOf(templateOf(service)['metadata'])['name']) !== null)
     return [
       refuse(
         'knative-revision-name',
-        'names its revisions itself (spec.template.metadata.name), and a new one would need another name',
-        'Remove that name: Knative then counts them.',
+        'sets its own revision name (spec.template.metadata.name), which a new revision cannot reuse',
+        'Remove that field, so that Knative generates revision names.',
       ),
     ];
   if (name.length > NAME_LIMIT || nextRevision(service) === null)
     return [
       refuse(
         'knative-revision-name',
-        `has the latest revision ${latestCreated(service) || 'none'}, by which the name of the next one cannot be told`,
-        `Its name may have ${NAME_LIMIT} characters, and its revisions are to be named by Knative: deploy once without a name for them.`,
+        `has the latest revision ${latestCreated(service) || 'none'}, from which the next revision's name cannot be derived`,
+        `Keep the Service name within ${NAME_LIMIT} characters, and deploy once without a revision name so that Knative generates it.`,
       ),
     ];
   return [];
@@ -145,7 +144,7 @@ const olderFindings = (service: KubeObject, request: WorkloadRequest): readonly 
   const [serving, created] = [servingRevision(service), latestCreated(service)];
   if (serving === created) return [];
   const where = `${TITLE} ${request.namespace}/${request.deployment}`;
-  const message = `${where} serves by ${serving}, and the new version begins from the template of ${created}: what that changed is released too.`;
+  const message = `${where} serves revision ${serving}, but the new version is based on the template of ${created}. That revision's changes are released too.`;
   return [finding('knative-older-revision', where, message)];
 };
 
@@ -178,7 +177,7 @@ const targetOf = (service: KubeObject, request: WorkloadRequest, images: readonl
 const resolve: Workload['resolve'] = (cache, request) => {
   const service = serviceIn(cache, request);
   if (service === null) {
-    const advice = `See \`kubectl -n ${request.namespace} get ksvc\`. A Deployment is named without \`ksvc/\`.`;
+    const advice = `Check \`kubectl -n ${request.namespace} get ksvc\`. For a Deployment, omit the \`ksvc/\` prefix.`;
     return { target: null, findings: [refusalOf(request)('deployment-missing', 'does not exist', advice)] };
   }
   const health = healthFindings(service, request);
@@ -214,7 +213,7 @@ const patch = (service: KubeObject, target: Target, guard: Guard, operations: re
 /** Names the revision that has the traffic: `latestRevision: true` gives a new one everything as soon as it is ready. */
 const planPin = (service: KubeObject, target: Target, guard: Guard): Requests => {
   const entries = trafficOf(service);
-  if (entries === null) return problem(`${refText(knativeRef(target))}: spec.traffic cannot be read`);
+  if (entries === null) return problem(`${refText(knativeRef(target))}: spec.traffic cannot be parsed`);
   if (isPinned(service, target)) return ok([]);
   const tag = entries.find(({ percent }) => percent > 0)?.tag ?? '';
   const { stable } = placesIn(entries, target, tag);
@@ -237,9 +236,12 @@ const planCanary = (service: KubeObject, target: Target, guard: Guard): Requests
   if (isSameTemplate(now, target.succeeds?.released)) return ok([]);
   // Before the rollout has claimed it, this is only ever sent dry: then another template is what a webhook makes of ours.
   if (markOn(service, guard.holder) === guard.holder.value) {
-    if (!isSameTemplate(now, target.succeeds?.before)) return problem(`somebody changed the template of ${where}`);
+    if (!isSameTemplate(now, target.succeeds?.before))
+      return problem(`the template of ${where} was changed outside this rollout`);
     if (!isPinned(service, target))
-      return problem(`${where} would give a new revision all traffic: somebody put \`latestRevision: true\` back`);
+      return problem(
+        `${where} would send all traffic to a new revision, because \`latestRevision: true\` was restored outside this rollout`,
+      );
   }
   return replace(service, target, guard, target.succeeds?.released ?? null);
 };
@@ -316,7 +318,7 @@ const observe = (cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmSt
 const pinProgress = (service: KubeObject, target: Target): Progress =>
   isPinned(service, target) && isTrue(conditionNow(service, 'RoutesReady')) && isPinnedByStatus(service)
     ? DONE
-    : pending(`Knative to route by the name of ${target.succeeds?.stable}`);
+    : pending(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
 
 /** Reasons with which a revision will not come up (pkg/apis/serving/v1/revision_lifecycle.go). */
 const FINAL = new Set(['ContainerMissing', 'ProgressDeadlineExceeded']);
@@ -337,20 +339,20 @@ const canaryProgress = (cache: ObjectCache, service: KubeObject, target: Target)
   if (revision === null) {
     const made = madeOf(service, target);
     return made === null || made === name
-      ? pending(`Knative to make the revision ${name}`)
-      : { kind: 'failed', code: 'canary-not-ready', reason: `Knative made the revision ${made}, and not ${name}` };
+      ? pending(`Knative to create revision ${name}`)
+      : { kind: 'failed', code: 'canary-not-ready', reason: `Knative created revision ${made} instead of ${name}` };
   }
   const ready = conditionNow(revision, 'Ready');
   if (isTrue(ready)) return DONE;
   const why = problemOf(revision, podsIn(cache, target, 'canary')) ?? 'it is starting';
   return ready?.['status'] === 'False' && FINAL.has(textOf(ready['reason']) ?? '')
-    ? { kind: 'failed', code: 'canary-not-ready', reason: `The revision ${name} cannot start: ${why}` }
-    : pending(`the revision ${name} to be ready: ${why}`);
+    ? { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${why}` }
+    : pending(`revision ${name} to be ready: ${why}`);
 };
 
 /** Until another revision is the latest that is ready, `latestRevision: true` would lead to the refused one. */
 const withdrawProgress = (service: KubeObject, target: Target): Progress => {
-  if (isSameTemplate(templateOf(service), target.succeeds?.released)) return pending('the old template to be back');
+  if (isSameTemplate(templateOf(service), target.succeeds?.released)) return pending('the old template to be restored');
   const [created, ready] = [latestCreated(service), latestReady(service)];
   const isReady = isTrue(conditionNow(service, 'ConfigurationsReady')) && created === ready;
   if (isReady && ready !== target.canaryDeployment) return DONE;
@@ -376,20 +378,25 @@ const progress = (cache: ObjectCache, target: Target, stage: WorkloadStage): Pro
 const GROUP = 'serving.knative.dev';
 
 const permissions: readonly Permission[] = [
-  { group: GROUP, resource: 'services', verbs: ['get', 'patch'], why: 'deploy the new version, and the old one again' },
+  {
+    group: GROUP,
+    resource: 'services',
+    verbs: ['get', 'patch'],
+    why: 'deploy the new version, and restore the old one',
+  },
   {
     group: GROUP,
     resource: 'revisions',
     verbs: ['get', 'list'],
     // Without it a canary that dies is seen up to five seconds later.
     optional: ['watch'],
-    why: 'see whether a version is ready',
+    why: 'check that a revision is ready',
   },
   {
     group: '',
     resource: 'pods',
     verbs: ['list', 'create'],
-    why: "say why pods are not ready, send a pod of the canary's template as a dry run",
+    why: 'explain why pods are not ready, and dry-run a canary pod',
   },
 ];
 

@@ -46,7 +46,7 @@ const creation = ({ ref, body }: CopiedResource, target: Target, guard: Guard): 
 
 const planOne = (copiedResource: CopiedResource, cache: ObjectCache, target: Target, guard: Guard): Requests => {
   const { ref } = copiedResource;
-  if (ref.namespace !== target.namespace) return problem(`${refText(ref)} is not in the namespace of the rollout.`);
+  if (ref.namespace !== target.namespace) return problem(`${refText(ref)} is not in the rollout's namespace.`);
   const existing = objectIn(cache, ref);
   if (existing === null) return ok([creation(copiedResource, target, guard)]);
   if (existing.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is still being deleted.`);

@@ -195,8 +195,8 @@ export const fitsTheState = (companions: readonly CopiedResource[]): boolean =>
 const tooLarge = (companions: readonly CopiedResource[], namespace: string): readonly Finding[] => {
   if (fitsTheState(companions)) return [];
   const bytes = bytesOf(companions);
-  const message = `The copies for the canary would be ${companions.length} objects of ${Math.ceil(bytes / 1024)} KiB; ${MOST_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB can be kept in the state.`;
-  const advice = 'Copy fewer kinds, or let the large policies select the canary too.';
+  const message = `The canary needs ${companions.length} copied objects (${Math.ceil(bytes / 1024)} KiB), but the rollout's state can hold at most ${MOST_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB.`;
+  const advice = 'Copy fewer kinds, or change the large policies to select the canary too.';
   return [finding('copies-too-large', `namespace ${namespace}`, message, advice)];
 };
 
@@ -208,7 +208,7 @@ const strictBudgets = (companions: readonly CopiedResource[]): readonly Finding[
       finding(
         'pdb-blocks-eviction',
         refText(ref),
-        `${refText(ref)} will let no pod of the canary be evicted, as the one that it is a copy of: draining their nodes waits for the end of the rollout.`,
+        `${refText(ref)}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`,
       ),
     );
 

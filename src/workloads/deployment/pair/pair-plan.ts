@@ -30,11 +30,11 @@ const isHeld = (canary: Deployment, guard: Guard): boolean =>
 /** An image that is neither the one found nor the one released is somebody else's, and no reason to overwrite it. */
 const adoptImage = (canary: Deployment, ref: ObjectRef, pair: Pair, wanted: ContainerImage): Operations => {
   const container = canary.containers.find(({ name }) => name === wanted.container);
-  if (container === undefined) return problem(`${refText(ref)} has no container "${wanted.container}" any more.`);
+  if (container === undefined) return problem(`${refText(ref)} no longer has a container "${wanted.container}".`);
   if (isSameImage(container.image, wanted.image)) return ok([]);
   return container.image === foundImage(pair, wanted.container)
     ? ok(setImage(container, wanted.image))
-    : problem(`Somebody changed the image of the container "${wanted.container}" of ${refText(ref)}.`);
+    : problem(`The image of container "${wanted.container}" in ${refText(ref)} was changed outside this rollout.`);
 };
 
 /**
@@ -44,7 +44,7 @@ const adoptImage = (canary: Deployment, ref: ObjectRef, pair: Pair, wanted: Cont
 export const adoptPair = (cache: ObjectCache, target: Target, pair: Pair, replicas: number, guard: Guard): Requests => {
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(cache, target, 'canary');
-  if (canary === null) return problem(`${refText(ref)} does not exist any more.`);
+  if (canary === null) return problem(`${refText(ref)} no longer exists.`);
   if (canary.object.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is being deleted.`);
   const images = allOf(target.images.map((wanted) => adoptImage(canary, ref, pair, wanted)));
   if (!images.ok) return images;
@@ -84,10 +84,11 @@ export const giveBackProgress = (cache: ObjectCache, target: Target, images: 'fo
   const ref = deploymentRef(target, 'canary');
   const canary = deploymentIn(cache, target, 'canary');
   if (pair === null || canary === null) return DONE;
-  if (canary.replicas !== pair.replicas) return pending(`${refText(ref)} to have its ${pair.replicas} replicas back`);
+  if (canary.replicas !== pair.replicas)
+    return pending(`${refText(ref)} to be scaled back to ${pair.replicas} replicas`);
   if (images === 'found' && stillReleased(canary, target, pair).length > 0)
-    return pending(`${refText(ref)} to have its image back`);
+    return pending(`${refText(ref)} to be restored to its original image`);
   return isRolledOut(canary)
     ? DONE
-    : pending(`${refText(ref)} to be as it was: ${canary.status.ready} of ${pair.replicas} pods ready`);
+    : pending(`${refText(ref)} to be restored: ${canary.status.ready} of ${pair.replicas} pods ready`);
 };

@@ -41,8 +41,8 @@ const missingPair = (discovery: Discovery, name: string): Finding => {
   const near = nearest(name, names);
   const advice =
     near === null
-      ? 'Leave `canary-deployment` out: the canary is created and removed then.'
-      : `Did you mean "${near}"? Or leave \`canary-deployment\` out: the canary is created and removed then.`;
+      ? 'Remove `canary-deployment` to let the rollout create a temporary canary.'
+      : `Did you mean "${near}"? Or remove \`canary-deployment\` to let the rollout create a temporary canary.`;
   return finding('pair-missing', pairWhere(discovery), `${pairWhere(discovery)} does not exist.`, advice);
 };
 
@@ -61,17 +61,17 @@ const ownershipFindings = (discovery: Discovery, pair: Deployment): readonly Fin
   const owner = controllerOf(pair.object);
   const findings: Finding[] = [];
   if (owner !== undefined) {
-    const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would undo what the rollout writes.`;
-    const advice = 'Name a Deployment that nothing owns, or leave `canary-deployment` out.';
+    const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would revert the rollout's changes.`;
+    const advice = 'Use a Deployment without an owner, or remove `canary-deployment`.';
     findings.push(finding('controller-owns-canary', where, message, advice));
   }
   if (pair.object.metadata.labels?.[MANAGED_BY] === MANAGER) {
-    const message = `${where} was created by a rollout, which removes it at its end: it is not a canary Deployment of yours.`;
-    findings.push(finding('pair-made-by-rollout', where, message, 'Leave `canary-deployment` out.'));
+    const message = `${where} is a temporary canary. The rollout that created it will delete it.`;
+    findings.push(finding('pair-made-by-rollout', where, message, 'Remove `canary-deployment`.'));
   }
   if (marks.length === 0) return findings;
-  const message = `${where} carries the marks of a rollout of another Deployment (${someOf(marks)}).`;
-  const advice = 'Wait until that one has ended; if none is open, remove these labels.';
+  const message = `${where} is locked by a rollout of another Deployment (${someOf(marks)}).`;
+  const advice = 'Wait for that rollout to end. If none is in progress, remove these labels.';
   return [...findings, finding('pair-in-use', where, message, advice)];
 };
 
@@ -82,14 +82,14 @@ const healthFindings = (discovery: Discovery, pair: Deployment): readonly Findin
   ];
   const { status, replicas } = pair;
   if (pair.object.metadata.deletionTimestamp !== undefined)
-    return refuse('is being deleted', 'Create it again first, or leave `canary-deployment` out.');
+    return refuse('is being deleted', 'Recreate it first, or remove `canary-deployment`.');
   if (pair.paused) return refuse('is paused', `Run \`kubectl rollout resume deployment/${pair.name}\` first.`);
   if (!status.observed || status.updated < replicas || status.replicas !== status.updated) {
-    const numbers = `${status.updated} of ${replicas} pods updated, ${status.replicas} in all`;
+    const numbers = `${status.updated} of ${replicas} pods updated, ${status.replicas} total`;
     return refuse(`is in the middle of a rollout: ${numbers}`, 'Wait for it to finish, or undo it.');
   }
   if (isRolledOut(pair)) return [];
-  const text = `${where} has ${status.ready} of ${replicas} pods ready: it cannot be given back better than it was found.`;
+  const text = `${where} has only ${status.ready} of ${replicas} pods ready, and will be restored to that state after the rollout.`;
   return [finding('pair-pods-not-ready', where, text)];
 };
 
@@ -99,8 +99,8 @@ const imageFindings = (discovery: Discovery, pair: Deployment, version: Version)
     .map(({ container }) => {
       const names = pair.containers.map(({ name }) => name);
       const near = nearest(container, names) ?? (names.length === 1 ? names[0] : null);
-      const message = `${pairWhere(discovery)} has no container "${container}", which stable has and which is released. Its containers: ${someOf(names)}.`;
-      const advice = `Call ${near == null ? 'the one that runs this image' : `its container "${near}"`} "${container}" too; or remove that Deployment, and leave \`canary-deployment\` out.`;
+      const message = `${pairWhere(discovery)} has no container "${container}", which is being released. Its containers: ${someOf(names)}.`;
+      const advice = `Rename ${near == null ? 'the container that runs this image' : `container "${near}"`} to "${container}". Or delete that Deployment, and remove \`canary-deployment\`.`;
       return finding('pair-container-missing', pairWhere(discovery), message, advice);
     });
 
@@ -109,8 +109,8 @@ const versionFindings = (version: Version, stable: Deployment): readonly Finding
   if (version.template === null) return [];
   const paths = changedPaths(stable.template, version.template, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
-  const message = `The version before differs from now in more than images (${someOf(paths)}), and in your canary Deployment only images are set.`;
-  const advice = 'Leave `canary-deployment` out, so that the canary is a copy with the whole template of that version.';
+  const message = `The previous version differs from the current one in more than images (${someOf(paths)}), but only images are updated in an existing canary Deployment.`;
+  const advice = "Remove `canary-deployment`, so that the canary gets the previous version's full pod template.";
   return [finding('pair-rollback-template', 'canary-deployment', message, advice)];
 };
 
@@ -133,7 +133,7 @@ const differences = (
   const paths = changedPaths(template(stable), template(pair), 'template').filter((path) => !isReleased(path));
   if (paths.length === 0) return [];
   const where = pairWhere(discovery);
-  const text = `${where} differs from stable in more than images and labels: ${someOf(paths)}. The canary is judged with its own configuration, and stable keeps its own.`;
+  const text = `${where} differs from stable in more than images and labels: ${someOf(paths)}. The canary is analysed with its own configuration, which is not promoted to stable.`;
   return [finding('pair-template-differs', where, text)];
 };
 
@@ -141,7 +141,7 @@ const differences = (
 const earlyFindings = (discovery: Discovery, pair: Deployment, version: Version): readonly Finding[] => {
   if (discovery.request.unit === 'requests' || pair.replicas === 0) return [];
   if (!runsImages(pair.containers, version.images)) return [];
-  const message = `${pairWhere(discovery)} runs the new version already, with ${pair.replicas} pods behind the Service: users meet it before it is judged.`;
+  const message = `${pairWhere(discovery)} already runs the new version, with ${pair.replicas} pods behind the Service. Users reach it before it is analysed.`;
   const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${pair.name} --replicas=0\`.`;
   return [finding('pair-already-released', pairWhere(discovery), message, advice)];
 };
@@ -187,8 +187,8 @@ const armsSelector = (stable: Deployment, pair: Deployment): string =>
 const likenessFindings = (discovery: Discovery, stable: Deployment, pair: Deployment): readonly Finding[] => {
   if (Object.keys(ownLabels(stable, pair)).length > 0) return [];
   const label = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
-  const message = `The pods of ${pairWhere(discovery)} have no label that those of Deployment ${stable.name} have not.`;
-  const advice = `Give them one more: \`kubectl -n ${discovery.request.namespace} patch deployment ${pair.name} -p '${label}'\`.`;
+  const message = `The pods of ${pairWhere(discovery)} have no label that distinguishes them from those of Deployment ${stable.name}.`;
+  const advice = `Add a label: \`kubectl -n ${discovery.request.namespace} patch deployment ${pair.name} -p '${label}'\`.`;
   return [finding('pair-same-labels', pairWhere(discovery), message, advice)];
 };
 
@@ -211,7 +211,7 @@ const serviceFindings = (
     finding(
       'pair-direct-service',
       `Service ${namespace}/${one.metadata.name}`,
-      `Service ${namespace}/${one.metadata.name} selects the pods of ${pairWhere(discovery)} alone: whoever calls it meets the new version from the start, whatever the weight.`,
+      `Service ${namespace}/${one.metadata.name} selects only the pods of ${pairWhere(discovery)}. Its clients get the new version from the start, regardless of the weight.`,
     ),
   );
   if (unit === 'requests')
@@ -221,20 +221,26 @@ const serviceFindings = (
         finding(
           'pair-service-shared',
           `Service ${namespace}/${one.metadata.name}`,
-          `Service ${namespace}/${one.metadata.name} selects the pods of both ${stable.name} and ${pair.name}, so requests reach the canary past the route.`,
-          'Split by pods with `route: replicas`, or let the Service select the pods of stable alone.',
+          `Service ${namespace}/${one.metadata.name} selects the pods of both ${stable.name} and ${pair.name}, so requests can reach the canary without going through the route.`,
+          "Set `route: replicas` to split by pod count, or change the Service to select only stable's pods.",
           // Past the one that the route leads to, no weight could be kept.
           one === service ? {} : { allow: `Service/${one.metadata.name}` },
         ),
       ),
     ];
   if (service === null || both.includes(service)) return direct;
-  const others = both.length === 0 ? 'None of the namespace selects both.' : `These select both: ${namesOf(both)}.`;
+  const others =
+    both.length === 0 ? 'No Service in the namespace selects both.' : `These Services select both: ${namesOf(both)}.`;
   const where = `Service ${namespace}/${service.metadata.name}`;
-  const message = `${where} does not select the pods of ${pairWhere(discovery)}: with \`route: replicas\` they would get no traffic.`;
+  const message = `${where} does not select the pods of ${pairWhere(discovery)}, so they would get no traffic with \`route: replicas\`.`;
   return [
     ...direct,
-    finding('pair-service-mismatch', where, message, `${others} Name it with \`service\`, or split by a route.`),
+    finding(
+      'pair-service-mismatch',
+      where,
+      message,
+      `${others} Set \`service\` to a Service that does, or split traffic with a route.`,
+    ),
   ];
 };
 
@@ -246,8 +252,8 @@ const strangerFindings = (discovery: Discovery, pair: Deployment, relabel: Label
   const others = discovery.pods.filter((pod) => !own.includes(pod) && !isLeaving(pod, discovery));
   const stranger = others.find(({ metadata }) => matches(selector, metadata.labels ?? {}));
   if (stranger === undefined) return [];
-  const message = `The labels of ${pairWhere(discovery)} would also select pod ${stranger.metadata.name}, which is not the canary's.`;
-  return [finding('canary-selector-overlap', pairWhere(discovery), message, 'Remove it, or give it other labels.')];
+  const message = `The labels of ${pairWhere(discovery)} would also select pod ${stranger.metadata.name}, which is not part of the canary.`;
+  return [finding('canary-selector-overlap', pairWhere(discovery), message, 'Delete the pod, or change its labels.')];
 };
 
 /** A Service of ours, also where the user has one of the usual name: that one is left alone. */
@@ -291,10 +297,10 @@ export const adoptPair = (
   const name = discovery.request.canaryDeployment;
   if (name === null) return null;
   if (name === stable.name) {
-    const message = `\`canary-deployment\` names ${pairWhere(discovery)}, which is stable itself.`;
+    const message = `\`canary-deployment\` is set to ${pairWhere(discovery)}, which is the stable Deployment.`;
     return {
       adopted: null,
-      findings: [finding('pair-is-stable', 'canary-deployment', message, 'Name the other Deployment.')],
+      findings: [finding('pair-is-stable', 'canary-deployment', message, 'Set it to the canary Deployment.')],
     };
   }
   const pair = discovery.deployments.find((one) => one.name === name);

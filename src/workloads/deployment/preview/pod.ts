@@ -68,8 +68,8 @@ export const previewFindings = (discovery: Discovery, next: Deployment, own: Pre
       const { name } = object.metadata;
       const where = `${kind} ${request.namespace}/${name}`;
       const remove = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
-      const message = `${where} exists, and \`preview\` needs its name.`;
-      const advice = `Rename it, or remove it with \`${remove}\` if nothing needs it.`;
+      const message = `${where} already exists, and \`preview\` needs that name.`;
+      const advice = `Rename it, or delete it with \`${remove}\` if it is unused.`;
       return finding('preview-name-taken', where, message, advice);
     }),
     ...strangers
@@ -78,8 +78,8 @@ export const previewFindings = (discovery: Discovery, next: Deployment, own: Pre
         finding(
           'preview-pod-selected',
           what,
-          `${what} would select the pod of \`preview\`, which answers nobody but those who ask for it.`,
-          'Let it select pods by the value of a label that its own pods have, or leave `preview` out.',
+          `${what} would select the \`preview\` pod, which must only receive preview requests.`,
+          'Change its selector to match a label value of its own pods, or remove `preview`.',
         ),
       ),
   ];

@@ -40,10 +40,10 @@ const choose = (deployment: Containers, change: ImageChange): ContainerImage | F
   const [only, ...others] = same.length === 1 ? same : main;
   if (only !== undefined && others.length === 0) return { container: only.name, image: change.image };
   const lineOf = ({ name }: Container): string => `${name}=${change.image}`;
-  const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${main.length} containers (${known}), so an image must say which one it is for.`;
+  const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${main.length} containers (${known}), so \`image\` must specify the container.`;
   const advice =
     same.length > 1
-      ? `To release all that run its repository, write:\nimage: |\n${same.map((one) => `  ${lineOf(one)}`).join('\n')}`
+      ? `To update all containers that use this repository, set:\nimage: |\n${same.map((one) => `  ${lineOf(one)}`).join('\n')}`
       : main.map(lineOf).join(' or ');
   return finding('image-container-ambiguous', 'image', message, advice);
 };
@@ -67,8 +67,8 @@ const fitting = (deployment: Containers, changes: readonly ImageChange[]): reado
       finding(
         'image-repository-unknown',
         'image',
-        `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} runs the repository of ${image}. Its containers: ${deployment.containers.map((one) => `${one.name} (${one.image})`).join(', ')}.`,
-        'Of one image in several registries, give the one that the cluster pulls; else name its container: `container=image`.',
+        `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((one) => `${one.name} (${one.image})`).join(', ')}.`,
+        'If the image is in several registries, use the one that the cluster pulls from. Otherwise, specify the container as `container=image`.',
       ),
     ),
   ];
@@ -87,8 +87,8 @@ export const chooseImages = (deployment: Containers, changes: readonly ImageChan
         finding(
           'image-container-repeated',
           'image',
-          `Container "${container}" is given two images.`,
-          'Leave one of them out.',
+          `Two images are specified for container "${container}".`,
+          'Remove one of them.',
         ),
       ),
     ],
@@ -128,8 +128,8 @@ export const leftBehind = (stable: Deployment, next: readonly Container[]): read
     const left = same.filter((one) => !isSameImage(one.image, released.image) && !isTool(one, released));
     if (left.length === 0) return [];
     const lines = [released, ...left].map(({ name }) => `  ${name}=IMAGE`);
-    const message = `In Deployment ${stable.name} the ${left.map(state).join(', the ')}, while "${released.name}" gets another image of the same repository.`;
-    const advice = `To release them together, name each container in the workflow:\nimage: |\n${lines.join('\n')}`;
+    const message = `In Deployment ${stable.name}, the ${left.map(state).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
+    const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
     return finding('image-container-left-behind', 'image', message, advice);
   });
 };
@@ -171,19 +171,19 @@ const workers = (discovery: Discovery, stable: Deployment, images: readonly Cont
       const command = `kubectl -n ${namespace} set image deployment/${one.name} ${[...new Set(released)].join(' ')}`;
       return released.length === 0 ? [] : [{ name: one.name, command }];
     });
-  const then = "After a promotion, copy stable's image:";
+  const then = "After promotion, copy stable's image:";
   if (left.length <= MOST_APART)
     return left.map(({ name, command }) =>
       finding(
         'image-worker-left-behind',
         'image',
-        `Deployment ${namespace}/${name} runs the image that stable has now, and keeps it.`,
+        `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`,
         `${then}\n${command}`,
       ),
     );
   const commands = left.slice(0, MOST_COMMANDS).map(({ command }) => command);
   const more = left.length > MOST_COMMANDS ? [`# and ${left.length - MOST_COMMANDS} more`] : [];
-  const message = `${left.length} Deployments of ${namespace} run the image that stable has now, and keep it: ${someOf(left.map(({ name }) => name))}.`;
+  const message = `${left.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${someOf(left.map(({ name }) => name))}.`;
   const advice = [then, ...commands, ...more].join('\n');
   return [finding('image-worker-left-behind', 'image', message, advice)];
 };
@@ -199,7 +199,7 @@ const moving = (images: readonly ContainerImage[]): readonly Finding[] =>
       finding(
         'image-mutable-tag',
         'image',
-        `${image} goes by a tag that usually moves: pods that start later may run another build than the one that was judged, and a build that is pushed to it again is not released. Give each build a tag of its own, such as the commit, or name its digest.`,
+        `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed, and pushing the tag again does not release anything. Give each build a unique tag, such as the commit SHA, or use its digest.`,
       ),
     );
 
@@ -214,8 +214,8 @@ const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readon
     if (old === undefined || !repositoryOf(image).startsWith('docker.io/')) return [];
     const running = repositoryOf(old);
     if (running === repositoryOf(image) || !running.endsWith(`/${name}`)) return [];
-    const message = `${image} names no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}; container "${container}" runs ${old} now.`;
-    const advice = `If that is the name of the build before it was pushed, write ${running} in place of ${name}`;
+    const message = `${image} has no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}. Container "${container}" currently runs ${old}.`;
+    const advice = `If this is the local build name, use ${running} instead of ${name}.`;
     return [finding('image-without-registry', 'image', message, advice)];
   });
 

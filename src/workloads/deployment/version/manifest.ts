@@ -41,8 +41,8 @@ const portFindings = (service: KubeObject, now: Fields, next: Fields, isRouted: 
   const lost = portsLost(service, now, next);
   if (lost.length === 0) return [];
   const where = `Service ${service.metadata.namespace}/${service.metadata.name}`;
-  const message = `${where} leads to the port ${plain(someOf(lost))} of the pods, which the new version does not declare.`;
-  const advice = 'Let `targetPort` be a name that the port has in both versions; its number may then differ.';
+  const message = `${where} targets port ${plain(someOf(lost))}, which the new version does not declare.`;
+  const advice = 'Set `targetPort` to a port name that both versions have. The port number can then differ.';
   return [
     finding('service-port-lost', where, message, advice, {
       severity: isRouted && !getsTraffic(service, next) ? 'error' : 'warning',
@@ -74,9 +74,9 @@ const droppedFindings = ({ request: { version } }: Discovery, now: Fields, next:
   });
   const paths = [...absent(now, next), ...ofContainers];
   if (paths.length === 0) return [];
-  const message = `the manifest leaves out what the pods have now: ${plain(someOf(paths))}`;
+  const message = `The manifest omits settings that the running pods have: ${plain(someOf(paths))}.`;
   const advice =
-    'If another tool or `kubectl set` has put it there and the new version needs it, write it into the manifest.';
+    'If another tool or `kubectl set` added them and the new version needs them, add them to the manifest.';
   return [finding('manifest-drops-fields', version.manifest.file, message, advice)];
 };
 
@@ -93,8 +93,8 @@ const namespaceFindings = (
   { namespace, deployment }: Pick<WorkloadRequest, 'namespace' | 'deployment'>,
 ): readonly Finding[] => {
   if (manifest.namespace === null || manifest.namespace === namespace) return [];
-  const message = `the Deployment ${deployment} is for the namespace ${manifest.namespace}, and the release is in ${namespace}`;
-  const advice = `Give \`namespace: ${manifest.namespace}\`, or change the file.`;
+  const message = `The manifest puts Deployment ${deployment} in namespace ${manifest.namespace}, but the release targets ${namespace}.`;
+  const advice = `Set \`namespace: ${manifest.namespace}\`, or change the manifest.`;
   return [finding('manifest-namespace-mismatch', placeText(manifest, manifest.places.namespace), message, advice)];
 };
 
@@ -113,8 +113,8 @@ const selectorFindings = (manifest: Manifest, stable: Deployment): readonly Find
   const [live, written] = [stable.object['spec'], manifest.deployment['spec']];
   if (selectorOf(live) === selectorOf(written)) return [];
   const [now, next] = [fieldsOf(live)['selector'], fieldsOf(written)['selector']].map(selectorText);
-  const message = `the selector of the Deployment ${stable.name} is ${now} in the cluster and ${next} here, and it can never be changed`;
-  const advice = 'Write the selector that the Deployment has, or release under another name.';
+  const message = `The selector of Deployment ${stable.name} is ${now} in the cluster and ${next} in the manifest, but selectors are immutable.`;
+  const advice = 'Use the existing selector, or release under a different name.';
   return [finding('manifest-selector-changed', placeText(manifest, manifest.places.selector), message, advice)];
 };
 
@@ -129,8 +129,8 @@ const misplacedFindings = ({ file, places, deployment }: Manifest): readonly Fin
         finding(
           'manifest-misplaced-field',
           `${file}:${places.deployment.line}`,
-          `\`spec.${key}\` is no field of a ${String(deployment['kind'])}, and the pods do not get it`,
-          `Indent it so that it stands in \`${home}\`.`,
+          `\`spec.${key}\` is not a field of a ${String(deployment['kind'])}, so it does not reach the pods.`,
+          `Move it under \`${home}\`.`,
         ),
       ),
   );
@@ -150,10 +150,10 @@ const leftFindings = (manifest: Manifest, stable: Deployment): readonly Finding[
   const bringsRecreate = fieldsOf(spec['strategy'])['type'] === 'Recreate' && paths.includes('spec.strategy.type');
   if (paths.length === 0) return [];
   const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
-  const message = `of the ${String(manifest.deployment['kind'])} ${stable.name} only the pod template is released; these differ from the cluster and stay as they are there: ${paths.slice(0, LISTED).join(', ')}${more}`;
+  const message = `Only the pod template of ${String(manifest.deployment['kind'])} ${stable.name} is released. These fields differ from the cluster and are not applied: ${paths.slice(0, LISTED).join(', ')}${more}.`;
   const advice = bringsRecreate
-    ? 'Take the strategy Recreate out of the file before you apply it: the next release would be refused for it.'
-    : 'Apply them with your own deploy step, and only after a promotion: the file has the new pod template too.';
+    ? 'Remove the Recreate strategy from the file before you apply it, or the next release will be rejected.'
+    : 'Apply them in your own deploy step, after promotion. The file also contains the new pod template.';
   return [
     finding('manifest-unreleased-fields', `${manifest.file}:${manifest.places.deployment.line}`, message, advice),
   ];
@@ -185,7 +185,9 @@ const creation = (manifest: Manifest, { namespace, deployment }: WorkloadRequest
 const noReplicas = (manifest: Manifest): readonly Finding[] => {
   if (fieldsOf(manifest.deployment['spec'])['replicas'] !== 0) return [];
   const where = placeText(manifest, manifest.places.deployment);
-  return [finding('manifest-zero-replicas', where, 'with `replicas: 0` nothing would run', 'Write at least 1.')];
+  return [
+    finding('manifest-zero-replicas', where, 'With `replicas: 0`, no pods would run.', 'Set `replicas` to 1 or more.'),
+  ];
 };
 
 /**

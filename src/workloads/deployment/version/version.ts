@@ -36,11 +36,11 @@ const whereOf = ({ request }: Discovery): string => `Deployment ${request.namesp
 const nothing = (discovery: Discovery, stable: Deployment): Finding => {
   const where = whereOf(discovery);
   const keepsNone = asKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
-  const again = 'Release the earlier image with `command: run`';
+  const again = 'Release the previous image with `command: run`';
   const message = keepsNone
-    ? `${where} keeps no earlier ReplicaSet (revisionHistoryLimit: 0), so nothing says what it ran before.`
-    : `${where} has no earlier ReplicaSet with another pod template.`;
-  const advice = keepsNone ? `${again}, and set revisionHistoryLimit to 1 or more for the next time.` : `${again}.`;
+    ? `${where} has revisionHistoryLimit: 0, so there is no ReplicaSet of a previous version.`
+    : `${where} has no earlier ReplicaSet with a different pod template.`;
+  const advice = keepsNone ? `${again}, and set revisionHistoryLimit to 1 or more for future rollbacks.` : `${again}.`;
   return finding('rollback-no-revision', where, message, advice);
 };
 
@@ -56,7 +56,7 @@ const previousOf = (discovery: Discovery, stable: Deployment): KubeObject | null
 
 /** What the new template is called in messages. */
 const nameOf = ({ request }: Discovery): string =>
-  request.version.kind === 'manifest' ? 'the manifest' : 'the version before';
+  request.version.kind === 'manifest' ? 'the manifest' : 'the previous version';
 
 const unsafe = (discovery: Discovery, message: string): Finding =>
   finding(
@@ -64,8 +64,8 @@ const unsafe = (discovery: Discovery, message: string): Finding =>
     whereOf(discovery),
     message,
     discovery.request.version.kind === 'manifest'
-      ? 'Keep this label in the pod template as it is in the cluster.'
-      : 'Release the earlier image with `command: run`, which keeps the labels as they are now.',
+      ? 'Keep this pod template label at its current value in the cluster.'
+      : 'Release the previous image with `command: run`, which keeps the current labels.',
   );
 
 /** The old labels once kept its pods in these selectors; who has changed a selector since would lose them by a promotion. */
@@ -76,11 +76,11 @@ const labelFindings = (discovery: Discovery, stable: Deployment, next: Deploymen
   return [
     ...(matches(stable.selector, next.labels)
       ? []
-      : [unsafe(discovery, `${whereOf(discovery)} does not select pods of ${nameOf(discovery)}.`)]),
+      : [unsafe(discovery, `${whereOf(discovery)} does not select the pods of ${nameOf(discovery)}.`)]),
     ...lost.map((service) =>
       unsafe(
         discovery,
-        `Service ${service.metadata.name} selects the pods of now, but not those of ${nameOf(discovery)}, which lack ${labelText(lacking(service, next))}.`,
+        `Service ${service.metadata.name} selects the current pods, but not those of ${nameOf(discovery)}, which lack ${labelText(lacking(service, next))}.`,
       ),
     ),
   ];
@@ -99,7 +99,7 @@ const moreThanImages = (
   const paths = changedPaths(now, before, 'template').filter((path) => !path.endsWith('.image'));
   if (paths.length === 0) return [];
   const more = paths.length > LISTED ? `, and ${paths.length - LISTED} more` : '';
-  const message = `Revision ${revision} of ${whereOf(discovery)} differs from now in more than images: ${paths.slice(0, LISTED).join(', ')}${more}.`;
+  const message = `Revision ${revision} of ${whereOf(discovery)} differs from the current version in more than images: ${paths.slice(0, LISTED).join(', ')}${more}.`;
   return [finding('rollback-changes-config', whereOf(discovery), message)];
 };
 
@@ -169,4 +169,4 @@ export const movingLabels = (
 ): readonly Finding[] =>
   Object.keys(relabel)
     .filter((key) => stable.labels[key] !== next.labels[key])
-    .map((key) => unsafe(discovery, `The label ${key} of ${nameOf(discovery)} has another value than now.`));
+    .map((key) => unsafe(discovery, `Label ${key} has a different value in ${nameOf(discovery)}.`));
