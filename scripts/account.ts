@@ -32,6 +32,14 @@ const permissions = (): readonly Permission[] =>
       verbs: [...needed.verbs, ...optional.filter((verb) => verb === 'watch')],
     }));
 
+/** For docs/reference/rbac.md: the Role of account.yaml, with each rule's purpose above it. */
+export const minimalRole = (): string => {
+  const granted = permissions();
+  const lines = roleYaml(granted, SHOP).trimEnd().split('\n');
+  const rules = lines.splice(-granted.length).flatMap((rule, index) => [`  # ${granted[index]?.why}`, rule]);
+  return ['```yaml', ...lines, ...rules, '```'].join('\n');
+};
+
 const binding = (namespace: string): string =>
   `apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
