@@ -273,13 +273,16 @@ export const WORKLOAD_CATALOG = {
     "A VerticalPodAutoscaler resizes only stable's pods. Set `updateMode: Off` during the release.",
   ),
   // Your own canary Deployment
-  'pair-missing': error('deployment-not-found', '`canary-deployment` does not exist. Fix the name, or remove the input.'),
+  'pair-missing': error(
+    'deployment-not-found',
+    '`canary-deployment` does not exist. Fix the name, or remove the input.',
+  ),
   'pair-is-stable': error('invalid-config', '`canary-deployment` names stable. Name the other Deployment.'),
   'pair-made-by-rollout': error(
     'object-exists',
     '`canary-deployment` names a canary that a rollout created. Remove the input.',
   ),
-  'pair-in-use': error('lock-held', 'Another Deployment's rollout uses `canary-deployment`. Wait until it ends.'),
+  'pair-in-use': error('lock-held', 'A rollout of another Deployment uses `canary-deployment`. Wait until it ends.'),
   'pair-not-healthy': error(
     'canary-not-ready',
     '`canary-deployment` is paused, being deleted or rolling out. Resume it, or wait.',
