@@ -200,7 +200,7 @@ describe.concurrent('a comment that must not be trusted', () => {
       });
       const command = await commented(shop, comment, 'abort');
 
-      expectRefused(shop, command, comment, ['-1'], /did not say/);
+      expectRefused(shop, command, comment, ['-1'], /could not verify/);
       expect(shop.cluster.calls.slice(calls)).toEqual([]);
     }),
   );

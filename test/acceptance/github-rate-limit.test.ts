@@ -193,7 +193,7 @@ describe('`/canary abort` while the rate limit is exhausted', () => {
       expect(abort.durationMs).toBeLessThan(5_000);
       expect(abort.outputs['reason']).toMatch(/rate limit .* until \d\d:\d\d:\d\d UTC.*workflow_dispatch/);
       expect(shop.github.reactions.map(({ content }) => content)).toEqual(['-1']);
-      expect(shop.github.comments.at(-1)?.body).toContain('nothing was done');
+      expect(shop.github.comments.at(-1)?.body).toContain('was refused');
 
       shop.github.rateLimit.drain(50 * MINUTE);
       await shop.release({ command: 'abort', image: '' });

@@ -99,11 +99,12 @@ describe('the report', () => {
   test(
     "of a rollback has the canary's first errors above the steps, and leads to a page that exists",
     inShop({ rps: 100 }, async (shop) => {
-      const { summary } = await shop.release({ image: BAD, metrics: ERRORS_METRIC, 'pod-logs': 'summary' });
+      const env = { GITHUB_ACTION_REPOSITORY: 'platform/canary', GITHUB_ACTION_REF: 'v1' };
+      const { summary } = await shop.release({ image: BAD, metrics: ERRORS_METRIC, 'pod-logs': 'summary' }, { env });
 
       const [top] = summary.split('\n|');
       expect(top).toContain(LINE);
-      const [, page] = /\[My release was rolled back: what now\?\]\(\S+\/v1\/(\S+)\)/.exec(top ?? '') ?? [];
+      const [, page] = /\]\(\S+\/platform\/canary\/blob\/v1\/(\S+)\)/.exec(top ?? '') ?? [];
       expect(existsSync(new URL(`../../${page}`, import.meta.url))).toBe(true);
     }),
   );
