@@ -20,7 +20,7 @@ import type { Suite } from '../harness/suite.ts';
 import { claimByTraefik, presetMetrics } from './presets.ts';
 
 const WEIGHTS = [5, 20, 50] as const;
-/** The budget of a step: docs/decisions/2026-11-21-polling-with-a-budget.md */
+/** The budget of a step: docs/decisions/rollout.md */
 const REQUESTS_A_MINUTE = 60;
 
 /** An identity with the Role that `plan` prints, and nothing else. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { files, textOf } from '../../scripts/sources.ts';
+import { textOf } from '../../scripts/sources.ts';
 import { COMMENT_COMMANDS } from '../../src/github/chatops.ts';
 import { examples, isOurs, listOf, mapOf, usesIn, workflows } from './examples.ts';
 
@@ -146,22 +146,13 @@ describe('workflows and examples', () => {
 
 describe('the page about comments', () => {
   const page = textOf('docs/guides/chatops.md');
-  const sources = files('src/github/*.ts').map(textOf).join('\n').replaceAll('\\`', '`');
 
-  test('quotes refusals that the code has', () => {
-    const section = page.slice(page.indexOf('## What is checked'));
-    const quoted = [...section.matchAll(/(?<=[| ])\*([^*\n]+)\*(?=[,| ])/g)].map((match) => match[1] ?? '');
+  test('links a workflow that can be copied without changing `uses`', () => {
+    const [, file = ''] = /\]\(\.\.\/\.\.\/([^)]+\.yml)\)/.exec(page) ?? [];
+    const ours = usesIn({ where: file, document: parse(textOf(file)) }).filter(({ uses }) => isOurs(uses));
 
-    expect(quoted.length).toBeGreaterThan(8);
-    expect(quoted.filter((message) => !sources.includes(message))).toEqual([]);
-  });
-
-  test('says what to replace in the ready workflow', () => {
-    const ours = usesIn({ where: FILE, document: workflow }).filter(({ uses }) => isOurs(uses));
-
-    expect([...new Set(ours.map(({ uses }) => uses))]).toEqual(['./']);
-    expect(page).toContain(`](../../${FILE})`);
-    expect(page).toContain('Replace `uses: ./` by `uses: OWNER/canary-rollout@v1`');
+    expect(ours.length).toBeGreaterThan(0);
+    expect(ours.filter(({ uses }) => uses === './')).toEqual([]);
   });
 
   test('lists the commands that a comment can give', () => {

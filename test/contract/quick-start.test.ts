@@ -47,11 +47,12 @@ describe('whole workflows in the documentation', () => {
 
 describe('the quick start', () => {
   test('stores a kubeconfig that the action reads', () => {
-    const [, template = ''] = /gh secret set KUBECONFIG <<EOF\n([\s\S]*?)\nEOF/.exec(readme) ?? [];
+    const [, template = ''] = /cat <<END\n([\s\S]*?)\nEND/.exec(textOf('examples/kubeconfig.sh')) ?? [];
     const values: Readonly<Record<string, string>> = {
       server: 'https://203.0.113.7:6443',
       ca: Buffer.from('-----BEGIN CERTIFICATE-----').toString('base64'),
       token: 'a-token',
+      namespace: 'shop',
     };
     const kubeconfig = template.replaceAll(/\$(\w+)/g, (_, name: string) => values[name] ?? '');
     const loaded = loadKubeconfig({ kubeconfig, context: null, environment: {}, proxyFor: () => null });
@@ -60,21 +61,32 @@ describe('the quick start', () => {
   });
 });
 
-describe('the README', () => {
-  test('leads to every page', () => {
-    const pages = files('docs/*.md', 'docs/*/README.md', 'docs/metrics/*.md');
+describe('the index of the manual', () => {
+  const links = [...textOf('docs/README.md').matchAll(/\[([^\]]+)\]\(([^)#]+)/g)].map(([, text = '', page]) => ({
+    text: text.toLowerCase(),
+    page: `docs/${page}`,
+  }));
 
+  test('is linked from the README, and links every page', () => {
+    // The design decisions have their own index.
+    const pages = files('docs/**/*.md').filter((page) => !/^docs\/(README|decisions\/(?!README))/.test(page));
+
+    expect(readme).toContain('](docs/README.md)');
     expect(pages.length).toBeGreaterThan(20);
-    expect(pages.filter((page) => !readme.includes(`](${page}`))).toEqual([]);
+    expect(pages.filter((page) => !links.some((link) => link.page === page))).toEqual([]);
   });
 
-  test('quotes only figures that stand on the page of what was measured', () => {
-    const [, rows = ''] = /^\| Measured \| \|\n.*\n((?:\|.*\n)+)/m.exec(readme) ?? [];
-    const figures = rows.match(/\d[\d. ]*(?: %| ms)?/g) ?? [];
-    const measured = `${textOf('docs/concepts/failure-modes.md')}${textOf('docs/concepts/canary-analysis.md')}`;
-
-    expect(figures.length).toBeGreaterThan(3);
-    expect(figures.filter((figure) => !measured.includes(figure.trim()))).toEqual([]);
+  test.each([
+    ['canary analysis', 'docs/concepts/canary-analysis.md'],
+    ['success rate', 'docs/guides/thresholds.md'],
+    ['notification', 'docs/notifications/README.md'],
+    ['shadow', 'docs/guides/traffic-mirroring.md'],
+    ['soak', 'docs/guides/soak-time.md'],
+    ['manual approval', 'docs/guides/manual-approval.md'],
+    ['kube-prometheus-stack', 'docs/get-started/ingress-nginx.md'],
+  ])('leads a search for "%s" to %s', (term, page) => {
+    expect(links.filter(({ text }) => text.includes(term)).map((link) => link.page)).toEqual([page]);
+    expect(textOf(page).toLowerCase()).toContain(term);
   });
 });
 

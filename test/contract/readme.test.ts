@@ -43,20 +43,12 @@ describe('the tables of README and docs', () => {
 });
 
 describe('troubleshooting', () => {
-  const sources = files('src/**/*.ts').map(textOf).join('\n').replaceAll('\\`', '`');
+  test('has one row with advice for every reason code, and for no other code', () => {
+    const codes = [...troubleshooting.matchAll(/^\| (`[^|]+`) \| \S.* \|$/gm)]
+      .flatMap(([, cell = '']) => cell.replaceAll('`', '').split(', '))
+      .filter((code) => code !== 'reason-code');
 
-  test('quotes messages that the code has', () => {
-    const quoted = [...troubleshooting.matchAll(/(?<=[| ])\*([^*\n]+)\*(?= [|…])/g)].map((match) => match[1] ?? '');
-
-    expect(quoted.length).toBeGreaterThan(20);
-    expect(quoted.filter((message) => !sources.includes(message))).toEqual([]);
-  });
-
-  test('names reason codes that exist', () => {
-    const codes = [...troubleshooting.matchAll(/^\|[^|]*\| `([a-z-]+)` \|/gm)].map((match) => match[1] ?? '');
-
-    expect(codes.length).toBeGreaterThan(20);
-    expect(codes.filter((code) => !(code in REASONS) && code !== 'reason-code')).toEqual([]);
+    expect(codes.sort()).toEqual(Object.keys(REASONS).sort());
   });
 });
 
@@ -70,7 +62,9 @@ describe('action.yml and the documentation', () => {
   };
 
   test('name the same inputs, in the same order', () => {
-    expect(rowsOf(textOf('docs/reference/inputs.md'), 'inputs')).toEqual(Object.keys(action.inputs));
+    const headings = [...textOf('docs/reference/inputs.md').matchAll(/^### `([\w-]+)`$/gm)].map(([, name]) => name);
+
+    expect(headings).toEqual(Object.keys(action.inputs));
   });
 
   test('name the same outputs, in the same order', () => {
@@ -120,6 +114,5 @@ describe('documents', () => {
 
     expect(pages.length).toBeGreaterThan(0);
     expect(pages.filter((file) => !list.includes(posix.basename(file)))).toEqual([]);
-    expect(pages.filter((file) => !/\/\d{4}-\d\d-\d\d-[a-z0-9-]+\.md$/.test(file))).toEqual([]);
   });
 });

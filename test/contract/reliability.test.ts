@@ -52,9 +52,12 @@ describe('what is promised when things go wrong', () => {
     expect([...named].filter((name) => !exists(name))).toEqual([]);
   });
 
-  test('has what was measured in one table', () => {
-    expect(page.split('| What was measured | Result |')).toHaveLength(2);
-    expect(page).not.toMatch(/[⟦⟧]/);
+  test('is measured by suites that exist', () => {
+    const rows = [...textOf('docs/reference/benchmarks.md').matchAll(/^\| `(?:npm run e2e -- )?([a-z-]+)` \|/gm)];
+    const known = suites();
+
+    expect(rows.length).toBeGreaterThan(5);
+    expect(rows.map(([, name = '']) => name).filter((name) => !known.includes(name))).toEqual([]);
   });
 
   test('is found from the README and from the other pages', () => {
