@@ -8,6 +8,7 @@ import { conformance } from './conformance.ts';
 import { crash } from './crash.ts';
 import { endpoints } from './endpoints.ts';
 import { engines } from './engines/index.ts';
+import { examples } from './examples.ts';
 import { faults } from './faults.ts';
 import { fitness } from './fitness.ts';
 import { gitops } from './gitops.ts';
@@ -90,6 +91,7 @@ export const SUITES: readonly Suite[] = [
   blueGreen,
   engines,
   stores,
+  examples,
 ];
 
 /**
@@ -114,4 +116,5 @@ export const SHORT: readonly Suite[] = [
   fitness,
   proxies,
   prometheus,
+  examples,
 ];

@@ -93,7 +93,28 @@ export const countInPod = (
   );
 };
 
-/** A router counts a request whose client gave up as 499 (Traefik) or 0 (Istio), and a dropped connection as 502. */
+/**
+ * ingress-nginx as a ServiceMonitor without `honorLabels` stores it: `namespace` and `service` are the controller's. Every
+ * request has stable's Service, and `canary` has the canary's upstream (rootfs/etc/nginx/lua/monitor.lua, v1.15.1).
+ */
+const countInNginx = (target: Target, service: string, { code, ms }: Response): void => {
+  const labels = {
+    pod: 'ingress-nginx-controller-0',
+    namespace: 'ingress-nginx',
+    service: 'ingress-nginx-controller-metrics',
+    exported_namespace: 'shop',
+    exported_service: 'checkout',
+    method: 'GET',
+    path: '/',
+    status: String(code === HANGS ? 499 : code),
+    ...(service !== 'checkout' && { canary: `shop-${service}-80` }),
+  };
+  const family = { name: 'nginx_ingress_controller_request_duration_seconds', bounds: LATENCY_BUCKETS };
+  increment(target, `${service} ${code}`, 'nginx_ingress_controller_requests', labels);
+  observe(target, `${service} ${code}`, family, labels, ms / 1000);
+};
+
+/** A router counts a request whose client gave up as 499 (Traefik, nginx) or 0 (Istio), and a dropped connection as 502. */
 export const countInRouter = ({ exporter }: Scenario, target: Target, service: string, response: Response): void => {
   const code = response.code === DROPS ? 502 : response.code;
   const key = `${service} ${code}`;
@@ -121,5 +142,5 @@ export const countInRouter = ({ exporter }: Scenario, target: Target, service: s
     };
     increment(target, key, 'istio_requests_total', labels);
     observe(target, key, { name: 'istio_request_duration_milliseconds', bounds: ISTIO_BUCKETS }, labels, response.ms);
-  }
+  } else if (exporter === 'nginx') countInNginx(target, service, { ...response, code });
 };

@@ -5,7 +5,7 @@ import { parseAllDocuments } from 'yaml';
 import type { Rule } from '../cluster/access.ts';
 import { isReady } from '../cluster/kubelet.ts';
 import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
-import { type Sandbox, startSandbox } from '../index.ts';
+import { type Sandbox, type SandboxOptions, startSandbox } from '../index.ts';
 import { randomStream } from '../random.ts';
 import type { RunResult } from '../runner/index.ts';
 import { shopObjects } from '../shop.ts';
@@ -51,14 +51,24 @@ const objectsOf = ({ replicas = 3, probePath = '/healthz', probeSeconds = 10 }: 
   return objects;
 };
 
-const platformOf = (sandbox: Sandbox, scrapeMs: number): Platform => {
+/** What runs in the cluster, and how users reach it. */
+export interface Deployed {
+  readonly objects: readonly object[];
+  readonly newImage: string;
+  /** The route's key in the data plane, such as `httproute/shop/checkout`; null: users call the Service. */
+  readonly route: string | null;
+}
+
+const WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1 }];
+
+const platformOf = (sandbox: Sandbox, { newImage, route }: Deployed, scrapeMs: number): Platform => {
   const { cluster } = sandbox;
   const cache = { revision: -1, pods: new Map<string, PodStatus>() };
   const pods = (): ReadonlyMap<string, PodStatus> => {
     const { revision } = cluster.context.store.counter;
     if (revision === cache.revision) return cache.pods;
     const statuses = cluster.list('v1', 'Pod', 'shop').map((pod): [string, PodStatus] => {
-      const isNew = viewSpec<PodTemplate['spec']>(pod).containers[0]?.image.startsWith(NEW_IMAGE) === true;
+      const isNew = viewSpec<PodTemplate['spec']>(pod).containers[0]?.image.startsWith(newImage) === true;
       return [pod.metadata.uid ?? '', { name: pod.metadata.name, isNew, isReady: isReady(pod) }];
     });
     return Object.assign(cache, { revision, pods: new Map(statuses) }).pods;
@@ -66,11 +76,13 @@ const platformOf = (sandbox: Sandbox, scrapeMs: number): Platform => {
   return {
     pods: () => [...pods().values()],
     backends: () =>
-      (cluster.dataPlane.rules.get('httproute/shop/checkout')?.[0]?.backends ?? []).map(({ service, weight }) => ({
-        service: service.replace('shop/', ''),
-        weight,
-        pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => pods().get(uid)?.name ?? []),
-      })),
+      (route === null ? WITHOUT_ROUTE : (cluster.dataPlane.rules.get(route)?.[0]?.backends ?? [])).map(
+        ({ service, weight }) => ({
+          service: service.replace('shop/', ''),
+          weight,
+          pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => pods().get(uid)?.name ?? []),
+        }),
+      ),
     restart: (pod) => sandbox.restart('shop', pod),
     samples: sandbox.prometheus.samples,
     scrapeMs,
@@ -98,30 +110,41 @@ const release = async (sandbox: Sandbox, app: App, inputs: Readonly<Record<strin
   return { run, seconds, onNew: onNew - before.onNew, harmed: harmed - before.harmed };
 };
 
-/** Runs `body` while the scenario's app serves its users. Needs virtual time. */
-export const withApp = async <Value>(
+/** Runs `body` while the scenario's users call what is deployed. Needs virtual time. */
+export const withUsers = async <Value>(
   scenario: Scenario,
-  seed: number,
-  body: (app: AppSandbox) => Promise<Value>,
+  deployed: Deployed,
+  options: Pick<SandboxOptions, 'github' | 'namespaces'> & { readonly seed: number },
+  body: (sandbox: Sandbox, app: App) => Promise<Value>,
 ): Promise<Value> => {
+  const { seed } = options;
   const pace = { startDelayMs: (scenario.startSeconds ?? 10) * 1000, stopDelayMs: 5_000 };
-  const sandbox = await startSandbox({ seed, pace, prometheus: { scrapeIntervalMs: NEVER_MS } });
-  sandbox.cluster.apply(objectsOf(scenario));
+  const sandbox = await startSandbox({ ...options, pace, prometheus: { scrapeIntervalMs: NEVER_MS } });
+  sandbox.cluster.apply(deployed.objects);
   await sleep(HISTORY_MS + pace.startDelayMs + 5_000);
-  const app = createApp(scenario, platformOf(sandbox, scrapeMsOf(seed)), seed);
+  const app = createApp(scenario, platformOf(sandbox, deployed, scrapeMsOf(seed)), seed);
   for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) app.tick(at);
   const timer = setInterval(() => app.tick(Date.now()), TICK_MS);
   try {
     await sleep(Math.floor(randomStream(seed)() * 30_000));
-    const image = scenario.logsErrors ? `${NEW_IMAGE}-noisy` : NEW_IMAGE;
-    return await body({
-      sandbox,
-      release: (inputs) => release(sandbox, app, { image, ...scenario.inputs, ...inputs }),
-    });
+    return await body(sandbox, app);
   } finally {
     clearInterval(timer);
     await sandbox.stop();
   }
+};
+
+/** Runs `body` while the scenario's app serves its users behind an HTTPRoute. Needs virtual time. */
+export const withApp = <Value>(
+  scenario: Scenario,
+  seed: number,
+  body: (app: AppSandbox) => Promise<Value>,
+): Promise<Value> => {
+  const deployed = { objects: objectsOf(scenario), newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
+  const image = scenario.logsErrors ? `${NEW_IMAGE}-noisy` : NEW_IMAGE;
+  return withUsers(scenario, deployed, { seed }, (sandbox, app) =>
+    body({ sandbox, release: (inputs) => release(sandbox, app, { image, ...scenario.inputs, ...inputs }) }),
+  );
 };
 
 /** One whole release of the scenario. */

@@ -57,7 +57,7 @@ export interface Client extends Response {
  * Who counts the requests. `pods`: the app, with a `handler` label, probes and scrapes included. `express`: the app without a
  * path label, probes included (express-prom-bundle 8.0.0 with its defaults).
  */
-export type Exporter = 'pods' | 'express' | 'traefik' | 'istio';
+export type Exporter = 'pods' | 'express' | 'traefik' | 'istio' | 'nginx';
 
 /** An application, its users, and what a release changes. */
 export interface Scenario {
