@@ -1,97 +1,53 @@
-// `npm run demo`: two releases of shop/checkout in the sandbox, a good one and one that fails 5 % of its requests, run by
-// the shipped dist/ as a GitHub runner would. No account, no cluster; everything listens on 127.0.0.1 and ends with it.
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
-import { pullRequestEvent } from './github/events.ts';
-import type { Sandbox } from './index.ts';
-import { startSandbox } from './index.ts';
-import type { RunResult } from './runner/index.ts';
-import { ERRORS_METRIC, shopObjects } from './shop.ts';
+// `npm run demo`: plays examples/gateway-api twice, with a good version and with one that breaks a single URL path.
+// Cluster, Prometheus, GitHub and users are simulated in this process, and time is virtual.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { program } from '../src/action/program.ts';
+import { start } from '../src/action/start.ts';
+import { formatCount, formatDuration } from '../src/util/format.ts';
+import type { Scenario } from './app/scenario.ts';
+import { readExample } from './examples/folder.ts';
+import { COMMIT, withExample } from './examples/play.ts';
+import { pushEvent } from './github/events.ts';
+import { startVirtual } from './virtual/index.ts';
 
-const ROOT = resolve(import.meta.dirname, '..');
-const BUNDLE = join(ROOT, 'dist', 'index.js');
-const REPORTS = join(ROOT, 'demo-reports');
-const HEAD = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
-const RPS = 200;
+const REPORTS = join(import.meta.dirname, '../demo-reports');
 
-const INPUTS = {
-  deployment: 'checkout',
-  namespace: 'shop',
-  route: 'httproute/checkout',
-  weights: '20, 50',
-  interval: '3s',
-  drain: '2s',
-  prometheus: 'service://monitoring/prometheus:9090',
-  metrics: ERRORS_METRIC,
-  'fail-on-rollback': 'false',
-} as const;
-
-interface Release {
-  readonly name: string;
+interface Release extends Scenario {
   readonly title: string;
-  readonly image: string;
 }
 
 const RELEASES: readonly Release[] = [
-  { name: 'good', title: 'a good release', image: 'registry.example/checkout:1.4.2' },
-  { name: 'failing', title: 'a release that fails 5 % of its requests', image: 'registry.example/checkout:1.5.0-bad5' },
+  { name: 'good', title: 'A good version', expect: 'promoted' },
+  {
+    name: 'broken-route',
+    title: 'A version that returns 500 on /checkout, which is 2% of all requests',
+    expect: 'rolled-back',
+    change: ({ route }, { isNew }) => (isNew && route === '/checkout' ? { code: 500, harmed: true } : null),
+  },
 ];
 
-const say = (line = ''): void => console.log(line);
+const say = (line: string): void => console.log(line);
 
-const write = (file: string, text: string): string => {
-  const path = join(REPORTS, file);
-  writeFileSync(path, text);
-  return relative(process.cwd(), path);
-};
-
-/** What users went through while the release ran, counted by who sent the requests. */
-const usersSay = (sandbox: Sandbox, since: number): string => {
-  const records = sandbox.traffic.records.filter(({ at }) => at >= since);
-  const lost = records.filter(({ lost: why }) => why !== null).length;
-  const failed = records.filter(({ code, lost: why }) => why === null && code >= 500).length;
-  return `${records.length} requests by users: ${failed} answered 5xx by a version, ${lost} lost by the rollout`;
-};
-
-const reports = (sandbox: Sandbox, name: string, result: RunResult): string[] => [
-  write(`${name}-summary.md`, result.summary),
-  ...sandbox.github.comments.slice(-1).map(({ body }) => write(`${name}-comment.md`, body)),
-];
-
-const release = async (sandbox: Sandbox, { name, title, image }: Release): Promise<string[]> => {
-  say(`\n━━ ${title}: ${image} ━━`);
-  const since = Date.now();
-  const result = await sandbox.run({
-    bundle: BUNDLE,
-    inputs: { ...INPUTS, image },
-    event: pullRequestEvent({ number: 7, headSha: HEAD }),
-    onLine: say,
+const play = (release: Release): Promise<void> =>
+  withExample(readExample('gateway-api'), release, async ({ trigger, app }) => {
+    const before = app.totals();
+    const [run] = await trigger(pushEvent(COMMIT), { onLine: say });
+    const { users, harmed } = app.totals();
+    const status = run?.outputs['status'];
+    if (run === undefined || status !== release.expect) throw new Error(`Expected ${release.expect}, got ${status}`);
+    const report = join(REPORTS, `${release.name}.md`);
+    writeFileSync(report, run.summary);
+    say(`\nResult: ${status} after ${formatDuration(run.durationMs)} of simulated time.`);
+    say(`The new version broke ${formatCount(harmed)} of ${formatCount(users - before.users)} user requests.`);
+    say(`Report: ${relative(process.cwd(), report)}`);
   });
-  say(`\nstatus ${result.outputs['status']} (exit ${result.code}) after ${Math.round(result.durationMs / 1000)} s`);
-  say(`${usersSay(sandbox, since)}`);
-  const [status] = sandbox.github.statuses.slice(-1);
-  if (status !== undefined) say(`commit status: ${status.state}, ${status.description}`);
-  for (const violation of sandbox.github.violations) say(`GitHub's contract: ${violation}`);
-  return reports(sandbox, name, result);
-};
 
-const demo = async (): Promise<void> => {
-  if (!existsSync(BUNDLE)) throw new Error('dist/index.js is missing: npm run build');
-  mkdirSync(REPORTS, { recursive: true });
-  const sandbox = await startSandbox({ github: { pulls: [{ number: 7, headSha: HEAD }] } });
-  try {
-    sandbox.cluster.apply(shopObjects());
-    await sandbox.ready('shop', 'checkout');
-    sandbox.traffic.start({ rps: RPS, target: 'httproute/checkout' });
-    say(`shop/checkout runs 1.4.1 on three pods, ${RPS} requests a second reach it through HTTPRoute shop/checkout`);
-    await sandbox.measured();
-    const written: string[] = [];
-    for (const each of RELEASES) written.push(...(await release(sandbox, each)));
-    say('\nThe reports as GitHub would show them:');
-    for (const path of written) say(`  ${path}`);
-  } finally {
-    await sandbox.stop();
-  }
-};
-
-await demo();
+mkdirSync(REPORTS, { recursive: true });
+say('Playing examples/gateway-api on a simulated cluster: 3 pods, 50 requests/s, a baseline error rate of 0.5%.');
+const virtual = await startVirtual(() => program(start()));
+for (const [index, release] of RELEASES.entries()) {
+  say(`\n━━ ${index + 1}/${RELEASES.length}: ${release.title} ━━\n`);
+  await virtual.restart(1);
+  await virtual.during(() => play(release));
+}

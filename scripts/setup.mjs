@@ -24,6 +24,7 @@ const isInstalled = () => {
 };
 
 if (!isInstalled()) {
-  console.log('installing dependencies by package-lock.json …');
-  execSync('npm ci', { stdio: 'inherit' });
+  console.log('Installing dependencies (first run only) …');
+  // npm checks `engines` against the Node that runs npm. Our scripts run on the Node 24 that this installs.
+  execSync('npm ci --loglevel=error', { stdio: 'inherit' });
 }
