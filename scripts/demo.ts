@@ -2,14 +2,14 @@
 // Cluster, Prometheus, GitHub and users are simulated in this process, and time is virtual.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import type { Scenario } from '../sandbox/app/scenario.ts';
+import { readExample } from '../sandbox/examples/folder.ts';
+import { COMMIT, withExample } from '../sandbox/examples/play.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
+import { startVirtual } from '../sandbox/virtual/index.ts';
 import { program } from '../src/action/program.ts';
 import { start } from '../src/action/start.ts';
 import { formatCount, formatDuration } from '../src/util/format.ts';
-import type { Scenario } from './app/scenario.ts';
-import { readExample } from './examples/folder.ts';
-import { COMMIT, withExample } from './examples/play.ts';
-import { pushEvent } from './github/events.ts';
-import { startVirtual } from './virtual/index.ts';
 
 const REPORTS = join(import.meta.dirname, '../demo-reports');
 
