@@ -35,12 +35,12 @@ const status = (route: { readonly ref: ObjectRef; readonly object: KubeObject })
   // Written statuses can be switched off: then nothing is known but what was written.
   if (condition === null) return { kind: 'reached', rung: 'V0' };
   if ((countOf(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
-    return { kind: 'pending', waitingFor: `the APISIX controller to take ${name}` };
+    return { kind: 'pending', waitingFor: `the APISIX controller to accept ${name}` };
   if (condition['status'] === 'True') return null;
   return {
     kind: 'refused',
     code: 'route-not-accepted',
-    reason: `the APISIX controller refuses ${name}: ${complaint(condition)}`,
+    reason: `the APISIX controller rejected ${name}: ${complaint(condition)}`,
   };
 };
 
@@ -116,11 +116,11 @@ const previewRoute: PreviewRoute = {
   copy: (object, service, cohort) => {
     const rules = httpOf(object);
     const ours = rules.filter((rule) => backendsTo(rule, service).length > 0);
-    if (ours.length === 0) return problem(`no rule of spec.http leads to Service ${service}`);
+    if (ours.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
     const rival = rivalOf(rules, service);
     if (rival >= 0)
       return problem(
-        `spec.http[${rival}] has a path of the Service too, and would lose the requests that meet both; give it a \`priority\` that is higher by 2`,
+        `spec.http[${rival}] has an overlapping path and would lose requests that match both rules. Raise its \`priority\` by 2`,
       );
     const { stream: _stream, ...spec } = fieldsOf(object['spec']);
     const copy = copyOf({ ...spec, http: ours.map((rule) => ruleFor(rule, service, cohort)) });
@@ -183,11 +183,11 @@ const ruleOf = (fields: Fields, index: number, namespace: string, sides: Sides):
   const text = `spec.http[${index}]`;
   const at = `/spec/http/${index}`;
   if (fields['backends'] === undefined && isFields(fields['backend']))
-    return `${text}.backend is an old form without weights: write it as a list, \`backends\``;
+    return `${text}.backend is a legacy field without weights. Use the list \`backends\``;
   const backends = readEntries(fields['backends'] ?? [], `${at}/backends`, describeBackend(namespace, sides), ABSENT);
   const upstreams = readEntries(fields['upstreams'] ?? [], `${at}/upstreams`, describeUpstream, ABSENT);
-  if (backends === null) return `${text}.backends is not a list of Services with whole weights`;
-  if (upstreams === null) return `${text}.upstreams is not a list of names with whole weights`;
+  if (backends === null) return `${text}.backends is not a list of Services with integer weights`;
+  if (upstreams === null) return `${text}.upstreams is not a list of names with integer weights`;
   const signature = canonical([fields['name'], fields['match']]);
   return { index, text: `${text}.backends`, signature, backends: [...backends, ...upstreams], form: null };
 };
@@ -214,7 +214,7 @@ const streamFindings = (route: Route, sides: Sides): readonly Finding[] => {
     routeFinding(
       'route-partial-split',
       route,
-      ': spec.stream leads to the Service too: such a rule has one backend, its connections stay with stable',
+      ': spec.stream also routes to the Service. Stream rules cannot be split, so their connections stay on stable',
     ),
   ];
 };
@@ -228,8 +228,8 @@ const subsetFindings = (route: Route): readonly Finding[] =>
             routeFinding(
               'apisix-subset',
               route,
-              `: ${rule.text} names a subset of the Service`,
-              'Lead to the whole Service: the versions are told apart by their Services.',
+              `: ${rule.text} uses a subset of the Service`,
+              'Route to the whole Service. The canary gets its own Service.',
             ),
           ]
         : [],
@@ -253,8 +253,8 @@ const pluginFindings = (route: Route): readonly Finding[] =>
       routeFinding(
         'apisix-traffic-split-plugin',
         route,
-        `: spec.http[${index}].plugins has traffic-split, which takes the place of all weights: the canary would get none of its share`,
-        'Write what it splits by as rules of the route, with `match` and `backends`, or use `route: replicas`.',
+        `: spec.http[${index}].plugins has traffic-split, which overrides all weights. The canary would get no traffic`,
+        'Replace the plugin with rules that use `match` and `backends`, or use `route: replicas`.',
       ),
     );
 
@@ -267,8 +267,8 @@ const entering = (route: Route): Finding =>
   routeFinding(
     'apisix-transient-errors',
     route,
-    ': when the canary gets its entry, APISIX can answer requests of the route with 500 for some milliseconds, those for stable too',
-    'With the provider `apisix-standalone` of the ingress controller it does not.',
+    ": APISIX can return 500 for a few milliseconds when the canary backend is added, for stable's requests too",
+    "The ingress controller's `apisix-standalone` provider is not affected.",
   );
 
 const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
@@ -313,15 +313,15 @@ const upstreamFindings: NonNullable<WeightedRouter['checkRelated']> = (cache, ta
       finding(
         'apisix-upstream-mismatch',
         refText(stable),
-        `${refText(stable)} says how the Service is spoken to, and the canary's Service has none`,
-        `\`copy: ${stable.kind}\` makes one for the canary for the time of the rollout; or make ${refText(canary)} with the same spec, which can stay.`,
+        `${refText(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
+        `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${refText(canary)} with the same spec.`,
         { allow: `${stable.kind}/${stable.name}` },
       ),
       ...sticky,
     ];
   const fields = differences(of, copy);
   if (fields.length === 0) return sticky;
-  const message = `${refText(canary)} has other settings than ${refText(stable)}: ${fields.slice(0, 5).join(', ')}`;
+  const message = `${refText(canary)} differs from ${refText(stable)} in ${fields.slice(0, 5).join(', ')}`;
   const advice = `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`;
   return [finding('apisix-upstream-mismatch', refText(stable), message, advice, { severity: 'warning' }), ...sticky];
 };
@@ -336,8 +336,8 @@ const previewFindings: NonNullable<WeightedRouter['checkRelated']> = (cache, tar
     finding(
       'apisix-upstream-mismatch',
       refText(stable),
-      `${refText(stable)} says how the Service is spoken to, and the Service of \`preview\` has none`,
-      `Make ${refText(preview)} with the same spec, which can stay, or leave \`preview\` out.`,
+      `${refText(stable)} configures connections to the stable Service, but the \`preview\` Service has no ApisixUpstream`,
+      `Create a permanent ${refText(preview)} with the same spec, or remove \`preview\`.`,
       { allow: `${stable.kind}/${stable.name}` },
     ),
   ];
@@ -366,7 +366,7 @@ const router = weightedRouter({
       group: GROUP,
       resource: APISIX_UPSTREAM.plural,
       verbs: ['get'],
-      why: "see whether the Service has an ApisixUpstream, which the canary's needs too",
+      why: 'check whether the canary Service needs an ApisixUpstream',
     },
   ],
   reads: (target) =>

@@ -68,7 +68,7 @@ const rules: Dialect['rules'] = (object, sides) => {
     const targets = fieldsOf(fields['action'])['weightedTargets'];
     const at = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
     const backends = readEntries(targets, at, describe(namespace, sides));
-    if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with whole weights`;
+    if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with integer weights`;
     const signature = canonical([fieldsOf(route)['name'], protocol, fields['match']]);
     return { index, text, signature, backends, form: null };
   });
@@ -82,7 +82,7 @@ const isTaken = ({ object }: Route): boolean => {
 };
 
 const status: NonNullable<Dialect['status']> = (route) =>
-  isTaken(route) ? null : { kind: 'pending', waitingFor: `the App Mesh controller to take ${refText(route.ref)}` };
+  isTaken(route) ? null : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${refText(route.ref)}` };
 
 /** Where it has not taken what is there already, it would take no weight either. */
 const activity = (route: Route): readonly Finding[] =>
@@ -92,8 +92,8 @@ const activity = (route: Route): readonly Finding[] =>
         routeFinding(
           'route-not-accepted',
           route,
-          ' is not active: the App Mesh controller has not given it to AWS as it is now',
-          'See that the controller runs, and that the control plane still answers it.',
+          ' is not active. The App Mesh controller has not synced its current spec to AWS',
+          'Check that the controller is running and can reach the App Mesh control plane.',
         ),
       ];
 
@@ -138,8 +138,8 @@ const settingFindings = (stable: KubeObject | null, canary: KubeObject, ref: Obj
     finding(
       'appmesh-node-mismatch',
       refText(ref),
-      `${refText(ref)} has other settings than VirtualNode ${stable.metadata.name}: ${fields.join(', ')}`,
-      'Give it the same, if the two versions are to be compared.',
+      `${refText(ref)} differs from VirtualNode ${stable.metadata.name} in ${fields.join(', ')}`,
+      'Use the same settings so that both versions are comparable.',
     ),
   ];
 };
@@ -147,7 +147,7 @@ const settingFindings = (stable: KubeObject | null, canary: KubeObject, ref: Obj
 const ended = finding(
   'router-end-of-life',
   'route',
-  'AWS ended App Mesh on 2026-09-30: weights change traffic only where its control plane still answers',
+  'AWS App Mesh reached end of support on 2026-09-30. Weights take effect only while its control plane still responds',
   'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
 );
 
@@ -160,8 +160,8 @@ const nodeFindings: NonNullable<Parameters<typeof weightedRouter>[0]['checkRelat
   const missing = finding(
     'appmesh-node-missing',
     refText(ref),
-    `${refText(ref)} does not exist: the canary's pods get their proxy by it when they start`,
-    `Make it as a copy of VirtualNode ${target.service}, with a podSelector for the canary's pods and the hostname of Service ${ref.name}.`,
+    `${refText(ref)} does not exist. Canary pods need it for sidecar injection`,
+    `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${ref.name}.`,
   );
   return [ended, missing];
 };
@@ -169,7 +169,7 @@ const nodeFindings: NonNullable<Parameters<typeof weightedRouter>[0]['checkRelat
 /** AWS App Mesh, whose nodes bear the names of their Services. */
 export const appmesh: TrafficRouter = weightedRouter({
   name: 'appmesh',
-  title: 'AWS App Mesh (ended): VirtualRouter',
+  title: 'AWS App Mesh (end of support): VirtualRouter',
   dialects: [dialect],
   rung: 'V1',
   // The controller calls AWS, and AWS the proxies: no figure is published.
@@ -179,7 +179,7 @@ export const appmesh: TrafficRouter = weightedRouter({
       group: 'appmesh.k8s.aws',
       resource: VIRTUAL_NODE.plural,
       verbs: ['get'],
-      why: "see that the canary's VirtualNode is there, with the settings of stable's",
+      why: "check that the canary's VirtualNode exists and matches stable's",
     },
   ],
   reads: (target) =>

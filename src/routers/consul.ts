@@ -60,7 +60,7 @@ const rules: Dialect['rules'] = (object, sides) => {
   const { splits } = fieldsOf(object['spec']);
   const backends = readEntries(splits, '/spec/splits', describe(object, sides), SPLITS);
   return backends === null
-    ? problem('spec.splits is not a list of services with weights of two decimals at most')
+    ? problem('spec.splits is not a list of services whose weights have at most two decimals')
     : ok([{ index: 0, text: 'spec.splits', signature: 'splits', backends, form: null }]);
 };
 
@@ -76,8 +76,8 @@ const status: NonNullable<Dialect['status']> = ({ ref, object }): Verification |
   if (synced['status'] === 'True') return null;
   const text = complaint(synced);
   if (FINAL.includes(textOf(synced['reason']) ?? ''))
-    return { kind: 'refused', code: 'route-not-accepted', reason: `Consul does not take ${refText(ref)}: ${text}` };
-  return { kind: 'pending', waitingFor: `Consul to take ${refText(ref)}${text === '' ? '' : ` (${text})`}` };
+    return { kind: 'refused', code: 'route-not-accepted', reason: `Consul rejected ${refText(ref)}: ${text}` };
+  return { kind: 'pending', waitingFor: `Consul to accept ${refText(ref)}${text === '' ? '' : ` (${text})`}` };
 };
 
 const acceptance = (route: Route): readonly Finding[] => {
@@ -89,7 +89,7 @@ const acceptance = (route: Route): readonly Finding[] => {
       'route-not-accepted',
       route,
       ` is not synced with Consul${text === '' ? ': its status has no condition Synced=True' : `: ${text}`}`,
-      'See that the connect injector of Consul runs, and that every service of the splitter has the protocol http, http2 or grpc (ServiceDefaults, ProxyDefaults).',
+      "Check that Consul's connect injector is running, and that every service in the splitter uses the protocol http, http2 or grpc (ServiceDefaults, ProxyDefaults).",
     ),
   ];
 };
@@ -103,8 +103,8 @@ const migration = (route: Route): readonly Finding[] =>
         routeFinding(
           'consul-migrate-entry',
           route,
-          ` has the annotation ${MIGRATE}, with which Consul takes no change of it`,
-          'Remove the annotation: the splitter is synced, so it has done its work.',
+          ` has the annotation ${MIGRATE}, so Consul ignores changes to it`,
+          'Remove the annotation. The splitter is synced and no longer needs it.',
         ),
       ]
     : [];
@@ -123,8 +123,8 @@ const entryFindings = (route: Route, sides: Sides): readonly Finding[] => {
           routeFinding(
             'consul-split-scope',
             route,
-            `: ${at} names service ${sides.service} in a namespace or partition of Consul, which may not be that of Service ${sides.service}`,
-            'Leave `namespace` and `partition` out of the entry, where they are those of the splitter itself.',
+            `: ${at} sets a Consul namespace or partition for service ${sides.service}, which may not match Service ${sides.service}`,
+            "Remove `namespace` and `partition` from the split if they match the splitter's own.",
           ),
         ];
       // The subset is one of stable's ServiceResolver, and the canary's pods are another service: agent/consul/discoverychain/compile.go.
@@ -134,8 +134,8 @@ const entryFindings = (route: Route, sides: Sides): readonly Finding[] => {
             routeFinding(
               'consul-split-scope',
               route,
-              `: ${at} leads to the subset ${subset} of service ${sides.service}, and service ${sides.canaryService} has no subsets`,
-              'Leave `serviceSubset` out of the entry: the canary is a service of its own, so none is needed to tell the versions apart.',
+              `: ${at} routes to the subset ${subset} of service ${sides.service}, but service ${sides.canaryService} has no subsets`,
+              'Remove `serviceSubset` from the split. The canary is a separate service.',
             ),
           ];
     });
@@ -149,8 +149,8 @@ const callerFindings = (route: Route, { service }: Sides): readonly Finding[] =>
         routeFinding(
           'route-partial-split',
           route,
-          `: only requests to service ${route.ref.name} of Consul are split, and those to service ${service} stay with stable`,
-          `To split them all, name the ServiceSplitter ${service}; if there is none, write it: \`splits: [{ service: ${service}, weight: 100 }]\`.`,
+          `: only requests to Consul service ${route.ref.name} are split. Requests to service ${service} stay on stable`,
+          `To split all requests, use the ServiceSplitter ${service}. If it does not exist, create it with \`splits: [{ service: ${service}, weight: 100 }]\`.`,
         ),
       ];
 

@@ -118,15 +118,13 @@ const previewRules: PreviewRules = {
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
     const asks = ({ route }: { readonly route: Fields }): boolean =>
       headersIn(route).some(({ name }) => textOf(name)?.toLowerCase() === header.toLowerCase());
-    if (found.length === 0) return problem(`no route leads to Service ${service}`);
-    if (found.some(asks)) return problem(`its routes ask for the header ${header} already`);
+    if (found.length === 0) return problem(`no rule routes to Service ${service}`);
+    if (found.some(asks)) return problem(`its rules already match on the header ${header}`);
     const passed = routes.findIndex(
       (other) => stableIn(other, service) === null && found.some(({ route }) => isPassed(other, route, added.length)),
     );
     if (passed >= 0)
-      return problem(
-        `spec.routes[${passed}] has a path of the Service too, and would lose the requests that meet both`,
-      );
+      return problem(`spec.routes[${passed}] has an overlapping path and would lose requests that match both rules`);
     return ok(found.map(({ route, entry }) => addAt('/spec/routes/-', routeFor(route, entry, to, cohort))));
   },
   address: (object, service) => {
@@ -186,7 +184,7 @@ const backendsIn = (list: unknown, at: string, namespace: string, sides: Sides):
 };
 
 const OF_CONNECTIONS = 'spec.tcpproxy.services';
-const NO_LIST = 'is not a list of services with whole weights';
+const NO_LIST = 'is not a list of services with integer weights';
 
 const rules: Dialect['rules'] = (object, sides) => {
   const { routes = [], tcpproxy } = fieldsOf(object['spec']);
@@ -226,23 +224,27 @@ const status: NonNullable<Dialect['status']> = (route): Verification | null => {
   const valid = validOf(route);
   const name = refText(route.ref);
   if (valid === null || (countOf(valid['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
-    return { kind: 'pending', waitingFor: `Contour to take ${name}` };
+    return { kind: 'pending', waitingFor: `Contour to accept ${name}` };
   if (valid['status'] === 'True') return null;
   // The rest of the route is served without the Service that is missing.
   if (isMissingService(valid))
     return {
       kind: 'pending',
-      waitingFor: `Contour to find the Services of ${name} (${errorsOf(valid)})`,
+      waitingFor: `Contour to resolve the Services of ${name} (${errorsOf(valid)})`,
       taken: true,
     };
-  return { kind: 'refused', code: 'route-not-accepted', reason: `Contour refuses ${name}: ${errorsOf(valid)}` };
+  return { kind: 'refused', code: 'route-not-accepted', reason: `Contour rejected ${name}: ${errorsOf(valid)}` };
 };
 
 const acceptance = (route: Route, claimed: boolean): readonly Finding[] => {
   const valid = validOf(route);
   if (valid === null)
     return [
-      routeFinding('route-not-accepted', route, ' has no status from Contour: does it run, and does the class fit?'),
+      routeFinding(
+        'route-not-accepted',
+        route,
+        ' has no status from Contour. Check that Contour is running and that the ingress class matches',
+      ),
     ];
   if (valid['status'] === 'True' || (claimed && isMissingService(valid))) return [];
   return [routeFinding('route-not-accepted', route, ` is not valid: ${errorsOf(valid)}`)];
@@ -272,8 +274,8 @@ const delegation = (route: Route): readonly Finding[] => {
     routeFinding(
       'route-delegates',
       route,
-      ` includes others, and its own routes do not lead to the Service`,
-      `Name the HTTPProxy that does: ${names.map((name) => `httpproxy/${name}`).join(', ')}.`,
+      ' only includes other HTTPProxies and does not route to the Service itself',
+      `Set \`route\` to the HTTPProxy that does: ${names.map((name) => `httpproxy/${name}`).join(', ')}.`,
     ),
   ];
 };
@@ -313,7 +315,7 @@ const router = weightedRouter({
   settleMs: 1000,
   writes: [
     '`spec.routes[].services[].weight` and `spec.tcpproxy.services[].weight`',
-    'an entry for the canary in the same list',
+    'a canary entry in the same list',
   ],
 });
 

@@ -92,7 +92,7 @@ const previewRoute: PreviewRoute = {
   copy: (object, _service, cohort) => {
     const { weight: _weight, stats_name, ...spec } = specOf(object);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
-    if (alreadyMatches(spec, header)) return problem(`it asks for the header ${header} already`);
+    if (alreadyMatches(spec, header)) return problem(`it already matches on the header ${header}`);
     // Two clusters of one name would be counted as one.
     const stats = typeof stats_name === 'string' ? { stats_name: `${stats_name}_preview` } : {};
     const copy = copyOf({ ...withCondition(spec, cohort), ...stats });
@@ -120,7 +120,7 @@ const previewRoute: PreviewRoute = {
     });
     return rival === undefined
       ? null
-      : `Mapping ${rival.metadata.name} has the same prefix and conditions of its own, and would lose the requests that meet both`;
+      : `Mapping ${rival.metadata.name} has the same prefix with its own conditions, and would lose requests that match both`;
   },
   names: (copy) => {
     const address = addressOf(specOf(copy));
@@ -131,7 +131,11 @@ const previewRoute: PreviewRoute = {
   status: ({ object }) => {
     const { state, reason } = fieldsOf(object['status']);
     return state === 'Inactive'
-      ? { kind: 'refused', code: 'route-not-accepted', reason: `Emissary refuses the preview: ${textOf(reason) ?? ''}` }
+      ? {
+          kind: 'refused',
+          code: 'route-not-accepted',
+          reason: `Emissary rejected the preview Mapping: ${textOf(reason) ?? ''}`,
+        }
       : null;
   },
 };
@@ -142,7 +146,8 @@ const MAPPING: RouteKind = {
   plural: 'mappings',
   aliases: ['mapping', 'mappings', 'emissary'],
   // https://github.com/emissary-ingress/emissary/issues/719
-  elsewhere: 'a Mapping in the annotation getambassador.io/config of a Service has to become an object of its own',
+  elsewhere:
+    "a Mapping in a Service's getambassador.io/config annotation is not supported. Move it to a Mapping object",
   versions: ['v3alpha1', 'v2'],
 };
 
@@ -195,7 +200,7 @@ const places: SiblingDialect['places'] = (object, namespace, service) => {
   const spec = specOf(object);
   const address = addressOf(spec);
   if (textOf(spec['service']) === null || textOf(spec['prefix']) === null)
-    return problem('spec has no service and prefix');
+    return problem('spec.service or spec.prefix is missing');
   const named = address === null ? null : serviceOfHost(address.host, object.metadata.namespace ?? namespace);
   if (address === null || !answers(spec) || named?.name !== service || named.namespace !== namespace) return ok([]);
   return ok([
@@ -229,8 +234,8 @@ const weightFindings = (main: Main): readonly Finding[] =>
         routeFinding(
           'emissary-mapping-group',
           main,
-          ' has a weight of its own: only a Mapping without one gets what the canary leaves',
-          'Remove `spec.weight`, and the Mappings beside it.',
+          " has a weight. Stable's Mapping must be unweighted to get the remaining traffic",
+          'Remove `spec.weight` and the other Mappings for this prefix.',
         ),
       ];
 
@@ -248,7 +253,7 @@ const servingFindings = (main: Main): readonly Finding[] => {
           routeFinding(
             'emissary-resolver',
             main,
-            " names a resolver: one that asks Consul does not know the canary's Service",
+            ' uses a custom resolver. A ConsulResolver cannot resolve the canary Service',
             'If it is a ConsulResolver, use `route: replicas`.',
           ),
         ]),
@@ -258,8 +263,8 @@ const servingFindings = (main: Main): readonly Finding[] => {
           routeFinding(
             'emissary-host-rewrite',
             main,
-            ' has `auto_host_rewrite`: requests to the canary get the name of its own Service as their host',
-            'Write the host as `host_rewrite`, which both versions get, if the application looks at it.',
+            " has `auto_host_rewrite`, so requests to the canary get the canary Service's name as their Host header",
+            'If the application reads the Host header, use `host_rewrite`, which applies to both versions.',
           ),
         ]
       : []),
@@ -268,8 +273,8 @@ const servingFindings = (main: Main): readonly Finding[] => {
           routeFinding(
             'mesh-destination-header',
             main,
-            ' has `add_linkerd_headers`, which names stable in each request: a Linkerd proxy in ingress mode sends all of them there',
-            'Inject the proxy of Emissary without `ingress`, or the canary gets no requests.',
+            ' has `add_linkerd_headers`, so a Linkerd proxy in ingress mode sends every request to stable',
+            "Inject Emissary's Linkerd proxy without `ingress` mode, or the canary gets no requests.",
           ),
         ]
       : []),
@@ -303,8 +308,8 @@ const groupFindings = (main: Main): readonly Finding[] => {
         routeFinding(
           'emissary-mapping-group',
           main,
-          ` shares ${placeText(specOf(main.object))} with Mapping ${rival.metadata.name}: its part would not be stable's alone`,
-          'Leave one Mapping for what is released: the rollout makes the other.',
+          ` shares ${placeText(specOf(main.object))} with Mapping ${rival.metadata.name}, so stable would not get all remaining traffic`,
+          'Keep one Mapping for the Service. The rollout creates the canary Mapping.',
         ),
       ];
 };
@@ -365,10 +370,7 @@ const router = siblingRouter({
   unsplit: [tcpMapping],
   // Snapshots are taken every few seconds; Argo Rollouts waits 5 s between weight 0 and the removal (ambassador.go).
   settleMs: 10_000,
-  writes: [
-    'a Mapping of its own (`checkout-canary`), a copy of the one that leads to the Service',
-    '`spec.weight` of it',
-  ],
+  writes: ["a copy of stable's Mapping (`checkout-canary`)", 'its `spec.weight`'],
 });
 
 /** Emissary-ingress, which was Ambassador: a second Mapping with a weight. */

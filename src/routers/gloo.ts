@@ -134,7 +134,7 @@ const reportsOf = ({ object }: Pick<Route, 'object'>): readonly Reported[] =>
   });
 
 const refusal = (route: Route, { state, text }: Reported): string =>
-  `Gloo ${state === 'Rejected' ? 'rejects' : 'warns of'} ${refText(route.ref)}: ${text}`;
+  `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${refText(route.ref)}: ${text}`;
 
 /** A warning from before could not be told from one of the canary. */
 const complaintFinding = (route: Route, reported: Reported): Finding =>
@@ -142,7 +142,7 @@ const complaintFinding = (route: Route, reported: Reported): Finding =>
     'route-not-accepted',
     refText(route.ref),
     refusal(route, reported),
-    'Mend what Gloo complains of, then release.',
+    'Fix the problem that Gloo reports, then retry.',
   );
 
 /** A warning is mostly an Upstream that discovery has not made yet. */
@@ -153,13 +153,13 @@ const status = (route: Route): Verification | null => {
   if (rejected !== undefined) return { kind: 'refused', code: 'route-not-accepted', reason: refusal(route, rejected) };
   return warned === undefined
     ? null
-    : { kind: 'pending', waitingFor: `Gloo to take ${refText(route.ref)} (${warned.text})`, taken: true };
+    : { kind: 'pending', waitingFor: `Gloo to accept ${refText(route.ref)} (${warned.text})`, taken: true };
 };
 
 const ended = finding(
   'router-end-of-life',
   'route',
-  'the open source Gloo Gateway ends on 2026-12-31: its own kinds get no fixes after that',
+  'Open source Gloo Gateway reaches end of life on 2026-12-31 and gets no fixes after that',
   'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
 );
 
@@ -174,8 +174,10 @@ const elsewhere = (shape: Shape, { object }: Route): readonly string[] =>
     const { delegateAction, routeAction } = fieldsOf(route);
     const text = `spec.${shape.path.join('.')}[${index}]`;
     if (isFields(delegateAction)) return [`${text} delegates to another RouteTable`];
-    if (isFields(fieldsOf(routeAction)['upstreamGroup'])) return [`${text} leads to an UpstreamGroup`];
-    return upstreamsOf(fieldsOf(routeAction)).map((name) => `${text} leads to Upstream ${name.slice(0, LONGEST_NAME)}`);
+    if (isFields(fieldsOf(routeAction)['upstreamGroup'])) return [`${text} routes to an UpstreamGroup`];
+    return upstreamsOf(fieldsOf(routeAction)).map(
+      (name) => `${text} routes to Upstream ${name.slice(0, LONGEST_NAME)}`,
+    );
   });
 
 const nameFindings = (route: Route, sides: Sides): readonly Finding[] =>
@@ -187,8 +189,8 @@ const nameFindings = (route: Route, sides: Sides): readonly Finding[] =>
         const port = /-([0-9]+)$/.exec(textOf(upstream['name']) ?? '')?.[1];
         const name = `${sides.namespace}-${sides.canaryService}-${port}`;
         if (port === undefined || name.length <= LONGEST_NAME) return [];
-        const message = `: ${text} names an Upstream, and that of Service ${sides.canaryService} has a name too long to know`;
-        const advice = 'Name the Service itself, with `kube: { ref: { name, namespace }, port }`.';
+        const message = `: ${text} uses an Upstream. The discovered Upstream of Service ${sides.canaryService} would get a truncated name that cannot be predicted`;
+        const advice = 'Reference the Service directly with `kube: { ref: { name, namespace }, port }`.';
         return [routeFinding('gloo-upstream-name', route, message, advice)];
       }),
   );
@@ -212,8 +214,8 @@ const servingFindings = (shape: Shape, route: Route): readonly Finding[] =>
             routeFinding(
               'gloo-subset',
               route,
-              `: ${text} leads to a subset of the Service: the Upstream of the canary has subsets only where annotations of the Service make them`,
-              'Lead to the whole Service: the versions are told apart by their Services.',
+              `: ${text} routes to a subset of the Service. The canary's Upstream has subsets only if Service annotations define them`,
+              'Route to the whole Service. The canary gets its own Service.',
             ),
           ]),
     ];
@@ -227,7 +229,7 @@ const checkOf =
     if (claimed) return refused;
     const leads = route.rules.some(({ backends }) => backends.some(({ role }) => role === 'stable'));
     const away = leads ? [] : elsewhere(shape, route).slice(0, 3);
-    const advice = `Name the RouteTable that leads to Service ${sides.service} itself. UpstreamGroups, and Upstreams that discovery did not make, are not worked with: use \`kube\` destinations.`;
+    const advice = `Set \`route\` to the RouteTable that routes directly to Service ${sides.service}. UpstreamGroups and static Upstreams are not supported; use \`kube\` destinations.`;
     return [
       ended,
       ...refused,
@@ -325,11 +327,13 @@ const previewRulesOf = (shapes: readonly Shape[]): PreviewRules => {
       return entry === null ? [] : [{ route, index, entry }];
     });
     const { name } = conditionOf(cohort);
-    if (found.length === 0) return problem(`no route leads to Service ${names.service}`);
+    if (found.length === 0) return problem(`no rule routes to Service ${names.service}`);
     if (found.some(({ route }) => alreadyMatches(route, name)))
-      return problem(`its routes ask for the header ${name} already`);
+      return problem(`its rules already match on the header ${name}`);
     if (!found.every(({ entry }) => hasKnownName(pointed(fieldsOf(entry['destination']), names))))
-      return problem('it names an Upstream, and that of the preview has a name too long to know');
+      return problem(
+        'it uses an Upstream, and the preview Upstream would get a truncated name that cannot be predicted',
+      );
     // From the last on, so that no index moves before it is used.
     return ok(
       [...found]
@@ -380,7 +384,7 @@ const rulesOf =
       const action = fieldsOf(routeAction);
       const backends = backendsIn(action, `/${where.join('/')}/${index}/routeAction`, sides);
       if (backends === null)
-        return `${text}.routeAction.multi.destinations is not a list of destinations with whole weights`;
+        return `${text}.routeAction.multi.destinations is not a list of destinations with integer weights`;
       const form = isFields(action['single']) ? 'single' : null;
       return { index, text, signature: canonical([name, matchers]), backends, form };
     });

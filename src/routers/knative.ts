@@ -54,11 +54,12 @@ const foundAt = (original: Json | undefined, ref: ObjectRef): Entry | null =>
 
 const routeOf = (cache: ObjectCache, target: Target, original?: Json): Result<Route, string> => {
   const [ref] = target.routes;
-  if (ref === undefined) return problem('no Service of Knative is named');
+  if (ref === undefined) return problem('no Knative Service is specified');
   const object = objectIn(cache, ref);
   if (object === null) return problem(`${refText(ref)} does not exist`);
   const entries = trafficOf(object);
-  if (entries === null) return problem(`${refText(ref)}: spec.traffic is not a list of revisions with whole percents`);
+  if (entries === null)
+    return problem(`${refText(ref)}: spec.traffic is not a list of revisions with integer percentages`);
   const tag = foundAt(original, ref)?.tag ?? entries.find(({ percent }) => percent > 0)?.tag ?? '';
   const places = placesIn(entries, target, tag);
   const own = [places.stable, places.canary];
@@ -74,8 +75,8 @@ const canaryPercent = ({ entries, canary, isOverrun, total }: Route): number =>
 
 const shareOf = (route: Route): Result<BasisPoints, string> => {
   const where = refText(route.ref);
-  if (route.total < WHOLE) return problem(`${where}: another revision has ${WHOLE - route.total} % of the traffic`);
-  if (route.stable < 0 && canaryPercent(route) < WHOLE) return problem(`${where} lost its entry of stable`);
+  if (route.total < WHOLE) return problem(`${where}: another revision has ${WHOLE - route.total}% of the traffic`);
+  if (route.stable < 0 && canaryPercent(route) < WHOLE) return problem(`${where} lost its traffic target for stable`);
   return ok(canaryPercent(route) * (ALL_TRAFFIC / WHOLE));
 };
 
@@ -97,14 +98,15 @@ const withOwn = ({ entries, stable, canary }: Route, own: readonly Json[]): read
 
 const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
   const route = routeOf(cache, target, original);
-  if (want.cohort !== null || want.mirror > 0) return problem('headers, cookies and mirrors are not in this version');
-  if (want.canary % 100 !== 0) return problem(`no percent of a revision can be ${formatWeight(want.canary)}`);
+  if (want.cohort !== null || want.mirror > 0)
+    return problem('header routing, cookie routing and mirroring cannot be set as weights');
+  if (want.canary % 100 !== 0) return problem(`Knative does not support a weight of ${formatWeight(want.canary)}`);
   if (!route.ok) return route;
   const { entries, stable, canary, total, isOverrun } = route.value;
   const before = entries[stable];
   if (total < WHOLE || before === undefined) {
     const share = shareOf(route.value);
-    return problem(share.ok ? `${refText(route.value.ref)} lost its entry of stable` : share.problem);
+    return problem(share.ok ? `${refText(route.value.ref)} lost its traffic target for stable` : share.problem);
   }
   const percent = want.canary / 100;
   const isSo =
@@ -192,8 +194,8 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
       routeFinding(
         'route-already-split',
         route,
-        ` is split already: ${serving.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent} %`).join(', ')}`,
-        'Give one revision all of the traffic first. Entries without traffic, and their tags, may stay.',
+        ` already splits traffic: ${serving.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent}%`).join(', ')}`,
+        'Send all traffic to one revision first. Targets at 0% and their tags can stay.',
       ),
     ];
   const name = first.revision === '' ? latestReady(object) : first.revision;
@@ -202,8 +204,8 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
       routeFinding(
         'knative-traffic-moving',
         route,
-        ` leads to ${name || 'no revision that is ready'}, and ${target.succeeds?.stable} was read`,
-        'Run again.',
+        ` now routes to ${name || 'no ready revision'}, but stable was ${target.succeeds?.stable} when the run started`,
+        'Retry the rollout.',
       ),
     ];
   // Of `serving.knative.dev/rollout-duration`: each revision of an entry is told (GetRevisionTrafficTargets).
@@ -213,8 +215,8 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
       routeFinding(
         'knative-traffic-moving',
         route,
-        `: Knative is still moving its traffic (${moving.join(', ')})`,
-        'Run again when it has ended.',
+        `: Knative is still shifting traffic (${moving.join(', ')})`,
+        'Retry when it has finished.',
       ),
     ];
   // Knative makes one of two entries that differ in nothing but their percent, and never reports such a list as in force.
@@ -223,8 +225,8 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
       routeFinding(
         'knative-duplicate-target',
         route,
-        `: spec.traffic names ${name} twice without a tag`,
-        'Remove the entry without traffic.',
+        `: spec.traffic lists ${name} twice without a tag`,
+        'Remove the target that has no traffic.',
       ),
     ];
   return [];
@@ -248,12 +250,12 @@ const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
   const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
   if (!route.ok || !share.ok) return pending(share.ok ? 'the Service' : share.problem);
   if (share.value !== want.canary)
-    return pending(`the canary to have ${formatWeight(want.canary)} (it has ${formatWeight(share.value)})`);
+    return pending(`the canary weight to reach ${formatWeight(want.canary)} (currently ${formatWeight(share.value)})`);
   const { object, ref } = route.value;
   const routes = conditionNow(object, 'RoutesReady');
   if (!isTrue(routes)) {
     const why = [routes?.['reason'], routes?.['message']].map(textOf).filter((text) => text !== null && text !== '');
-    return pending(`Knative to route by ${refText(ref)}${why.length === 0 ? '' : ` (${why.join(': ')})`}`);
+    return pending(`Knative to apply ${refText(ref)}${why.length === 0 ? '' : ` (${why.join(': ')})`}`);
   }
   const reported = listOf(fieldsOf(object['status'])['traffic'])
     .map(fieldsOf)
@@ -261,7 +263,7 @@ const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
     .reduce((sum, { percent }) => sum + (typeof percent === 'number' ? percent : 0), 0);
   return reported * 100 === want.canary
     ? { kind: 'reached', rung: 'V2' }
-    : pending(`the status of ${refText(ref)} to tell ${formatWeight(want.canary)} (it tells ${reported} %)`);
+    : pending(`the status of ${refText(ref)} to report ${formatWeight(want.canary)} (currently ${reported}%)`);
 };
 
 /** A Service of Knative, which splits between its revisions itself. Nothing else is released behind it. */

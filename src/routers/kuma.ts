@@ -103,12 +103,12 @@ const previewRoute: PreviewRoute = {
     const condition = conditionOf(cohort);
     const isOurs = (rule: Fields): boolean => refsTo(rule, service, namespace).length > 0;
     const destinations = toOf(object).filter((to) => rulesOf(to).some(isOurs));
-    if (destinations.length === 0) return problem(`no rule leads to Service ${service}`);
+    if (destinations.length === 0) return problem(`no rule routes to Service ${service}`);
     for (const to of destinations) {
       const own = matchesIn(rulesOf(to).filter(isOurs));
       const others = matchesIn(rulesOf(to).filter((rule) => !isOurs(rule)));
       if (own.some((match) => headersOf(match).some((header) => fieldsOf(header)['name'] === condition['name'])))
-        return problem(`its rules ask for the header ${condition['name']} already`);
+        return problem(`its rules already match on the header ${condition['name']}`);
       if (others.some((match) => own.some((one) => wouldLose(match, one, false)))) return problem(LOSES);
     }
     const spec = copyOf({
@@ -190,7 +190,7 @@ const rules: Dialect['rules'] = (object, sides) => {
   return readRules(places, ({ text, at, to, rule }, index) => {
     const refs = fieldsOf(rule['default'])['backendRefs'] ?? [];
     const backends = readEntries(refs, `${at}/default/backendRefs`, describe(namespace, sides));
-    if (backends === null) return `${text}.default.backendRefs is not a list of backends with whole weights`;
+    if (backends === null) return `${text}.default.backendRefs is not a list of backends with integer weights`;
     const signature = canonical([to['targetRef'], to['hostnames'], rule['matches']]);
     return { index, text, signature, backends, form: null };
   });
@@ -212,8 +212,8 @@ const implicitFindings = ({ object, ref }: Route, sides: Sides): readonly Findin
     routeFinding(
       'kuma-no-backend-refs',
       { ref },
-      `: ${text} has no backendRefs, so that all its requests go to its destination, Service ${sides.service}`,
-      `Write what it means: \`backendRefs: [{ kind: MeshService, name: ${sides.service}, namespace: ${sides.namespace}, port: PORT }]\`.`,
+      `: ${text} has no backendRefs, so its traffic to Service ${sides.service} cannot be weighted`,
+      `Add \`backendRefs: [{ kind: MeshService, name: ${sides.service}, namespace: ${sides.namespace}, port: PORT }]\`.`,
     ),
   );
 
@@ -228,8 +228,8 @@ const subsetFindings = ({ object, ref }: Route, sides: Sides): readonly Finding[
           roleOf(namedBy({ ...entry, kind: 'MeshService' }, ref.namespace), sides) === 'stable',
       );
     if (!isSubset) return [];
-    const message = `: ${text} splits Service ${sides.service} by tags (MeshServiceSubset), which Kuma 3.0 refuses`;
-    const advice = 'Name the Service as a whole, with `kind: MeshService`.';
+    const message = `: ${text} splits Service ${sides.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`;
+    const advice = 'Reference the whole Service with `kind: MeshService`.';
     return [routeFinding('kuma-subset', { ref }, message, advice)];
   });
 
@@ -243,8 +243,8 @@ const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
       routeFinding(
         'route-owned-by-controller',
         route,
-        ' was synced from the global control plane, which would put it back (label kuma.io/origin)',
-        `Write a ${ref.kind} in this zone, in namespace ${sides.namespace}.`,
+        ' is synced from the global control plane (label kuma.io/origin), which would revert any change',
+        `Create a ${ref.kind} in this zone, in namespace ${sides.namespace}.`,
       ),
     ];
   if (claimed) return [];
@@ -257,7 +257,7 @@ const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
           routeFinding(
             'route-partial-split',
             route,
-            ` is for some proxies only (spec.targetRef): all others stay with stable`,
+            ' applies only to some proxies (spec.targetRef). Other callers stay on stable',
           ),
         ]),
     // https://kuma.io/docs/latest/policies/introduction/#producer-consumer-model
@@ -266,7 +266,7 @@ const check: NonNullable<Dialect['check']> = (route, sides, claimed) => {
           routeFinding(
             'route-partial-split',
             route,
-            ` is a consumer's policy: callers in other namespaces stay with stable`,
+            ' is a consumer policy. Callers in other namespaces stay on stable',
           ),
         ]
       : []),

@@ -25,14 +25,14 @@ const admissions = (route: Route): readonly { readonly router: string; readonly 
 
 const refusalText = (route: Route, router: string, admitted: Fields): string => {
   const why = complaint(admitted);
-  return `router ${router} does not admit ${refText(route.ref)}${why === '' ? '' : `: ${why}`}`;
+  return `router ${router} has not admitted ${refText(route.ref)}${why === '' ? '' : `: ${why}`}`;
 };
 
 const admissionFindings = (route: Route): readonly Finding[] => {
   const routers = admissions(route);
   const refuse = (message: string): Finding => finding('route-not-accepted', refText(route.ref), message);
   if (routers.length === 0)
-    return [refuse(`no router says that it has admitted ${refText(route.ref)}: does one serve it?`)];
+    return [refuse(`no router has admitted ${refText(route.ref)}. Check that a router serves it`)];
   return routers.flatMap(({ router, admitted }) =>
     admitted?.['status'] === 'True' ? [] : [refuse(refusalText(route, router, admitted ?? {}))],
   );
@@ -51,8 +51,8 @@ const certificateFindings = (route: Route, { service, canaryService }: Sides): r
     routeFinding(
       'openshift-reencrypt',
       route,
-      `: spec.tls has termination reencrypt and no destinationCACertificate, so that the router takes only pods whose certificate names their Service: the canary's have that of ${service} in place of ${canaryService}, and would be down for all requests`,
-      "Set spec.tls.destinationCACertificate to the CA of the pods' certificates, and their name is not asked for: for certificates of OpenShift's service CA it stands in the ConfigMap openshift-service-ca.crt of the namespace. Or use `route: replicas`, which keeps all pods in one Service",
+      `: spec.tls uses reencrypt without a destinationCACertificate, so the router requires each pod's certificate to match its Service. Canary pods have the certificate of ${service} instead of ${canaryService} and would be marked down`,
+      "Set spec.tls.destinationCACertificate to the CA of the pod certificates, which disables the name check. OpenShift's service CA is in the namespace's ConfigMap openshift-service-ca.crt. Or use `route: replicas`, which keeps all pods in one Service.",
       { allow: 'reencrypt' },
     ),
   ];
@@ -69,8 +69,8 @@ const balanceFindings = (route: Route): readonly Finding[] => {
     routeFinding(
       'openshift-leastconn',
       route,
-      `: with the annotation ${BALANCE}: leastconn, pods without open connections get requests in turn, whatever their weight is: beside 3 pods of stable, one of the canary would get 25 % in place of 5 %`,
-      `Remove the annotation for the release, or set it to roundrobin or random`,
+      `: with the annotation ${BALANCE}: leastconn, idle pods get requests in turn regardless of weight. With 3 stable pods, one canary pod would get 25% instead of 5%`,
+      'Remove the annotation for the rollout, or set it to roundrobin or random.',
       { allow: 'leastconn' },
     ),
   ];
@@ -95,15 +95,15 @@ const addressFindings = (route: Route): readonly Finding[] => {
     const moves =
       isPassthrough(route) || hasCookie(route)
         ? ''
-        : ', and each new weight gives most clients another pod, on stable too';
+        : '. Each weight change also moves most clients to a different pod, on stable too';
     return [
       routeFinding(
         'openshift-source-balance',
         route,
-        `: annotation balance: source picks the pod by the address of the client, so that few clients get all of a weight or nothing of it${moves}`,
+        `: the annotation balance: source picks pods by client IP, so with few clients the canary gets far more or less than its weight${moves}`,
         moves === ''
           ? `Use ${BALANCE}: roundrobin or random.`
-          : `Use ${BALANCE}: roundrobin or random; where pods keep sessions, let the router set its cookie: remove ${COOKIES_OFF}.`,
+          : `Use ${BALANCE}: roundrobin or random. If pods hold session state, remove ${COOKIES_OFF} to enable the router's cookie.`,
       ),
     ];
   }
@@ -113,8 +113,8 @@ const addressFindings = (route: Route): readonly Finding[] => {
         routeFinding(
           'openshift-source-balance',
           route,
-          ': the router picks the pod by the address of the client, and in turn while a second Service has a weight, so that clients of stable change pods too',
-          `Where pods keep sessions, set the annotation ${BALANCE}: source: then a weight moves only its part of the clients.`,
+          ": the router balances by client IP, but switches to round robin while a second Service has a weight. Stable's clients change pods too",
+          `If pods hold session state, set the annotation ${BALANCE}: source. A weight then moves only its share of clients.`,
         ),
       ];
 };
@@ -130,8 +130,8 @@ const affinityFindings = (route: Route): readonly Finding[] => {
           routeFinding(
             'route-version-affinity',
             route,
-            ': its cookie keeps each client that accepts cookies on the pod of its first request, so that only new clients follow a weight',
-            `Set the annotation ${COOKIES_OFF}: "true" where the application needs no sticky sessions. A roll back removes the canary's entry, which ends its sessions.`,
+            ': its session cookie pins clients to the pod that served their first request, so only new clients follow the weights',
+            `If the application does not need sticky sessions, set the annotation ${COOKIES_OFF}: "true". A rollback removes the canary backend, which ends its sessions.`,
           ),
         ]
       : []),
@@ -141,7 +141,7 @@ const affinityFindings = (route: Route): readonly Finding[] => {
             'route-splits-connections',
             route,
             ': with passthrough, weights apply to connections, not to requests',
-            'Clients that keep a connection open stay with the version that it began with.',
+            'Open connections stay on their current version.',
           ),
         ]
       : []),
@@ -206,7 +206,7 @@ const backendsOf = (spec: Fields, namespace: string, sides: Sides): readonly Bac
 const rules: Dialect['rules'] = (object, sides) => {
   const spec = fieldsOf(object['spec']);
   const backends = backendsOf(spec, object.metadata.namespace ?? sides.namespace, sides);
-  if (backends === null) return problem('spec.to and spec.alternateBackends do not name Services with whole weights');
+  if (backends === null) return problem('spec.to and spec.alternateBackends do not name Services with integer weights');
   const rule: Rule = {
     index: 0,
     text: 'spec',
@@ -217,7 +217,7 @@ const rules: Dialect['rules'] = (object, sides) => {
   // The router keeps one weight for each name, whatever the list says.
   const names = backends.map(({ name }) => name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  return twice === undefined ? ok([rule]) : problem(`names Service ${twice} more than once`);
+  return twice === undefined ? ok([rule]) : problem(`lists Service ${twice} more than once`);
 };
 
 const insert: Dialect['insert'] = (_rule, stable, { canary }, { canaryService }, object) => {

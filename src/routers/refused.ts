@@ -17,20 +17,20 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
     ],
     takes: ['trafficsplits.split.smi-spec.io'],
     // https://github.com/openservicemesh/osm: archived.
-    why: 'Open Service Mesh is archived, and its TrafficSplits are not worked with',
-    wayOut: 'move to a mesh that splits by HTTPRoute (Istio, Linkerd) and name that, or use `route: replicas`',
+    why: 'Open Service Mesh is archived, and its TrafficSplits are not supported',
+    wayOut: 'migrate to a mesh that supports HTTPRoute (Istio, Linkerd), or use `route: replicas`',
   },
   {
-    name: 'TrafficRoute of Kuma',
+    name: 'Kuma TrafficRoute',
     words: ['trafficroute', 'trafficroutes', 'trafficroute.kuma.io', 'trafficroutes.kuma.io'],
     kinds: [{ apiVersion: 'kuma.io/v1alpha1', kind: 'TrafficRoute', plural: 'trafficroutes', isNamespaced: false }],
     takes: [],
     // https://kuma.io/docs/latest/policies/traffic-route/: without effect on what a MeshHTTPRoute routes; Kuma 3 has no such kind.
-    why: 'a TrafficRoute has no effect beside a MeshHTTPRoute, and Kuma 3 removes it',
-    wayOut: 'write a MeshHTTPRoute and name that',
+    why: 'a MeshHTTPRoute overrides a TrafficRoute, and Kuma 3 removes the kind',
+    wayOut: 'use a MeshHTTPRoute',
   },
   {
-    name: 'the old group of Traefik',
+    name: "Traefik's legacy API group",
     words: [
       'ingressroute.traefik.containo.us',
       'ingressroutes.traefik.containo.us',
@@ -50,18 +50,18 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
     // Traefik 2.10 and 2.11 come with the definitions of both groups.
     isUsual: true,
     // https://doc.traefik.io/traefik/migrate/v2-to-v3-details/: the group is no longer read.
-    why: 'Traefik 3 does not read the group `traefik.containo.us` any more',
-    wayOut: 'write the same objects in the group `traefik.io`, which Traefik reads from 2.10 on, and name those',
+    why: 'Traefik 3 no longer supports the API group `traefik.containo.us`',
+    wayOut: 'recreate the objects in the API group `traefik.io` (Traefik 2.10 or newer)',
   },
   {
-    name: 'the annotations of HAProxy',
+    name: 'HAProxy annotations',
     words: ['haproxy', 'haproxy-ingress'],
     kinds: [],
     takes: [],
     // https://github.com/haproxytech/kubernetes-ingress (pkg/route/route.go: a condition of its own is asked before all paths,
     // by the beginning of the path) and https://haproxy-ingress.github.io/docs/configuration/keys/#blue-green.
-    why: "`route-acl` takes requests from other Services of the host, and `blue-green-balance` needs the canary's pods in stable's Service",
-    wayOut: 'name an HTTPRoute that an HAProxy controller serves, or use `route: replicas`',
+    why: "`route-acl` captures requests for the host's other Services, and `blue-green-balance` needs the canary pods in the stable Service",
+    wayOut: 'use an HTTPRoute served by an HAProxy controller, or `route: replicas`',
     page: 'haproxy',
   },
 ];
@@ -70,48 +70,47 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
 export const WORDS_INSTEAD: readonly { readonly words: readonly string[]; readonly advice: string }[] = [
   {
     words: ['service', 'services', 'svc'],
-    advice: 'a Service splits nothing by weight: name the route that leads to it, or write `replicas`',
+    advice: 'a Service cannot split traffic by weight. Use the route in front of it, or `replicas`',
   },
   {
     words: ['deployment', 'deployments', 'deploy', 'replicaset', 'pod', 'pods'],
-    advice: '`replicas`, without a name, splits by the number of pods of the two Deployments',
+    advice: 'use `replicas`, without a name, to split traffic by pod count',
   },
   {
     words: ['knative', 'route.serving.knative.dev', 'routes.serving.knative.dev'],
     // What somebody else writes into a Route is overwritten (knative/serving, pkg/reconciler/service/service.go).
-    advice: 'Knative makes its Routes from its Services: release the Service, by `deployment: ksvc/NAME`',
+    advice: 'Knative generates Routes from its Services. Set `deployment: ksvc/NAME`',
   },
   {
     words: ['gateway', 'gateways', 'gw', 'gatewayclass'],
-    advice: 'a Gateway only listens: name the HTTPRoute or GRPCRoute, or the VirtualService, that is attached to it',
+    advice: 'a Gateway has no weights. Use the HTTPRoute, GRPCRoute or VirtualService attached to it',
   },
   {
     words: ['destinationrule', 'destinationrules', 'dr'],
-    advice: 'a DestinationRule only defines subsets: name the VirtualService that has the weights',
+    advice: 'a DestinationRule only defines subsets. Use the VirtualService that has the weights',
   },
   {
     words: ['kongplugin', 'kongplugins', 'kongingress', 'kongupstreampolicy', 'kong'],
-    advice: 'Kong splits by the weights of an HTTPRoute: name that (`httproute/NAME`)',
+    advice: 'Kong splits traffic with an HTTPRoute. Use `httproute/NAME`',
   },
   {
     words: ['ciliumenvoyconfig', 'ciliumenvoyconfigs', 'ciliumclusterwideenvoyconfig', 'cec', 'cilium'],
-    advice: 'Cilium splits by the weights of an HTTPRoute, and makes the CiliumEnvoyConfig from it: name the HTTPRoute',
+    advice: 'Cilium generates the CiliumEnvoyConfig from an HTTPRoute. Use the HTTPRoute',
   },
   {
     words: ['consul', 'servicerouter', 'servicerouters', 'serviceresolver', 'serviceresolvers', 'servicedefaults'],
-    advice: 'Consul splits by the weights of a ServiceSplitter: name that (`servicesplitter/NAME`)',
+    advice: 'Consul splits traffic with a ServiceSplitter. Use `servicesplitter/NAME`',
   },
   {
     words: ['rollout', 'rollouts'],
-    advice:
-      "Argo Rollouts shifts the traffic of a Rollout itself: this action releases a Deployment, by that one's route",
+    advice: "Argo Rollouts manages a Rollout's traffic itself. `route` takes the route of a Deployment",
   },
   {
     words: ['canary', 'canaries'],
-    advice: 'Flagger shifts the traffic of a Canary itself: remove that, and name the route',
+    advice: "Flagger manages a Canary's traffic itself. Delete the Canary, and set `route` to the route",
   },
   {
     words: ['mesh', 'meshservice', 'serviceentry', 'serviceprofile', 'sidecar', 'middleware'],
-    advice: 'it has no weights: name the object whose entries have them',
+    advice: 'it has no weights. Use the object that has the weighted backends',
   },
 ];

@@ -77,7 +77,9 @@ const current: TrafficRouter['current'] = (cache, target, original) => {
 };
 
 const unsupported = ({ cohort, mirror }: Traffic): string | null =>
-  cohort === null && mirror === 0 ? null : 'replicas can neither follow headers or cookies nor mirror';
+  cohort === null && mirror === 0
+    ? null
+    : '`route: replicas` does not support header routing, cookie routing or mirroring';
 
 const scale = (canary: KubeObject, target: Target, replicas: number, token: FencingToken): readonly Operation[] => [
   testOf(markPath('Deployment', token), token.value),
@@ -93,7 +95,7 @@ const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
   if (stable === 0) return problem(`${refText(stableRef(target))} has no replicas to share traffic with`);
   const replicas = podsFor(want.canary, stable);
   if (replicas === null)
-    return problem(`with replicas, ${formatWeight(want.canary)} is out of reach: stable keeps all its pods`);
+    return problem(`\`route: replicas\` cannot reach ${formatWeight(want.canary)} because stable keeps all its pods`);
   const canary = objectIn(cache, canaryRef(target));
   if (canary === null) return replicas === 0 ? ok([]) : problem(`${refText(canaryRef(target))} does not exist`);
   return canaryPods(target, canary) === replicas
@@ -122,16 +124,16 @@ const readiness = (cache: ObjectCache, target: Target, canary: KubeObject | null
   const pending = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
   const status = canary === null ? undefined : asKind('Deployment', canary).status;
   if (canary !== null && (status?.observedGeneration ?? 0) < (canary.metadata.generation ?? 0))
-    return pending(`the controller to see the change of ${refText(canaryRef(target))}`);
+    return pending(`the Deployment controller to observe the update of ${refText(canaryRef(target))}`);
   const ready = status?.readyReplicas ?? 0;
-  if (ready !== wanted) return pending(`${wanted} ready pods of the canary (${ready} are)`);
+  if (ready !== wanted) return pending(`${wanted} ready canary pods (currently ${ready})`);
   const slices = slicesRef(target);
   // A poll that left the slices out has only the Deployment's word.
   if (slices !== null && !cache.lists.has(refKey(slices))) return { kind: 'reached', rung: 'V1' };
   const endpoints = slices === null ? wanted : readyEndpoints(listIn(cache, slices), target);
   return endpoints === wanted
     ? { kind: 'reached', rung: 'V2' }
-    : pending(`${wanted} endpoints of the canary in Service ${target.service} (${endpoints} are)`);
+    : pending(`${wanted} canary endpoints in Service ${target.service} (currently ${endpoints})`);
 };
 
 const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
@@ -140,7 +142,10 @@ const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
   const replicas = canaryPods(target, canary);
   if (wanted === 0 && canary !== null && isUntouched(target, canary)) return { kind: 'reached', rung: 'V2' };
   return wanted === null || replicas !== wanted
-    ? { kind: 'pending', waitingFor: `${refText(canaryRef(target))} to have ${wanted} replicas (it has ${replicas})` }
+    ? {
+        kind: 'pending',
+        waitingFor: `${refText(canaryRef(target))} to have ${wanted} replicas (currently ${replicas})`,
+      }
     : readiness(cache, target, canary, wanted);
 };
 
@@ -154,8 +159,8 @@ const serviceWarnings = (cache: ObjectCache, target: Target): readonly Finding[]
     routeFinding(
       'replicas-topology',
       { ref },
-      ' prefers near pods: the share depends on where canary pods run',
-      `for the share that is planned, remove its \`${field}\` for the release, or split by a route`,
+      " uses topology-aware routing, so the canary's traffic share depends on where its pods run",
+      `Remove \`${field}\` for the rollout, or use a router that splits by weight.`,
     );
   return [
     ...(spec.sessionAffinity === 'ClientIP'
@@ -163,7 +168,7 @@ const serviceWarnings = (cache: ObjectCache, target: Target): readonly Finding[]
           routeFinding(
             'route-version-affinity',
             { ref },
-            ' has sessionAffinity ClientIP: clients stay with the version that they met first',
+            ' has sessionAffinity ClientIP, so clients stay on the version that served them first',
           ),
         ]
       : []),
@@ -174,8 +179,8 @@ const serviceWarnings = (cache: ObjectCache, target: Target): readonly Finding[]
           routeFinding(
             'replicas-not-ready-addresses',
             { ref },
-            " has publishNotReadyAddresses: the canary's pods get their share before they are ready, and also if they never are",
-            'keep the field for a headless Service by which pods find each other, and remove it from this one',
+            ' has publishNotReadyAddresses, so canary pods get traffic even when they are not ready',
+            'Remove the field from this Service, and use a headless Service for peer discovery.',
           ),
         ]
       : []),
@@ -187,7 +192,8 @@ const check: TrafficRouter['check'] = (cache, target) => {
   const stable = objectIn(cache, ref);
   const replicas = replicasOf(stable);
   if (stable === null) return [routeFinding('replicas-stable-missing', { ref }, ' does not exist')];
-  if (replicas === null) return [routeFinding('route-unreadable', { ref }, ': spec.replicas is not a number of pods')];
+  if (replicas === null)
+    return [routeFinding('route-unreadable', { ref }, ': spec.replicas is not a valid replica count')];
   if (replicas === 0) return [routeFinding('replicas-stable-empty', { ref }, ' has no replicas to share traffic with')];
   return serviceWarnings(cache, target);
 };
@@ -195,7 +201,7 @@ const check: TrafficRouter['check'] = (cache, target) => {
 /** The ratio of pods behind one Service, or behind none: what is split is connections, or what workers take from a queue. */
 export const replicas: TrafficRouter = {
   name: 'replicas',
-  title: 'Number of pods: plain Services, and workers without one',
+  title: 'Pod count: plain Services, and workers without a Service',
   kinds: [],
   abilities: {
     unit: 'pods',
@@ -216,13 +222,13 @@ export const replicas: TrafficRouter = {
       group: '',
       resource: 'services',
       verbs: ['get'],
-      why: 'see whether the Service keeps sessions or prefers near pods',
+      why: 'check the Service for session affinity and topology-aware routing',
     },
     {
       group: 'discovery.k8s.io',
       resource: 'endpointslices',
       verbs: ['list'],
-      why: 'see canary pods among the endpoints',
+      why: "check that canary pods are in the Service's endpoints",
     },
   ],
   candidates: () => [],

@@ -28,9 +28,9 @@ const rules: Dialect['rules'] = (object, sides) => {
   const { service, matches, backends: list } = fieldsOf(object['spec']);
   const namespace = object.metadata.namespace ?? sides.namespace;
   const backends = readEntries(list ?? [], '/spec/backends', describe(namespace, sides), NONE_IF_ABSENT);
-  if (backends === null) return problem('spec.backends is not a list of Services with whole weights');
+  if (backends === null) return problem('spec.backends is not a list of Services with integer weights');
   if (backends.filter(({ role }) => role === 'stable').length > 1)
-    return problem(`spec.backends names Service ${sides.service} more than once`);
+    return problem(`spec.backends lists Service ${sides.service} more than once`);
   const rule: Rule = { index: 0, text: 'spec', signature: canonical([service, matches]), backends, form: null };
   return ok([rule]);
 };
@@ -42,7 +42,7 @@ const check: NonNullable<Dialect['check']> = (route, { service }, claimed) => {
     routeFinding(
       'router-end-of-life',
       route,
-      ': SMI was archived in October 2023, and no mesh that is still maintained reads TrafficSplit without an extension',
+      ': SMI was archived in October 2023, and no maintained mesh supports TrafficSplit without an extension',
       'Move to the Gateway API: an HTTPRoute whose parent is the Service (Linkerd, Istio ambient).',
     ),
     ...(apex === service
@@ -50,8 +50,8 @@ const check: NonNullable<Dialect['check']> = (route, { service }, claimed) => {
           routeFinding(
             'smi-root-is-backend',
             route,
-            `: Service ${service} is the split's own service and a backend of it; Linkerd then takes that Service's pods for the backend, other meshes may not`,
-            'Where requests go in circles, give the split a Service of its own in `spec.service`.',
+            `: Service ${service} is both the root service and a backend. Linkerd supports this, but other meshes may not`,
+            'If requests loop, set `spec.service` to a separate root Service.',
           ),
         ]
       : []),
@@ -60,7 +60,7 @@ const check: NonNullable<Dialect['check']> = (route, { service }, claimed) => {
           routeFinding(
             'route-partial-split',
             route,
-            ': only requests that its `matches` name are split',
+            ': only requests selected by its `matches` are split',
             'All other requests go to the pods of `spec.service`.',
           ),
         ]

@@ -4,15 +4,15 @@ import { error, type Rule, warning } from './rule.ts';
 export const ROUTES_CATALOG = {
   'route-unreadable': error(
     'route-unsupported',
-    "The route's rules or weights are not in a form that the router can read. Fix the field that the message names.",
+    "The route's rules or weights cannot be parsed. Fix the field named in the message.",
   ),
   'route-no-stable-backend': error(
     'route-not-found',
-    'No rule of the route leads to the stable Service. Add it as a backend, or leave `route` out to have the route discovered.',
+    'No rule routes to the stable Service. Add it as a backend, or omit `route` to auto-detect the route.',
   ),
   'route-delegates': error(
     'route-not-found',
-    'The HTTPProxy or VirtualServer delegates to other objects and does not lead to the Service itself. Name the object that does.',
+    'The HTTPProxy or VirtualServer only delegates to other objects. Set `route` to the one that routes to the Service.',
   ),
   'route-needs-service': error(
     'route-unsupported',
@@ -20,24 +20,24 @@ export const ROUTES_CATALOG = {
   ),
   'route-owned-by-controller': error(
     'owned-by-controller',
-    'Another controller writes the route and would overwrite its weights. Name a route that you manage yourself.',
+    'Another controller manages the route and would overwrite its weights. Use a route that you manage.',
   ),
-  'route-terminating': error('route-unsupported', 'The route is being deleted. Recreate it, or name another.'),
+  'route-terminating': error('route-unsupported', 'The route is being deleted. Recreate it, or use another route.'),
   'route-not-accepted': error(
     'route-not-accepted',
-    "The route's controller has not accepted it, or reports errors in it. Fix what its status says before releasing.",
+    'The controller has not accepted the route, or reports errors. Fix the errors in its status.',
   ),
   'route-changed': warning(
     'route-changed',
-    'The route, or an object that competes with it, changed during the rollout. Some traffic may stay with stable.',
+    'The route, or a competing object, changed during the rollout. Some traffic may stay on stable.',
   ),
   'route-already-split': error(
     'route-unsupported',
-    "The route already sends stable's traffic elsewhere. Give the stable version its traffic back first.",
+    'Stable has weight 0 in the route. Shift traffic back to stable first.',
   ),
   'route-canary-backend-exists': error(
     'route-unsupported',
-    'The route already names the canary Service. Remove that backend; the rollout adds its own.',
+    'The canary Service is already a backend of the route. Remove it; the rollout adds its own.',
   ),
   'route-name-conflict': error(
     'route-unsupported',
@@ -45,15 +45,15 @@ export const ROUTES_CATALOG = {
   ),
   'route-too-many-backends': error(
     'route-unsupported',
-    'The rule has no room for another backend. Remove one for the release.',
+    'The rule is at its backend limit. Remove a backend for the rollout.',
   ),
   'route-used-by-other-rollout': error(
     'route-unsupported',
-    'Another rollout is writing a route whose rule has other backends. Start again when it has ended.',
+    'Another rollout is updating a route whose rule has other backends. Retry when it finishes.',
   ),
   'route-weights-inexact': error(
     'route-unsupported',
-    "The rule's weights leave no exact share for the canary. Use smaller weights, or give stable the whole rule.",
+    "The rule's weights cannot be split exactly. Use smaller weights, or make stable the only backend.",
   ),
   'route-weights-scaled': warning(
     'route-unsupported',
@@ -61,11 +61,11 @@ export const ROUTES_CATALOG = {
   ),
   'route-whole-percents': warning(
     'route-unsupported',
-    'The rule can only be split in whole percents. Choose `weights` without tenths.',
+    'The rule supports only whole percentages. Use whole numbers in `weights`.',
   ),
   'route-default-backend': error(
     'route-unsupported',
-    'The Ingress leads to the Service by `spec.defaultBackend`, which cannot be split. Write a rule with the path `/`.',
+    'The Ingress uses `spec.defaultBackend`, which cannot be split. Use a rule with the path `/`.',
   ),
   'route-partial-split': warning(
     'route-unsupported',
@@ -73,15 +73,15 @@ export const ROUTES_CATALOG = {
   ),
   'route-splits-connections': warning(
     'route-unsupported',
-    'The route splits connections, so open ones stay with their version. Set `drain` to how long they may last.',
+    'The route splits connections, so open ones stay on their version. Set `drain` to the longest connection lifetime.',
   ),
   'route-pod-affinity': warning(
     'route-unsupported',
-    'Session affinity keeps a user on a pod but not on a version, so one user reaches both. Keep session state where both versions can read it.',
+    'Session affinity pins users to a pod but not to a version, so a user reaches both. Share session state between versions.',
   ),
   'route-version-affinity': warning(
     'route-unsupported',
-    'Session affinity keeps users on the version that they met first, so traffic does not follow the weights. Shorten or disable it for the release.',
+    'Session affinity pins users to a version, so traffic does not follow the weights. Shorten or disable it for the rollout.',
   ),
   'router-end-of-life': warning(
     'route-unsupported',
@@ -89,15 +89,15 @@ export const ROUTES_CATALOG = {
   ),
   'mirror-route-unsupported': error(
     'route-unsupported',
-    'The route cannot mirror requests to the canary. Leave `mirror` out.',
+    'The route cannot mirror requests to the canary. Remove `mirror`.',
   ),
   'preview-route-unsupported': error(
     'route-unsupported',
-    'The route cannot match the header or cookie of `preview` or `match`. Choose another, or leave the input out.',
+    'The route cannot match the header or cookie of `preview` or `match`. Use another, or remove the input.',
   ),
   'alb-no-action': error(
     'route-unsupported',
-    'A path leads to the Service without a forward action, so it has no weights. Add the action that the message prints.',
+    'A path has no forward action, so it has no weights. Add the action shown in the message.',
   ),
   'alb-annotation-prefix': error(
     'route-not-found',
@@ -127,7 +127,7 @@ export const ROUTES_CATALOG = {
     'route-unsupported',
     'AWS rejects two sticky target groups without `targetGroupStickinessConfig`. Add it to the action, or use `route: replicas`.',
   ),
-  'apisix-subset': error('route-unsupported', 'The backend names a subset of the Service. Route to the whole Service.'),
+  'apisix-subset': error('route-unsupported', 'The backend uses a subset of the Service. Route to the whole Service.'),
   'apisix-traffic-split-plugin': error(
     'route-unsupported',
     "The route's `traffic-split` plugin overrides all weights. Write its conditions as rules of the route.",
@@ -154,7 +154,7 @@ export const ROUTES_CATALOG = {
   ),
   'consul-split-scope': error(
     'route-unsupported',
-    "Stable's split names a subset, namespace or partition of Consul. Leave those fields out.",
+    "Stable's split sets a Consul subset, namespace or partition. Remove those fields.",
   ),
   'consul-service-annotation': error(
     'policy-mismatch',
@@ -170,15 +170,15 @@ export const ROUTES_CATALOG = {
   ),
   'emissary-resolver': warning(
     'route-unsupported',
-    'The Mapping names a custom resolver, and one that queries Consul does not know the canary Service. For a ConsulResolver, use `route: replicas`.',
+    'The Mapping uses a custom resolver. A ConsulResolver cannot resolve the canary Service, so use `route: replicas` with it.',
   ),
   'emissary-host-rewrite': warning(
     'route-unsupported',
-    'With `auto_host_rewrite`, the canary gets another Host header than stable. Use `host_rewrite`.',
+    'With `auto_host_rewrite`, the canary gets a different Host header than stable. Use `host_rewrite`.',
   ),
   'mesh-destination-header': warning(
     'route-unsupported',
-    "The ingress writes stable's Service into a header that a mesh proxy may route by, so the canary may get no requests. Split by the mesh's own route.",
+    "The ingress puts the stable Service in a header that a mesh proxy may route by, so the canary may get no requests. Use the mesh's route.",
   ),
   'f5-controller-warning': warning(
     'route-unsupported',
@@ -194,7 +194,7 @@ export const ROUTES_CATALOG = {
   ),
   'f5-duplicate-splits': error(
     'route-unsupported',
-    'A rule has several splits for the Service. Name it once in each rule.',
+    'A rule has several splits for the Service. List it once per rule.',
   ),
   'f5-body-size': error(
     'route-unsupported',
@@ -206,7 +206,7 @@ export const ROUTES_CATALOG = {
   ),
   'f5-location-snippets': error(
     'route-unsupported',
-    'With splits, `location-snippets` see another path. Write them without `$uri`, `rewrite` and `location`.',
+    'With splits, `location-snippets` see a different path. Avoid `$uri`, `rewrite` and `location` in them.',
   ),
   'f5-trailing-slash': warning(
     'route-unsupported',
@@ -218,7 +218,7 @@ export const ROUTES_CATALOG = {
   ),
   'f5-regex-order': error(
     'route-unsupported',
-    'With splits, the route would overtake an earlier regular expression. Write the earlier path as a `^~` prefix.',
+    'With splits, the route would take precedence over an earlier regex path. Use a `^~` prefix for the earlier path.',
   ),
   'f5-rewrite-path': error(
     'route-unsupported',
@@ -230,11 +230,11 @@ export const ROUTES_CATALOG = {
   ),
   'linkerd-unsupported-filter': error(
     'route-unsupported',
-    'Linkerd ignores a whole route that has a filter it does not support. Remove the filter, or move its rule to another route.',
+    'Linkerd ignores a route with an unsupported filter. Remove the filter, or move its rule to another route.',
   ),
   'linkerd-inbound-route': error(
     'route-not-found',
-    'A route whose parent is a Linkerd Server authorises requests and does not split them. Name a route of the Service or a Gateway.',
+    'A route whose parent is a Linkerd Server only authorises requests. Use a route attached to the Service or a Gateway.',
   ),
   'gloo-upstream-name': error(
     'route-unsupported',
@@ -246,11 +246,11 @@ export const ROUTES_CATALOG = {
   ),
   'gloo-indirect-destination': error(
     'route-unsupported',
-    'The route delegates, or leads to an UpstreamGroup or a hand-written Upstream. Name the RouteTable with a `kube` destination for the Service.',
+    'The route delegates, or uses an UpstreamGroup or a static Upstream. Use the RouteTable with a `kube` destination for the Service.',
   ),
   'istio-delegate': error(
     'route-unsupported',
-    'A rule is delegated to another VirtualService, which holds the weights. Name that one in `route`.',
+    'A rule is delegated to another VirtualService, which has the weights. Add that VirtualService to `route`.',
   ),
   'istio-zero-weights': error(
     'route-unsupported',
@@ -262,11 +262,11 @@ export const ROUTES_CATALOG = {
   ),
   'istio-shared-service': error(
     'ambiguous-service',
-    "A rule reaches pods of the Service that are not stable's. Route to stable's subset, or give the other pods their own Service.",
+    "A rule routes to non-stable pods of the Service. Route to stable's subset, or give the other pods their own Service.",
   ),
   'istio-subset-unrouted': error(
     'route-not-found',
-    "No rule leads to stable's subset. Route to it, or name the Deployment that gets the traffic.",
+    "No rule routes to stable's subset. Route to it, or set `deployment` to the Deployment that gets the traffic.",
   ),
   'istio-undefined-subset': warning(
     'route-unsupported',
@@ -278,7 +278,7 @@ export const ROUTES_CATALOG = {
   ),
   'istio-partial-host': warning(
     'route-unsupported',
-    'istiod does not complete a host name that contains a dot. Use the short name or the FQDN.',
+    'istiod does not expand a host name that contains a dot. Use the short name or the FQDN.',
   ),
   'istio-fault-injection': warning(
     'route-unsupported',
@@ -286,7 +286,7 @@ export const ROUTES_CATALOG = {
   ),
   'istio-ambient': error(
     'route-unsupported',
-    'In ambient mode, calls inside the mesh do not follow a VirtualService. Split by an HTTPRoute with a waypoint.',
+    'In ambient mode, in-mesh calls ignore a VirtualService. Use an HTTPRoute with a waypoint.',
   ),
   'istio-no-waypoint': warning(
     'route-unsupported',
@@ -294,15 +294,15 @@ export const ROUTES_CATALOG = {
   ),
   'knative-traffic-moving': error(
     'route-unsupported',
-    'Knative is still moving traffic, or the serving revision just changed. Run again when it has settled.',
+    'Knative is still shifting traffic, or the serving revision just changed. Retry when it has settled.',
   ),
   'knative-duplicate-target': error(
     'route-unsupported',
-    '`spec.traffic` names a revision twice without a tag. Remove the entry without traffic.',
+    '`spec.traffic` lists a revision twice without a tag. Remove the entry without traffic.',
   ),
   'kuma-no-backend-refs': error(
     'route-unsupported',
-    'A rule has no `backendRefs`, so it has no weights. Name the Service as its backend.',
+    'A rule has no `backendRefs`, so it has no weights. Add the Service as its backend.',
   ),
   'kuma-subset': error(
     'route-unsupported',
@@ -310,23 +310,23 @@ export const ROUTES_CATALOG = {
   ),
   'nginx-other-controller': error(
     'route-unsupported',
-    "The Ingress belongs to a controller that does not read canary annotations. Name that controller's own route.",
+    "The Ingress controller does not support canary annotations. Use that controller's own route kind.",
   ),
   'nginx-unknown-class': warning(
     'route-unsupported',
-    'The Ingress class does not show whether its controller reads canary annotations. Check that it does.',
+    'The Ingress class does not identify the controller. Check that it supports canary annotations.',
   ),
   'nginx-canary-exists': error(
     'route-unsupported',
-    'The Ingress is a canary Ingress, or one of its paths has one already. Remove the canary Ingress; the rollout makes its own.',
+    'The Ingress is a canary Ingress, or one of its paths already has one. Remove the canary Ingress; the rollout creates its own.',
   ),
   'nginx-canary-service-in-use': warning(
     'route-unsupported',
-    'A regular Ingress leads to the canary Service, so ingress-nginx gives it no share. Remove that Ingress, and use `preview`.',
+    'A regular Ingress routes to the canary Service, so ingress-nginx ignores the canary weight. Remove that Ingress, and use `preview`.',
   ),
   'nginx-empty-path': error(
     'route-unsupported',
-    'A rule has no path, so a canary Ingress cannot match it. Write `path: /`.',
+    'A rule has no path, so a canary Ingress cannot match it. Set `path: /`.',
   ),
   'nginx-ssl-passthrough': error(
     'route-unsupported',
@@ -354,11 +354,11 @@ export const ROUTES_CATALOG = {
   ),
   'openshift-source-balance': warning(
     'route-unsupported',
-    'The router picks pods by client address, so a weight moves clients unevenly or between stable pods. Set the `balance` annotation that the message names.',
+    'The router balances by client IP, so a weight shifts clients unevenly or between stable pods. Set the `balance` annotation shown in the message.',
   ),
   'skipper-traffic-predicate': error(
     'route-unsupported',
-    'A `Traffic()` predicate cannot be combined with weights. Write the split as weights.',
+    'A `Traffic()` predicate cannot be combined with weights. Use weights instead.',
   ),
   'skipper-route-priority': error(
     'route-unsupported',
@@ -370,7 +370,7 @@ export const ROUTES_CATALOG = {
   ),
   'traefik-empty-services': warning(
     'route-unsupported',
-    'Without `allowEmptyServices`, Traefik answers 404 while no canary pod is ready. Enable that option.',
+    'Without `allowEmptyServices`, Traefik returns 404 while no canary pod is ready. Enable that option.',
   ),
   'traefik-pod-affinity': error(
     'route-unsupported',
@@ -394,7 +394,7 @@ export const ROUTES_CATALOG = {
   ),
   'replicas-topology': warning(
     'route-unsupported',
-    'The Service prefers nearby pods, so the share depends on where canary pods run. Remove the field for the release, or split by a route.',
+    'The Service prefers nearby pods, so the share depends on where canary pods run. Remove the field for the rollout, or use a router.',
   ),
   'replicas-not-ready-addresses': warning(
     'route-unsupported',
@@ -414,14 +414,11 @@ export const ROUTES_CATALOG = {
   ),
   'bypass-ingress': warning(
     'ambiguous-route',
-    'An Ingress leads to stable past the route, and its users are not split. Name it in `route`, or move its paths to the route.',
+    'An Ingress bypasses the route, so its traffic is not split. Add it to `route`, or move its paths to the route.',
   ),
-  'bypass-route': warning(
-    'ambiguous-route',
-    'Another route leads to stable, and its users are not split. Name it in `route`.',
-  ),
+  'bypass-route': warning('ambiguous-route', 'Another route sends unsplit traffic to stable. Add it to `route`.'),
   'route-also-split': warning(
     'ambiguous-route',
-    'An object that `route` does not name is split too, because it leads to the same Service port. Name it, or give it its own Service.',
+    'An object not listed in `route` uses the same Service port, so it is split too. Add it to `route`, or give it its own Service.',
   ),
 } satisfies Record<string, Rule>;

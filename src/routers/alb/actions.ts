@@ -158,13 +158,13 @@ export const actionRule = (
   if (text.length > TEXT_LIMIT) return problem(`${title} is longer than ${TEXT_LIMIT} characters`);
   const action = decodedFrom(object, key);
   if (action === null) return problem(`${title} is not a JSON object`);
-  if (isSpeltTwice(action)) return problem(`${title} has a member twice, in different spellings`);
+  if (isSpeltTwice(action)) return problem(`${title} has a duplicate key that differs only in case`);
   const forwardKey = spellingOf(action, 'forwardConfig');
   if (memberOf(action, 'type') !== 'forward' || forwardKey === null) return ok(null);
   const namespace = object.metadata.namespace ?? sides.namespace;
   const at = `${pointerOf(key)}/${pointerPart(forwardKey)}`;
   const backends = backendsIn(fieldsOf(action[forwardKey]), at, describe(namespace, sides));
   if (backends === null)
-    return problem(`${title}: forwardConfig.targetGroups is not a list of target groups with whole weights`);
+    return problem(`${title}: forwardConfig.targetGroups is not a list of target groups with integer weights`);
   return ok({ index, text: title, signature: canonical(['action', name]), backends, form: { key, text } });
 };

@@ -129,17 +129,17 @@ const placesIn = (object: KubeObject, service: string, cohort: Cohort): Result<r
     if (port === null) continue;
     const { path } = use;
     const conditions = conditionsOf(object, use.service);
-    if (path === undefined) return problem(`${use.text} can have no conditions: write it as a path`);
-    if (conditions === null) return problem(`the annotation ${CONDITIONS}${use.service} is no list`);
+    if (path === undefined) return problem(`${use.text} cannot have conditions. Use a path instead`);
+    if (conditions === null) return problem(`the annotation ${CONDITIONS}${use.service} is not a list`);
     const [header] = headersFor(cohort);
     const name = String(fieldsOf(header?.['httpHeaderConfig'])['httpHeaderName']);
-    if (alreadyMatches(conditions, name)) return problem(`${use.text} asks for the header ${name} already`);
+    if (alreadyMatches(conditions, name)) return problem(`${use.text} already matches on the header ${name}`);
     const all = headersFor(cohort).map((one) => evaluationsOf(path, [...conditions, one]));
     if (all.some((count) => count > LIMIT))
-      return problem(`${use.text} has so many conditions that AWS would refuse one more, and all further changes`);
+      return problem(`${use.text} is at the AWS limit for conditions. One more would block all further changes`);
     found.push({ use, path, port, conditions });
   }
-  return found.length === 0 ? problem(`no action leads to Service ${service}`) : ok(found);
+  return found.length === 0 ? problem(`no action forwards to Service ${service}`) : ok(found);
 };
 
 const annotationsFor = (object: KubeObject, found: Found, name: string, to: string, header: Fields) => {
@@ -363,7 +363,7 @@ const routerWith = (service: KubeObject | null): TrafficRouter =>
     checkRelated: checkService,
     writes: [
       'the JSON of the annotations `alb.ingress.kubernetes.io/actions.<name>` that forward to the Service',
-      "meanwhile, annotations `auth-…` and `target-control-port.…` that count for stable's Service alone",
+      'during the rollout, the `auth-…` and `target-control-port.…` annotations that apply only to the stable Service',
     ],
   });
 
@@ -377,7 +377,7 @@ const router: TrafficRouter = {
     );
     if (losing !== undefined)
       return problem(
-        `${refText(losing.ref)}: a second target group would change the login that Service ${target.service} sets`,
+        `${refText(losing.ref)}: a second target group would change the authentication configured on Service ${target.service}`,
       );
     return routerWith(service).plan(cache, target, ...rest);
   },

@@ -35,7 +35,7 @@ const snippet = (route: Route, { service, port }: Use, isFirstPort: boolean, pat
   const targetGroups = [{ serviceName: service, servicePort: port ?? 80, weight: 100 }];
   const action = JSON.stringify({ type: 'forward', forwardConfig: { targetGroups } });
   return [
-    `Give ${paths} an action, which changes nothing for users:`,
+    `Add a forward action for ${paths}. It does not change routing:`,
     'metadata:',
     '  annotations:',
     `    ${ACTIONS}${name}: ${inQuotes(action)}`,
@@ -55,7 +55,7 @@ const pathFindings = (route: Route, { service }: Sides): readonly Finding[] => {
     return routeFinding(
       'alb-no-action',
       route,
-      `: ${someOf(paths)} ${paths.length === 1 ? 'leads' : 'lead'} to Service ${service} without an action, so that there is no place for weights`,
+      `: ${someOf(paths)} ${paths.length === 1 ? 'routes' : 'route'} to Service ${service} without an action annotation, so weights cannot be set`,
       snippet(route, use, index === 0, paths.length === 1 ? 'the path' : 'each of these paths'),
     );
   });
@@ -71,8 +71,8 @@ const prefixFindings = (route: Route): readonly Finding[] => {
       routeFinding(
         'alb-annotation-prefix',
         route,
-        ` has its action in the annotation ${quoted(other)}, and only those that begin with ${PREFIX} are split`,
-        'If the prefix is a slip, correct it. If your controller is set to read it, use `route: replicas`.',
+        ` defines its action in the annotation ${quoted(other)}, but only the prefix ${PREFIX} is supported`,
+        'If the prefix is a typo, fix it. If your controller uses a custom prefix, use `route: replicas`.',
       ),
     ];
   });
@@ -89,8 +89,8 @@ const stickinessFindings = (route: Route, rule: Rule): readonly Finding[] => {
     routeFinding(
       'route-version-affinity',
       route,
-      `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds} s`}: clients stay with the version of their first request, at weight 0 too`,
-      'Where the targets are not sticky themselves, make it short, as `"durationSeconds":1`, or switch it off. Where they are, users whom a short one lets go come back to another pod of stable. Users return to stable when the entry is removed, at the end of a roll back.',
+      `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds} s`}. Clients stay on the version that served their first request, even at weight 0`,
+      'If the target groups are not sticky themselves, disable it or set `"durationSeconds":1`. If they are, a short duration moves users to a different stable pod. After a rollback, users return to stable when the canary target group is removed.',
     ),
   ];
 };
@@ -102,8 +102,8 @@ const groupFindings = (route: Route): readonly Finding[] => {
     routeFinding(
       'alb-ingress-group',
       route,
-      ` is in IngressGroup ${quoted(group)}: where another Ingress of the group has a mistake, the controller changes nothing for any of them, and weights stay as they were`,
-      'Look at the Events of the group before the release: the last one should be SuccessfullyReconciled.',
+      ` is in IngressGroup ${quoted(group)}. An error in any Ingress of the group blocks weight changes for all of them`,
+      "Check the group's Events before the rollout. The latest should be SuccessfullyReconciled.",
     ),
   ];
 };
@@ -126,8 +126,8 @@ export const checkActions: NonNullable<Dialect['check']> = (route, sides, claime
 export const targetTypeFindings = (route: Pick<Route, 'ref' | 'object'>, service: KubeObject): readonly Finding[] => {
   const type = service.metadata.annotations?.[TARGET_TYPE] ?? route.object.metadata.annotations?.[TARGET_TYPE];
   if ((asKind('Service', service).spec?.type ?? 'ClusterIP') === 'ClusterIP' || type === 'ip') return [];
-  const found = type === undefined ? 'does not say its target type' : `has target type ${quoted(type)}`;
-  const text = ` ${found}, and the canary Service has no node port for \`instance\``;
+  const found = type === undefined ? 'does not set a target type' : `has target type ${quoted(type)}`;
+  const text = ` ${found}. Target type \`instance\` needs a node port, and the canary Service has none`;
   const advice = `Set the annotation ${TARGET_TYPE}: ip, so that the load balancer sends requests to pods directly.`;
   return [routeFinding('alb-target-type', route, text, advice)];
 };
@@ -142,8 +142,8 @@ export const portFindings = (route: Pick<Route, 'ref' | 'rules'>, service: KubeO
     routeFinding(
       'alb-unknown-port',
       route,
-      ` has an action for the port ${quoted(unknown.pair)}, which Service ${service.metadata.name} lacks: the controller applies nothing of it, and would apply no weight`,
-      `Write the Service's own port as \`servicePort\`: ${someOf(ports.map(({ port }) => String(port)))}.`,
+      ` has an action for port ${quoted(unknown.pair)}, which Service ${service.metadata.name} does not expose. The controller ignores the action and its weights`,
+      `Set \`servicePort\` to a port of the Service: ${someOf(ports.map(({ port }) => String(port)))}.`,
     ),
   ];
 };
@@ -173,20 +173,19 @@ export const losingAuth = (object: KubeObject, service: KubeObject, sides: Sides
  */
 const authAdvice = (hasIngressAuth: boolean): string =>
   hasIngressAuth
-    ? `Use \`route: replicas\`. Or, where the Ingress has the annotation ${PREFIX}group.name already, give the path an Ingress of its own in that group, with the login that it shall have.`
-    : `Write the same annotations on the Ingress, where they count always. They are for all of its paths then: one without a login keeps that by ${PREFIX}auth-type: none on its own Service. Or use \`route: replicas\`.`;
+    ? `Use \`route: replicas\`. Or, if the Ingress already has the annotation ${PREFIX}group.name, move the path to its own Ingress in that group and configure authentication there.`
+    : `Copy the annotations to the Ingress, where they apply to all paths. To keep a path public, set ${PREFIX}auth-type: none on its Service. Or use \`route: replicas\`.`;
 
 const authFinding = (route: Route, { text }: Rule, service: KubeObject): Finding => {
   const ofBoth = authConfigOf(annotationsOf(service), annotationsOf(route.object));
   const ofIngress = authConfigOf(annotationsOf(route.object));
-  const change = ofBoth === null ? 'everybody would have to log in' : 'users would have to log in otherwise';
-  const outcome = ofIngress === null ? 'nobody would have to log in any more' : change;
-  const why =
-    ofIngress === null ? 'other paths of the Ingress would get that login by it' : 'the Ingress has another login';
+  const change = ofBoth === null ? 'require authentication from everyone' : 'change how users authenticate';
+  const outcome = ofIngress === null ? 'disable authentication' : change;
+  const why = ofIngress === null ? 'they would apply to its other paths' : 'it has different authentication settings';
   return routeFinding(
     'alb-service-auth',
     route,
-    `: the login of ${text} is set by the annotations ${PREFIX}auth-… of Service ${service.metadata.name}, which count only while the action has one target group: with the canary's beside it, ${outcome}, on stable too. The rollout cannot write them on the Ingress: ${why}`,
+    `: ${text} gets its authentication from the ${PREFIX}auth-… annotations of Service ${service.metadata.name}, which apply only while the action has one target group. Adding the canary would ${outcome}, on stable too. The rollout cannot copy them to the Ingress because ${why}`,
     authAdvice(ofIngress !== null),
   );
 };
@@ -226,8 +225,8 @@ const stickyFindings = (route: Route, rule: Pick<Rule, 'text' | 'form'>, service
       routeFinding(
         'alb-app-cookie',
         route,
-        `: the annotation ${ATTRIBUTES} of ${where} has stickiness.type=app_cookie, which AWS does not follow with several target groups: with the canary's beside it, users would change from pod to pod, on stable too`,
-        'Use `route: replicas`. Where the application works without it, set stickiness.enabled=false.',
+        `: the annotation ${ATTRIBUTES} of ${where} has stickiness.type=app_cookie, which AWS ignores with multiple target groups. Adding the canary would break sticky sessions, on stable too`,
+        'Use `route: replicas`, or set stickiness.enabled=false if the application does not need sticky sessions.',
         { allow: 'app_cookie' },
       ),
     ];
@@ -239,8 +238,8 @@ const stickyFindings = (route: Route, rule: Pick<Rule, 'text' | 'form'>, service
     routeFinding(
       'alb-sticky-targets',
       route,
-      `: the annotation ${ATTRIBUTES} of ${where} has stickiness.enabled=true, and ${rule.text} no targetGroupStickinessConfig: AWS refuses that for two target groups, and the controller would change nothing more for any Ingress of this load balancer`,
-      `Use \`route: replicas\`. Or write \`"targetGroupStickinessConfig":{"enabled":true,"durationSeconds":${secondsOf(attributes)}}\` into the forwardConfig of the action, which changes nothing while it has one target group: users then stay with the version that they met, with the canary until a roll back has removed it. With 1 second they follow the weights, and whoever met the canary comes back to another pod of stable.`,
+      `: the annotation ${ATTRIBUTES} of ${where} has stickiness.enabled=true, but ${rule.text} has no targetGroupStickinessConfig. AWS rejects that with two target groups, which would block changes to every Ingress of this load balancer`,
+      `Use \`route: replicas\`, or add \`"targetGroupStickinessConfig":{"enabled":true,"durationSeconds":${secondsOf(attributes)}}\` to the action's forwardConfig. It has no effect with one target group. During a rollout, users stay on their first version until a rollback removes the canary. With a duration of 1 second they follow the weights, but may return to a different stable pod.`,
     ),
   ];
 };
@@ -254,7 +253,7 @@ export const singleGroupFindings = (
   const rules = alone(route.object, sides);
   const whole = { ...route, rules };
   const isDirect = usesOf(route.object).some((use) => !use.isAction && use.service === sides.service);
-  const actions = rules.length === 0 && isDirect ? [{ text: 'the action to be written', form: null }] : rules;
+  const actions = rules.length === 0 && isDirect ? [{ text: 'the suggested action', form: null }] : rules;
   return [
     ...losingAuth(route.object, service, sides).map((rule) => authFinding(whole, rule, service)),
     ...actions.flatMap((rule) => stickyFindings(whole, rule, service)),

@@ -34,13 +34,13 @@ export const leadsElsewhere = (
   const key = /^(?:HTTP|GRPC)Route$/.test(route.ref.kind) ? 'the `backendRefs`' : 'the backends';
   const fields = key === 'the backends' ? 'kind and namespace' : '`kind`, `group` and `namespace`';
   const ifRight = backends.some((name) => name === service)
-    ? `its backend ${service} has only the name of that Service: see to its ${fields}`
-    : `name Service ${service} in ${key} of a rule`;
+    ? `check the ${fields} of its backend ${service}, which only shares the Service's name`
+    : `add Service ${service} to ${key} of a rule`;
   return routeFinding(
     'route-no-stable-backend',
     route,
-    ` has no rule that leads to Service ${service}: it ${names.length === 0 ? 'names no backend' : `leads to ${someOf(names)}`}`,
-    `If it is the right route, ${ifRight}. Else leave \`route\` out: the one that leads to the Service is looked for.`,
+    ` has no rule that routes to Service ${service}. It ${names.length === 0 ? 'has no backends' : `routes to ${someOf(names)}`}`,
+    `If this is the right route, ${ifRight}. Otherwise omit \`route\` to auto-detect it.`,
   );
 };
 
@@ -49,19 +49,19 @@ export const splitsConnections = (route: Pick<Found, 'ref'>): Finding =>
   routeFinding(
     'route-splits-connections',
     route,
-    ' splits connections when they are made: open ones stay with the version that they have',
-    'Set `drain` to how long they may last: pods of the canary are not taken away before.',
+    ' splits new connections only. Open connections stay on their current version',
+    'Set `drain` to the longest connection lifetime. Canary pods are kept for that long.',
   );
 
 /** What other tools leave on a route that they write themselves. */
 const ownerOf = ({ object }: Pick<Found, 'object'>): string | null => {
   if (object.metadata.annotations?.['argo-rollouts.argoproj.io/managed-by-rollouts'] !== undefined)
-    return 'Argo Rollouts writes its weights (annotation managed-by-rollouts)';
+    return 'Argo Rollouts (annotation managed-by-rollouts)';
   const owner = object.metadata.ownerReferences?.find(
     ({ controller, kind, apiVersion }) =>
       controller === true || kind === 'Canary' || kind === 'Rollout' || /(^|\.)knative\.dev\//.test(apiVersion),
   );
-  return owner === undefined ? null : `it belongs to ${owner.kind} ${owner.name}`;
+  return owner === undefined ? null : `its owner, ${owner.kind} ${owner.name}`;
 };
 
 const tokenKeysOf = ({ object }: Pick<Found, 'object'>): readonly string[] =>
@@ -84,7 +84,7 @@ export const isShared = (route: Pick<Found, 'object'>, target: Target): boolean 
 export const objectFindings = (route: Found): readonly Finding[] => {
   const owner = ownerOf(route);
   return [
-    ...(owner === null ? [] : [routeFinding('route-owned-by-controller', route, ` has another controller: ${owner}`)]),
+    ...(owner === null ? [] : [routeFinding('route-owned-by-controller', route, ` is managed by ${owner}`)]),
     ...(route.object.metadata.deletionTimestamp === undefined
       ? []
       : [routeFinding('route-terminating', route, ' is being deleted')]),
@@ -96,8 +96,8 @@ export const stickyFinding = (route: { readonly ref: ObjectRef }, what: string):
   routeFinding(
     'route-pod-affinity',
     route,
-    `: ${what} holds a user on a pod of one Service; while the traffic is split, the weights choose the Service anew for each request`,
-    'What a session needs has to be there for both versions.',
+    `: ${what} pins a user to a pod but not to a version. While traffic is split, each request can go to either version`,
+    'Keep session state where both versions can read it.',
   );
 
 /** `why` is a clause about the route. */
@@ -105,6 +105,6 @@ export const cannotPreview = (ref: ObjectRef, why: string, cohort: Cohort): Find
   finding(
     'preview-route-unsupported',
     refText(ref),
-    `${refText(ref)} cannot lead requests with ${cohortText(cohort)} to the new version: ${why}`,
-    'Choose another header or cookie, or leave `preview` or `match` out.',
+    `${refText(ref)} cannot route requests with ${cohortText(cohort)} to the canary: ${why}`,
+    'Use another header or cookie, or remove `preview` or `match`.',
   );

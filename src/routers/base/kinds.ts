@@ -51,7 +51,7 @@ export const kindPermissions = (kinds: readonly RouteKind[]): readonly Permissio
   kinds.flatMap((type) => {
     const at = { group: groupOf(type), resource: type.plural };
     return [
-      { ...at, verbs: ['get', 'patch'], why: 'write the weights' },
-      { ...at, verbs: ['list'], why: 'find the route when `route` is not given' },
+      { ...at, verbs: ['get', 'patch'], why: 'set traffic weights' },
+      { ...at, verbs: ['list'], why: 'auto-detect the route when `route` is not set' },
     ];
   });

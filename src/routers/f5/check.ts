@@ -57,23 +57,23 @@ const outcomeOf = (path: string, to: string, { type }: Fields): Outcome => {
   return to.includes('$') ? 'encoded' : 'alike';
 };
 
-const INSTEAD = 'Let the application take the path as it is, without rewritePath, or use `route: replicas`';
+const INSTEAD = 'Serve the original path in the application and remove rewritePath, or use `route: replicas`';
 
 const TEXTS: Readonly<Record<Exclude<Outcome, 'alike'>, readonly [text: string, advice: string]>> = {
   followed: [
-    'has a rewritePath, which the controller leaves out for gRPC: written as splits, it would follow it, for stable too',
-    'Remove the rewritePath: it has no effect now.',
+    'has a rewritePath that the controller ignores for gRPC. With splits it would apply, to stable too',
+    'Remove the rewritePath. It currently has no effect.',
   ],
   fails: [
-    'has a rewritePath, and a path that begins with = or ^~ or has a character of regular expressions: written as splits, the controller answers each of its requests with 500, those of stable too',
-    `Write \`~ ^/pay$\` for \`= /pay\`, and \`/pay\` for \`^~ /pay\`, where no other regular expression takes their requests. ${INSTEAD}.`,
+    'has a rewritePath, and its path starts with = or ^~ or contains a regex character. With splits, the controller returns 500 for all of its requests, on stable too',
+    `Replace \`= /pay\` with \`~ ^/pay$\` and \`^~ /pay\` with \`/pay\`, unless another regex path matches the same requests. ${INSTEAD}.`,
   ],
   partly: [
-    'has a rewritePath, and a regular expression without ^ at its beginning: written as splits, the controller answers requests that it matches further on in the path with 500, those of stable too',
-    `Begin the expression with ^ or with .*, as it is meant. ${INSTEAD}.`,
+    'has a rewritePath and a regex path that does not start with ^. With splits, the controller returns 500 when the match starts mid-path, on stable too',
+    `Start the regex with ^ or .*, whichever you intend. ${INSTEAD}.`,
   ],
   encoded: [
-    'has a rewritePath: written as splits, the controller encodes what is encoded in a path once more (`/a%20b` arrives as `/a%2520b`), for stable too; other paths stay as they are',
+    'has a rewritePath. With splits, the controller double-encodes percent-encoded paths (`/a%20b` arrives as `/a%2520b`), on stable too. Other paths are not affected',
     INSTEAD,
   ],
 };
@@ -88,8 +88,8 @@ const quoting = (route: Route, rule: Rule): readonly Finding[] =>
         routeFinding(
           'f5-rewrite-path',
           route,
-          `: ${rule.text} has a rewritePath with a quote or a backslash, which the controller may refuse in splits`,
-          'Write the path without them.',
+          `: ${rule.text} has a rewritePath with a quote or a backslash, which the controller may reject in splits`,
+          'Remove them from the path.',
         ),
       ]
     : [];
@@ -103,7 +103,7 @@ const rewriting = (route: Route, { rule, path, fields, upstream }: Opened): read
     return [routeFinding('f5-rewrite-path', route, `: ${rule.text} ${text}`, advice, more)];
   }
   if (!to || !path.startsWith('~*')) return [];
-  const text = `: ${rule.text} has a rewritePath, and a path in letters of any case: written as splits, the controller answers those in another case than it is written with 500, where the application got them without rewriting`;
+  const text = `: ${rule.text} has a rewritePath and a case-insensitive path. With splits, requests in a different case get a 500 instead of reaching the application unrewritten`;
   return [routeFinding('f5-rewrite-path', route, text, null, { severity: 'warning' })];
 };
 
@@ -149,9 +149,8 @@ const taken = (route: Route, one: Opened, opened: readonly Opened[]): readonly F
     if (theirs === null || !(theirs.start.startsWith(own.start) || own.start.startsWith(theirs.start))) return [];
     const isSure = own.all && theirs.start.startsWith(own.start);
     const where = one.rule.text.replace(/\d+/, `${index}`);
-    const text = `: ${where} is a regular expression before ${one.rule.text}: written as splits, that comes first, and ${isSure ? 'takes its requests' : 'takes what both match'}`;
-    const advice =
-      'Write the earlier path without a regular expression: `^~ /pay/cards` comes first wherever it stands.';
+    const text = `: ${where} is a regex path listed before ${one.rule.text}. With splits, the later rule takes precedence and gets ${isSure ? 'all of its requests' : 'the requests that match both'}`;
+    const advice = 'Use a prefix for the earlier path. `^~ /pay/cards` takes precedence in any position.';
     return [routeFinding('f5-regex-order', route, text, advice, { severity: isSure ? 'error' : 'warning' })];
   });
 };
@@ -170,8 +169,8 @@ const bodyLimit = (route: Route, { rule, upstream }: Opened): readonly Finding[]
   const size = textOf(upstream['client-max-body-size']) ?? '';
   const ofServer = textOf(fieldsOf(route.object['spec'])['server-snippets']) ?? '';
   if ((bytesOf(size) ?? 0) <= DEFAULT_BODY || ofServer.includes('client_max_body_size')) return [];
-  const text = `: ${rule.text} takes requests of ${size === '0' ? 'any size' : `up to ${size}`} by the client-max-body-size of its upstream: written as splits, the limit of the server holds before it, which is 1m by default, and the controller answers larger requests with 413, those of stable too`;
-  const advice = `Write the limit for the server too, in the spec of the VirtualServer: \`server-snippets: client_max_body_size ${size};\` (the controller needs \`-enable-snippets\`). Or use \`route: replicas\`.`;
+  const text = `: ${rule.text} accepts request bodies of ${size === '0' ? 'any size' : `up to ${size}`} through its upstream's client-max-body-size. With splits, the server limit (default 1m) applies first and larger requests get a 413, on stable too`;
+  const advice = `Add \`server-snippets: client_max_body_size ${size};\` to the VirtualServer spec (the controller needs \`-enable-snippets\`), or use \`route: replicas\`.`;
   return [routeFinding('f5-body-size', route, text, advice, { allow: 'client-max-body-size' })];
 };
 
@@ -182,8 +181,8 @@ const hashing = (route: Route, { rule, upstream }: Opened): readonly Finding[] =
         routeFinding(
           'f5-uri-hash',
           route,
-          `: ${rule.text} leads to an upstream whose lb-method chooses a pod by $uri: written as splits, that is the same for all requests, and one pod of stable would get them all`,
-          'Write `hash $request_uri` in place of it.',
+          `: ${rule.text} uses an upstream whose lb-method hashes $uri. With splits, $uri is the same for all requests, so one stable pod would get them all`,
+          'Use `hash $request_uri` instead.',
           { allow: 'lb-method' },
         ),
       ]
@@ -198,8 +197,8 @@ const snippets = (route: Route, { rule, fields }: Opened): readonly Finding[] =>
         routeFinding(
           'f5-location-snippets',
           route,
-          `: ${rule.text} has location-snippets about the path: written as splits, the controller puts them where the path is another one, so that they do something else, for stable too, or NGINX refuses all of its configuration`,
-          'Write them without `$uri`, `rewrite` and `location`: `$request_uri` stays what it is. Or use `route: replicas`.',
+          `: ${rule.text} has location-snippets that depend on the path. With splits they see a different path, so they misbehave, on stable too, or NGINX rejects its whole configuration`,
+          'Remove `$uri`, `rewrite` and `location` from them (`$request_uri` is not affected), or use `route: replicas`.',
           { allow: 'location-snippets' },
         ),
       ]
@@ -215,9 +214,9 @@ const slash = (route: Route, { rule, path }: Opened): readonly Finding[] => {
     routeFinding(
       'f5-trailing-slash',
       route,
-      `: ${rule.text} has the path ${bare}/, to which NGINX redirects ${bare}: while it is written as splits, it does not`,
+      `: ${rule.text} has the path ${bare}/. With splits, NGINX no longer redirects ${bare} to it`,
       [
-        'If users call it so, give it a route of the VirtualServer, which changes nothing for them:',
+        'If clients rely on the redirect, add this route to the VirtualServer:',
         `- path: = ${bare}`,
         `  action: { redirect: { url: "\${scheme}://\${host}${bare}/", code: 301 } }`,
       ].join('\n'),
@@ -235,8 +234,8 @@ const unquoted = (route: Route, { rule, path }: Opened): readonly Finding[] =>
         routeFinding(
           'f5-unquoted-regex',
           route,
-          `: ${rule.text} has a path with braces, spaces, quotes or a semicolon: written as splits, the controller leaves the quotes around it out, and NGINX refuses all of its configuration, for other hosts too`,
-          'Write the expression without them: `[0-9][0-9]` in place of `[0-9]{2}`. Or use `route: replicas`.',
+          `: ${rule.text} has a path with braces, spaces, quotes or a semicolon. With splits, the controller does not quote it and NGINX rejects its whole configuration, for other hosts too`,
+          'Rewrite the regex without them (`[0-9][0-9]` instead of `[0-9]{2}`), or use `route: replicas`.',
         ),
       ]
     : [];
@@ -265,7 +264,7 @@ const stateOf = ({ object }: Pick<Route, 'object'>) => {
 export const status: NonNullable<Dialect['status']> = (route): Verification | null => {
   const { state, text } = stateOf(route);
   return state === 'Invalid'
-    ? { kind: 'refused', code: 'route-not-accepted', reason: `the controller refuses ${refText(route.ref)}: ${text}` }
+    ? { kind: 'refused', code: 'route-not-accepted', reason: `the controller rejected ${refText(route.ref)}: ${text}` }
     : null;
 };
 
@@ -274,7 +273,7 @@ const acceptance = (route: Route, claimed: boolean): readonly Finding[] => {
   const lacksHost = reason === 'NoVirtualServerFound';
   if (state === 'Invalid' || lacksHost) return [routeFinding('route-not-accepted', route, ` is not served: ${text}`)];
   if (state !== 'Warning' || claimed) return [];
-  return [routeFinding('f5-controller-warning', route, ` has a warning of its controller: ${text}`)];
+  return [routeFinding('f5-controller-warning', route, ` has a controller warning: ${text}`)];
 };
 
 const upstreamFindings = (route: Route): readonly Finding[] => {
@@ -286,8 +285,8 @@ const upstreamFindings = (route: Route): readonly Finding[] => {
         routeFinding(
           'route-name-conflict',
           route,
-          `: spec.upstreams has ${canaryUpstream(name)}, the name that the canary's upstream gets`,
-          'Remove it, or give it another name: the rollout adds its own.',
+          `: spec.upstreams already defines ${canaryUpstream(name)}, the name of the canary upstream`,
+          'Remove or rename it. The rollout adds its own.',
         ),
       ];
     if (upstream['subselector'] !== undefined)
@@ -295,8 +294,8 @@ const upstreamFindings = (route: Route): readonly Finding[] => {
         routeFinding(
           'f5-subselector',
           route,
-          `: the upstream ${name} takes a part of the Service's pods by subselector, and the canary's labels differ`,
-          'Lead to a Service that selects these pods, without subselector.',
+          `: the upstream ${name} has a subselector, which does not match the canary pods`,
+          'Remove the subselector, and route to a Service that selects these pods.',
         ),
       ];
     const cookie = canaryCookie(upstream);
@@ -305,8 +304,8 @@ const upstreamFindings = (route: Route): readonly Finding[] => {
       routeFinding(
         'route-pod-affinity',
         route,
-        `: the sessionCookie of the upstream ${name} holds users on a pod, but not on a version: the weights choose that anew for each request. On stable they find their pod again: the canary has a cookie of its own, ${cookie}`,
-        'What a session needs has to be there for both versions.',
+        `: the sessionCookie of the upstream ${name} pins users to a pod but not to a version. Each request can go to either version. Users keep their stable pod because the canary uses a separate cookie, ${cookie}`,
+        'Keep session state where both versions can read it.',
       ),
     ];
   });
@@ -320,7 +319,7 @@ const dynamicReload = (route: Route, ours: readonly Rule[]): readonly Finding[] 
         routeFinding(
           'f5-dynamic-reload',
           route,
-          `: ${ours.length} of its rules lead to the Service; with \`-weight-changes-dynamic-reload\`, NGINX Plus may give a weight to the wrong one`,
+          `: ${ours.length} of its rules route to the Service. With \`-weight-changes-dynamic-reload\`, NGINX Plus may apply a weight to the wrong rule`,
           'Run the controller without that flag (nginx/kubernetes-ingress issue 10826).',
         ),
       ];
@@ -332,8 +331,8 @@ const severalEntries = (route: Route, rule: Rule): readonly Finding[] =>
         routeFinding(
           'f5-duplicate-splits',
           route,
-          `: ${rule.text} has several splits for the Service, and all of them have to add up to 100`,
-          'Lead to the Service once in each rule.',
+          `: ${rule.text} has several splits for the Service, and all splits must add up to 100`,
+          'List the Service once per rule.',
         ),
       ];
 
@@ -348,8 +347,8 @@ const delegation = (route: Route): readonly Finding[] => {
     routeFinding(
       'route-delegates',
       route,
-      ' hands paths on to others, and its own routes do not lead to the Service',
-      `Name the VirtualServerRoute that does: ${someOf(names.map((name) => `virtualserverroute/${name}`))}.`,
+      ' delegates to VirtualServerRoutes and does not route to the Service itself',
+      `Set \`route\` to the VirtualServerRoute that does: ${someOf(names.map((name) => `virtualserverroute/${name}`))}.`,
     ),
   ];
 };

@@ -38,7 +38,7 @@ const COOKIE = /^[_A-Za-z0-9]+$/;
 
 const cannotMatch = ({ kind, name }: Cohort): string | null => {
   if (kind === 'cookie')
-    return COOKIE.test(name) ? null : 'the controller takes cookies with a name of letters, digits and `_` only';
+    return COOKIE.test(name) ? null : 'the controller accepts only letters, digits and `_` in cookie names';
   // https://nginx.org/en/docs/http/ngx_http_core_module.html#underscores_in_headers
   return name.includes('_') ? 'NGINX ignores headers with `_` in their name' : null;
 };
@@ -108,16 +108,16 @@ const previewRules: PreviewRules = {
     const why = cannotMatch(cohort);
     const routes = routesOf(object);
     if (why !== null) return problem(why);
-    if (taken !== undefined) return problem(`spec.upstreams defines ${taken} already`);
+    if (taken !== undefined) return problem(`spec.upstreams already defines ${taken}`);
     const sort = sorting(object, sides);
     const leads = (route: Fields): boolean =>
       [route, ...listOf(route['matches']).map(fieldsOf)].some((place) => previewAction(place, sort) !== null);
     if (routes.some((route) => leads(route) && alreadyMatches(route, cohort)))
-      return problem(`its matches ask for the ${cohort.kind} ${cohort.name} already`);
+      return problem(`its matches already use the ${cohort.kind} ${cohort.name}`);
     const matches = routes.flatMap((route, index) =>
       matchesFor(route, `/spec/${listIn(object)}/${index}`, sort, cohort),
     );
-    if (matches.length === 0) return problem(`no route leads to Service ${service}`);
+    if (matches.length === 0) return problem(`no rule routes to Service ${service}`);
     const used = JSON.stringify(matches);
     const upstreams = upstreamsOf(object).flatMap((upstream): readonly Operation[] => {
       const name = previewUpstream(nameOf(upstream) ?? '');
@@ -174,7 +174,7 @@ const describe =
     if (!isFields(action)) return null;
     const upstream = upstreamAt(action);
     if (upstream === null)
-      return { role: 'foreign', name: 'an answer', pair: '', key: canonical(action), identity: [] };
+      return { role: 'foreign', name: 'a direct response', pair: '', key: canonical(action), identity: [] };
     const { role, pair } = sort(upstream.name);
     return { role, name: upstream.name, pair, key: upstream.name, identity: [upstream.at] };
   };
@@ -219,7 +219,7 @@ const rulesIn = (object: KubeObject, list: 'routes' | 'subroutes', sides: Sides)
   );
   return readRules(places, ({ fields, text, at, signature }, index) => {
     const backends = backendsAt(fields, at, sort);
-    if (backends === null) return `${text} has no action and no splits with whole weights`;
+    if (backends === null) return `${text} has no action and no splits with integer weights`;
     return { index, text, signature, backends, form: Array.isArray(fields['splits']) ? SPLITS : ACTION };
   });
 };

@@ -70,17 +70,17 @@ const verdictOf = (route: Route, parent: string, status: Fields): Verification |
     return {
       kind: 'refused',
       code: 'route-not-accepted',
-      reason: `${parent} does not accept ${refText(route.ref)}: ${complaint(accepted)}`,
+      reason: `${parent} rejected ${refText(route.ref)}: ${complaint(accepted)}`,
     };
   if (accepted['status'] !== 'True') return pending(`${parent} to accept ${refText(route.ref)}`);
   if (resolved === null || isOld(resolved, generation) || resolved['status'] !== 'True') {
     const why = resolved === null || resolved['status'] === 'True' ? '' : ` (${complaint(resolved)})`;
-    const missing = pending(`${parent} to find the backends of ${refText(route.ref)}${why}`);
+    const missing = pending(`${parent} to resolve the backends of ${refText(route.ref)}${why}`);
     const taken = resolved?.['status'] === 'False' && isTaken(resolved, generation) && isTaken(accepted, generation);
     return taken ? { ...missing, taken } : missing;
   }
   if (partial?.['status'] === 'True')
-    return pending(`${parent} to take all rules of ${refText(route.ref)} (${complaint(partial)})`);
+    return pending(`${parent} to accept all rules of ${refText(route.ref)} (${complaint(partial)})`);
   return appliedVerdict(route, parent, status, accepted);
 };
 
@@ -101,7 +101,7 @@ export const acceptance = (route: Route): Verification | null => {
   const parents = parentsOf(route);
   const verdicts = parents.flatMap(({ text, statuses }) =>
     statuses.length === 0
-      ? [{ kind: 'pending', waitingFor: `a status of ${refText(route.ref)} from ${text}` } as const]
+      ? [{ kind: 'pending', waitingFor: `${text} to report a status for ${refText(route.ref)}` } as const]
       : statuses.flatMap((status) => verdictOf(route, text, status) ?? []),
   );
   return leastSure(verdicts) ?? null;
@@ -137,8 +137,8 @@ const linkerdFindings = (route: Route): readonly Finding[] => {
   return listOf(fieldsOf(route.object['spec'])['rules']).flatMap((rule, index) => {
     const types = unreadIn(fieldsOf(rule));
     if (types.length === 0) return [];
-    const text = `: spec.rules[${index}] has the filter ${types.join(' and ')}, and Linkerd leaves out the whole route for it: no request of its callers would be split`;
-    const advice = `Take ${types.join(' and ')} out, or give a rule that does not lead to the Service a route of its own.`;
+    const text = `: spec.rules[${index}] has the filter ${types.join(' and ')}, which Linkerd does not support. It ignores the whole route, so no traffic would be split`;
+    const advice = `Remove ${types.join(' and ')}. If the rule is for another Service, move it to a separate route.`;
     const more = isAlone ? { allow: `${route.ref.kind}/${route.ref.name}` } : ({ severity: 'warning' } as const);
     return [routeFinding('linkerd-unsupported-filter', route, text, advice, more)];
   });
@@ -152,8 +152,8 @@ const inboundFinding = (route: Route): Finding | null => {
   return routeFinding(
     'linkerd-inbound-route',
     route,
-    ' has a Server of Linkerd as its parent: it authorises requests that have reached a pod, and splits none',
-    'Name a route whose parent is the Service or a Gateway, or use `route: replicas`.',
+    ' has a Linkerd Server as its parent. Such a route authorises inbound requests and does not split traffic',
+    'Use a route whose parent is the Service or a Gateway, or use `route: replicas`.',
   );
 };
 
@@ -161,27 +161,27 @@ const acceptanceFindings = (route: Route, claimed: boolean): readonly Finding[] 
   const refuse = (message: string, advice?: string): Finding =>
     finding('route-not-accepted', refText(route.ref), message, advice);
   const parents = parentsOf(route);
-  if (parents.length === 0) return [refuse(`${refText(route.ref)} has no parentRefs, so that no gateway serves it`)];
+  if (parents.length === 0) return [refuse(`${refText(route.ref)} has no parentRefs, so no Gateway serves it`)];
   return parents.flatMap(({ text, statuses }) => {
     if (statuses.length === 0)
       return [
         refuse(
-          `${text} says nothing about ${refText(route.ref)}: does its controller run?`,
-          'If it is gone, take it out of spec.parentRefs: no weight could ever be confirmed.',
+          `${text} has not reported a status for ${refText(route.ref)}`,
+          'Check that its controller is running. If the parent no longer exists, remove it from spec.parentRefs, or weight changes cannot be confirmed.',
         ),
       ];
     return statuses.flatMap((status) => {
       const accepted = conditionOf(status, 'Accepted');
       const resolved = conditionOf(status, 'ResolvedRefs');
       if (accepted?.['status'] !== 'True')
-        return [refuse(`${text} does not accept ${refText(route.ref)}${accepted ? `: ${complaint(accepted)}` : ''}`)];
+        return [refuse(`${text} has not accepted ${refText(route.ref)}${accepted ? `: ${complaint(accepted)}` : ''}`)];
       // A new backend may be unknown for a moment; before the first write nothing is new.
       if (claimed) return [];
       if (resolved?.['status'] === 'False')
-        return [refuse(`${text} does not find all backends of ${refText(route.ref)}: ${complaint(resolved)}`)];
+        return [refuse(`${text} cannot resolve all backends of ${refText(route.ref)}: ${complaint(resolved)}`)];
       const partial = conditionOf(status, 'PartiallyInvalid');
       return partial?.['status'] === 'True'
-        ? [refuse(`${text} does not take all rules of ${refText(route.ref)}: ${complaint(partial)}`)]
+        ? [refuse(`${text} has not accepted all rules of ${refText(route.ref)}: ${complaint(partial)}`)]
         : [];
     });
   });
@@ -204,15 +204,15 @@ const meshFindings = (route: Route): readonly Finding[] => {
       routeFinding(
         'route-partial-split',
         route,
-        `: ${text} is its parent, so only callers in the mesh are split: the others stay with stable`,
+        `: its parent is ${text}, so only in-mesh callers are split. Other callers stay on stable`,
       ),
       ...(missesWaypoint(statuses)
         ? [
             routeFinding(
               'istio-no-waypoint',
               route,
-              `: Istio knows no waypoint of ${text}, so that callers in ambient mode are not split`,
-              'Set the label `istio.io/use-waypoint` on the Service or its namespace; callers with a sidecar need none.',
+              `: ${text} has no Istio waypoint, so callers in ambient mode are not split`,
+              'Set the label `istio.io/use-waypoint` on the Service or its namespace. Callers with a sidecar do not need a waypoint.',
             ),
           ]
         : []),
@@ -224,14 +224,14 @@ const sessionWarning = (route: Route, rule: Rule): Finding =>
     ? routeFinding(
         'route-pod-affinity',
         route,
-        `: ${rule.text} has sessionPersistence, which holds users on a pod and on no version here: beside the canary, requests of one user go to both`,
-        'See that no pod alone remembers what a user did before.',
+        `: ${rule.text} has sessionPersistence, which this controller applies to pods but not to versions. A user's requests can go to either version`,
+        'Keep session state where both versions can read it.',
       )
     : routeFinding(
         'route-version-affinity',
         route,
-        `: ${rule.text} has sessionPersistence: users with a session on the canary stay there at weight 0`,
-        'They return to stable when the entry is removed, at the end of a roll back.',
+        `: ${rule.text} has sessionPersistence. Users with a session on the canary stay there, even at weight 0`,
+        'After a rollback, they return to stable when the canary backend is removed.',
       );
 
 const ruleFindings = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
@@ -244,7 +244,7 @@ const ruleFindings = (route: Route, rule: Rule, sides: Sides): readonly Finding[
           routeFinding(
             'gateway-reference-grant',
             route,
-            `: ${rule.text} leads into namespace ${sides.namespace}: a ReferenceGrant there must cover Service ${sides.canaryService} too`,
+            `: ${rule.text} routes to namespace ${sides.namespace}. A ReferenceGrant there must also cover Service ${sides.canaryService}`,
             'A ReferenceGrant without `to[].name` covers every Service.',
           ),
         ]

@@ -49,7 +49,7 @@ const rules: Dialect['rules'] = (object, sides) => {
     const text = `spec.rules[${index}]`;
     const refs = isFields(fields) ? (fields['backendRefs'] ?? []) : null;
     const backends = readEntries(refs, `/spec/rules/${index}/backendRefs`, describe(namespace, sides));
-    if (backends === null) return `${text}.backendRefs is not a list of backends with whole weights`;
+    if (backends === null) return `${text}.backendRefs is not a list of backends with integer weights`;
     const { name, matches } = fieldsOf(fields);
     return { index, text, signature: canonical([name, matches]), backends, form: null };
   });
@@ -116,9 +116,9 @@ const previewRoute: PreviewRoute = {
     const condition = conditionOf(cohort);
     const all = rulesOf(object);
     const rules = all.filter((rule) => listOf(rule['backendRefs']).map(fieldsOf).some(leadsTo(service)));
-    if (rules.length === 0) return problem(`no rule leads to Service ${service}`);
+    if (rules.length === 0) return problem(`no rule routes to Service ${service}`);
     const taken = rules.some((rule) => alreadyMatches(rule, String(condition['name'])));
-    if (taken) return problem(`its rules ask for the header ${condition['name']} already`);
+    if (taken) return problem(`its rules already match on the header ${condition['name']}`);
     const others = matchesIn(all.filter((rule) => !rules.includes(rule)));
     if (others.some((match) => matchesIn(rules).some((own) => wouldLose(match, own, true)))) return problem(LOSES);
     const spec = copyOf({
@@ -155,11 +155,11 @@ const stableIn = (rule: Fields, service: string): Fields | undefined =>
 const mirrorRules: MirrorRules = {
   cannot: (object) => {
     if (object.kind !== 'HTTPRoute' || groupOf(object) !== 'gateway.networking.k8s.io')
-      return `${object.kind} has no mirrors that take a share`;
+      return `${object.kind} does not support percentage-based mirroring`;
     const without = statusesOf(object)
       .map(({ controllerName }) => profileOf(controllerName))
       .find(({ mirrors }) => mirrors !== true);
-    return without === undefined ? null : `it is not known that ${without.title} copies a share of the requests`;
+    return without === undefined ? null : `${without.title} is not known to support percentage-based mirroring`;
   },
   rules: (object, service, canaryService) =>
     rulesOf(object).flatMap((rule, index) => {
@@ -233,8 +233,8 @@ const others: NonNullable<TrafficRouter['others']> = (object) => {
   return other === undefined
     ? null
     : {
-        whose: `leads to ${textOf(other['kind'])} ${textOf(other['name'])}, which is no Service`,
-        wayOut: 'let its backendRefs name the Service',
+        whose: `routes to ${textOf(other['kind'])} ${textOf(other['name'])}, which is not a Service`,
+        wayOut: 'point its backendRefs at the Service',
       };
 };
 

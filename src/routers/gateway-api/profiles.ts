@@ -37,7 +37,7 @@ export interface Profile {
 /** https://gateway-api.sigs.k8s.io/reference/spec/#backendref (weight: 0 to 1000000, relative; at most 16 backends) */
 export const API_LIMITS: RelativeLimits = { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: 16 };
 
-const PODS = 'the metrics of the application, by pod';
+const PODS = 'application metrics, by pod';
 
 const BASE = {
   settleMs: 5000,
@@ -45,10 +45,10 @@ const BASE = {
   acceptance: 'for this generation',
   applied: [],
   limits: API_LIMITS,
-  stickiness: '`sessionPersistence`, where it has it',
+  stickiness: '`sessionPersistence`, if supported',
   preset: null,
   metrics: PODS,
-  allZero: 'not known',
+  allZero: 'unknown',
 } as const satisfies Partial<Profile>;
 
 /** Where nothing better is known. */
@@ -92,7 +92,7 @@ export const PROFILES: readonly Profile[] = [
     settleMs: 10_000,
     // https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs: observed_generation is None.
     accepted: 'V0',
-    acceptance: 'of some generation: it never sets `observedGeneration`',
+    acceptance: 'for any generation (no `observedGeneration`)',
     preset: 'linkerd',
     metrics: "by backend, from the callers' proxies",
   },
@@ -104,8 +104,8 @@ export const PROFILES: readonly Profile[] = [
     controllers: ['io.cilium'],
     settleMs: 15_000,
     accepted: 'V0',
-    acceptance: 'by the operator, before the Envoy of each node has it',
-    metrics: `${PODS}, or \`envoy_cluster_upstream_rq\` and Hubble by hand`,
+    acceptance: "by the operator, before each node's Envoy is updated",
+    metrics: `${PODS}, or \`envoy_cluster_upstream_rq\` and Hubble with custom queries`,
   },
   {
     ...BASE,
@@ -114,7 +114,7 @@ export const PROFILES: readonly Profile[] = [
     controllers: ['networking.gke.io'],
     settleMs: 120_000,
     accepted: 'V0',
-    acceptance: 'before the load balancer takes the backends in, which needs a minute more',
+    acceptance: 'about a minute before the load balancer adds the backends',
     applied: ['Reconciled'],
     // https://cloud.google.com/load-balancing/docs/url-map-concepts (weights of backends: 0 to 1000)
     limits: { ...API_LIMITS, relative: { largest: 1000, parts: 1000, coarser: 100 } },
@@ -141,7 +141,7 @@ export const PROFILES: readonly Profile[] = [
     controllers: ['application-networking.k8s.aws'],
     settleMs: 60_000,
     accepted: 'V0',
-    acceptance: 'before VPC Lattice has it everywhere',
+    acceptance: 'before VPC Lattice has propagated it',
     // https://docs.aws.amazon.com/vpc-lattice/latest/APIReference/API_WeightedTargetGroup.html (0 to 999), API_ForwardAction (10)
     limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 10 },
     metrics: `${PODS}, or CloudWatch by target group`,
@@ -171,8 +171,8 @@ export const PROFILES: readonly Profile[] = [
     mirrors: true,
     title: 'NGINX Gateway Fabric',
     controllers: ['gateway.nginx.org'],
-    acceptance: 'for this generation; weights are floored to 0.01 %',
-    metrics: `${PODS}: without NGINX Plus nothing is counted by upstream`,
+    acceptance: 'for this generation; weights are rounded down to 0.01%',
+    metrics: `${PODS}: per-upstream metrics need NGINX Plus`,
     allZero: 'answers 500',
   },
   {
@@ -196,10 +196,10 @@ export const PROFILES: readonly Profile[] = [
     controllers: ['gate.haproxy.org'],
     settleMs: 10_000,
     accepted: 'V0',
-    acceptance: 'before HAProxy has it: changes are collected for 5 s',
-    stickiness: '`sessionPersistence`, which holds a pod and no version',
+    acceptance: 'before HAProxy is updated (changes are batched for 5 s)',
+    stickiness: '`sessionPersistence` (pins a pod, not a version)',
     holdsPodOnly: true,
-    metrics: `${PODS}, or \`haproxy_backend_http_responses_total\` by hand: each Service is a backend`,
+    metrics: `${PODS}, or \`haproxy_backend_http_responses_total\` with custom queries: each Service is a backend`,
   },
   {
     ...BASE,
@@ -209,7 +209,7 @@ export const PROFILES: readonly Profile[] = [
     settleMs: 1000,
     preset: 'contour',
     metrics: 'by Service and port',
-    allZero: 'leaves the rule out',
+    allZero: 'drops the rule',
   },
   {
     ...BASE,
@@ -227,7 +227,7 @@ export const PROFILES: readonly Profile[] = [
     title: 'kgateway',
     controllers: ['kgateway.dev'],
     settleMs: 1000,
-    metrics: `${PODS}, or \`envoy_cluster_upstream_rq\` by hand`,
+    metrics: `${PODS}, or \`envoy_cluster_upstream_rq\` with custom queries`,
   },
 ];
 

@@ -39,7 +39,7 @@ export const analysis = (route: Route): Verification | null =>
     ? {
         kind: 'refused',
         code: 'route-not-accepted',
-        reason: `istiod does not accept ${refText(route.ref)}: ${UNUSABLE}`,
+        reason: `istiod rejected ${refText(route.ref)}: ${UNUSABLE}`,
       }
     : null;
 
@@ -62,19 +62,19 @@ const delegated = (route: Route, sides: Sides): readonly Finding[] =>
     const what = `${rule.text} is delegated to VirtualService ${namespace}/${name}`;
     const advice =
       namespace === sides.namespace
-        ? `If that one leads to Service ${sides.service}, name it in \`route\`: \`virtualservice/${name}\`.`
-        : `The weights are in namespace ${namespace}: release from there, or move the delegate into namespace ${sides.namespace}.`;
+        ? `If it routes to Service ${sides.service}, add \`virtualservice/${name}\` to \`route\`.`
+        : `The weights are in namespace ${namespace}. Run the rollout there, or move the delegate to namespace ${sides.namespace}.`;
     return route.rules.some(hasStable)
       ? [
           routeFinding(
             'istio-delegate',
             route,
-            `: ${what}, which has its own weights: they are not written unless it is named too`,
+            `: ${what}, whose weights are updated only if it is also listed in \`route\``,
             advice,
             { severity: 'warning' },
           ),
         ]
-      : [routeFinding('istio-delegate', route, `: ${what}: the weights are there`, advice)];
+      : [routeFinding('istio-delegate', route, `: ${what}, which has the weights`, advice)];
   });
 
 /** Envoy refuses them, and all other routes of the same push: measured on istiod and Envoy. */
@@ -85,7 +85,7 @@ const frozen = (route: Route): readonly Finding[] =>
       routeFinding(
         'istio-zero-weights',
         route,
-        `: ${text} has several destinations and no weight above 0: proxies refuse it, and with it every change of their routes`,
+        `: ${text} has several destinations and none has a weight above 0. Proxies reject it, which blocks all their route updates`,
         'Give one of them a weight.',
       ),
     );
@@ -102,8 +102,8 @@ const ambiguous = (route: Route, rule: Rule, { service }: Sides): readonly Findi
     routeFinding(
       'istio-several-subsets',
       route,
-      `: ${rule.text} splits the requests of Service ${service} between its subsets (${names.join(', ')}): which of them runs the stable version cannot be told`,
-      'Give one of them all of the weight for the time of the release, or give the pods of the other a Service of their own.',
+      `: ${rule.text} splits Service ${service} between several subsets (${names.join(', ')}), so the stable subset is ambiguous`,
+      'Give one subset all of the weight during the rollout, or move the other pods to their own Service.',
     ),
   ];
 };
@@ -117,8 +117,8 @@ const shared = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
       routeFinding(
         'istio-shared-service',
         route,
-        `: ${rule.text} leads to pods of Service ${service} that are not stable's alone`,
-        `Give its destination \`subset: ${bounded(subsets.own[0] ?? '')}\`.`,
+        `: ${rule.text} routes to pods of Service ${service} that are not all stable's`,
+        `Set \`subset: ${bounded(subsets.own[0] ?? '')}\` on its destination.`,
       ),
     ];
   const other = rule.backends.find(({ fields, weight }) => {
@@ -131,8 +131,8 @@ const shared = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
         routeFinding(
           'istio-shared-service',
           route,
-          `: ${rule.text} leads to ${other.name}, whose requests \`preview\`, \`match\` and \`mirror\` cannot tell from stable's`,
-          'Release by weights alone, or give these pods a Service of their own.',
+          `: ${rule.text} routes to ${other.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`,
+          'Use weights only, or give these pods their own Service.',
         ),
       ];
 };
@@ -150,8 +150,8 @@ const passedOver = (route: Route, sides: Sides): readonly Finding[] => {
     routeFinding(
       'istio-subset-unrouted',
       route,
-      ` sends stable nothing: its pods are the subset ${bounded(own)} of Service ${sides.service}, and the rules lead only to ${someOf([...new Set(others)].map(bounded))}`,
-      `Name the Deployment that has these requests with \`deployment\`, or first let a rule lead to \`subset: ${bounded(own)}\`.`,
+      ` sends no traffic to stable, the subset ${bounded(own)} of Service ${sides.service}. Its rules route only to ${someOf([...new Set(others)].map(bounded))}`,
+      `Set \`deployment\` to the Deployment that gets the traffic, or route to \`subset: ${bounded(own)}\` first.`,
     ),
   ];
 };
@@ -165,7 +165,7 @@ const mirrored = (route: Route, rule: Rule, sides: Sides): readonly Finding[] =>
           routeFinding(
             'istio-existing-mirror',
             route,
-            `: ${rule.text} mirrors requests to Service ${sides.canaryService}: they would count as the canary's`,
+            `: ${rule.text} mirrors requests to Service ${sides.canaryService}. They would count in the canary's metrics`,
             'Remove the mirror.',
           ),
         ]
@@ -175,7 +175,7 @@ const mirrored = (route: Route, rule: Rule, sides: Sides): readonly Finding[] =>
           routeFinding(
             'istio-existing-mirror',
             route,
-            `: ${rule.text} mirrors requests to Service ${sides.service}: they stay with stable, and count among its requests`,
+            `: ${rule.text} mirrors requests to Service ${sides.service}. They stay on stable and count in its metrics`,
             null,
             { severity: 'warning' },
           ),
@@ -193,11 +193,11 @@ const halfNamed = (route: Route, rule: Rule): readonly Finding[] => {
     .filter((host) => [2, 3].includes(host.split('.').length))
     .map((host) => {
       const [name = ''] = host.split('.');
-      const advice = `Write \`${name}\`, or the whole name such as \`${name}.NAMESPACE.svc.cluster.local\`.`;
+      const advice = `Use the short name \`${name}\` or the FQDN \`${name}.NAMESPACE.svc.cluster.local\`.`;
       return routeFinding(
         'istio-partial-host',
         route,
-        `: ${rule.text} names the host ${bounded(host)}, which istiod takes for a whole name: it may know no such host`,
+        `: ${rule.text} uses the host ${bounded(host)}, which istiod treats as an FQDN and may not resolve`,
         advice,
       );
     });
@@ -213,7 +213,7 @@ const surprising = (route: Route, rule: Rule): readonly Finding[] => {
           routeFinding(
             'istio-fault-injection',
             route,
-            `: ${rule.text} injects faults: where the proxies count, they are failures of both versions`,
+            `: ${rule.text} injects faults. Proxy metrics count them as failures of both versions`,
           ),
         ]),
     ...(rule.text.startsWith('spec.http')
@@ -222,7 +222,7 @@ const surprising = (route: Route, rule: Rule): readonly Finding[] => {
           routeFinding(
             'route-splits-connections',
             route,
-            `: ${rule.text} splits connections: those that are open stay with the version that they are with`,
+            `: ${rule.text} splits new connections only. Open connections stay on their current version`,
           ),
         ]),
   ];
@@ -235,8 +235,8 @@ const analysed = (route: Route): readonly Finding[] => {
     routeFinding(
       'route-not-accepted',
       route,
-      `: istiod finds errors in it: ${codes.slice(0, 5).join(', ')}`,
-      '`istioctl analyze` tells what they are about.',
+      `: istiod reports validation errors: ${codes.slice(0, 5).join(', ')}`,
+      'Run `istioctl analyze` for details.',
       { severity: codes.includes(UNUSABLE) ? 'error' : 'warning' },
     ),
   ];

@@ -100,9 +100,9 @@ const previewRules: PreviewRules = {
       const entry = isPreviewRule(rule) ? null : stableIn(rule, namespace, service);
       return entry === null ? [] : [{ rule, index, entry }];
     });
-    if (found.length === 0) return problem(`no rule of spec.http leads to Service ${service}`);
+    if (found.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
     if (found.some(({ rule }) => alreadyMatches(rule, name)))
-      return problem(`its rules ask for the header ${name} already`);
+      return problem(`its rules already match on the header ${name}`);
     // From the last on, so that no index moves before it is used.
     return ok(
       [...found]
@@ -146,10 +146,10 @@ const hostOf = (mirror: unknown): string => destinationOf(mirror)?.host ?? '';
 const mirrorRules: MirrorRules = {
   cannot: (object, service) => {
     const rules = httpOf(object).filter((rule) => stableIn(rule, object.metadata.namespace ?? '', service) !== null);
-    if (rules.length === 0) return `no rule of spec.http leads to Service ${service}`;
+    if (rules.length === 0) return `no rule in spec.http routes to Service ${service}`;
     // istio, pkg/config/validation: HTTP route cannot contain both mirror and mirrors.
     return rules.some((rule) => rule['mirror'] !== undefined)
-      ? 'a rule has `mirror`, which cannot stand beside others; write it as `mirrors`'
+      ? 'a rule uses `mirror`, which cannot be combined with `mirrors`. Convert it to `mirrors`'
       : null;
   },
   rules: (object, service, canaryService) =>
@@ -220,7 +220,8 @@ const rules: Dialect['rules'] = (object, sides) => {
       const route = isFields(fields) ? (fields['route'] ?? []) : null;
       const at = `/spec/${section}/${index}/route`;
       const backends = readEntries(route, at, describe(route, namespace, sides), NONE_IF_ABSENT);
-      if (backends === null) return problem(`${text}.route is not a list of destinations with whole weights from 0 on`);
+      if (backends === null)
+        return problem(`${text}.route is not a list of destinations with non-negative integer weights`);
       const { name, match } = fieldsOf(fields);
       found.push({ index, text, signature: canonical([section, name, match]), backends: alone(backends), form: null });
     }
@@ -315,13 +316,13 @@ const checkAmbient = (cache: ObjectCache, target: Target): readonly Finding[] =>
     const reach = isForMesh(object);
     if (reach === 'not') return [];
     const where = refText(ref);
-    const fact = `the pods of Deployment ${target.deployment} are in Istio's ambient mode, where calls inside the mesh follow no VirtualService as long as no waypoint supports it`;
+    const fact = `The pods of Deployment ${target.deployment} are in Istio ambient mode, where in-mesh calls ignore a VirtualService unless a waypoint supports it`;
     return [
       finding(
         'istio-ambient',
         where,
-        `${where}: ${fact}${reach === 'only' ? '' : '; those through a gateway are split'}`,
-        `Split them by an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint), and name that: \`route: httproute/NAME\`.`,
+        `${where}: ${fact}${reach === 'only' ? '' : '. Calls through a gateway are split'}`,
+        `Create an HTTPRoute with \`parentRefs: [{group: "", kind: Service, name: ${target.service}}]\` and a waypoint for the Service (label istio.io/use-waypoint). Then set \`route: httproute/NAME\`.`,
         reach === 'only' ? { allow: 'ambient' } : { severity: 'warning' },
       ),
     ];

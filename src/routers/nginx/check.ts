@@ -23,7 +23,7 @@ const comesFirst = (one: KubeObject, other: KubeObject): boolean => {
 };
 
 const whose = ({ object }: Main, one: KubeObject): string =>
-  one === object ? '' : ` of Ingress ${one.metadata.name}, which leads to the Service too,`;
+  one === object ? '' : ` of Ingress ${one.metadata.name}, which also routes to the Service,`;
 
 /**
  * One Ingress that sets cookies does so for all that lead to the Service (controller.go, getBackendServers). Traefik has a
@@ -33,16 +33,16 @@ const affinity = (main: Main, all: readonly KubeObject[]): readonly Finding[] =>
   const sticky = all.find((one) => nginxValue(one, 'affinity') === 'cookie');
   if (sticky === undefined) return [];
   const has =
-    sticky === main.object ? ' has' : `: Ingress ${sticky.metadata.name}, which leads to the Service too, has`;
+    sticky === main.object ? ' has' : `: Ingress ${sticky.metadata.name}, which also routes to the Service, has`;
   const stays = isOfTraefik(main.object)
-    ? 'each client with cookies stays with the version of its first request'
-    : 'users with a cookie stay with stable at any weight, until it is updated';
+    ? 'Clients that accept cookies stay on the version that served their first request'
+    : 'Users who already have a cookie stay on stable at any weight, until promotion';
   return [
     routeFinding(
       'route-version-affinity',
       main,
-      `${has} cookie affinity: ${stays}`,
-      'The share that is seen will be lower than the weight.',
+      `${has} cookie affinity. ${stays}`,
+      "Expect the canary's traffic share to be lower than its weight.",
     ),
   ];
 };
@@ -60,16 +60,16 @@ const hashing = (main: Main, all: readonly KubeObject[]): readonly Finding[] => 
       routeFinding(
         'route-pod-affinity',
         main,
-        `: annotation upstream-hash-by${whose(main, first)} keeps a client on a pod of stable, and with a canary a part of each client's requests goes to pods of the canary`,
-        'Where pods keep sessions, set `nginx.ingress.kubernetes.io/affinity: cookie` before the release: who has a cookie stays.',
+        `: the annotation upstream-hash-by${whose(main, first)} pins a client to a stable pod, but some of each client's requests will go to the canary`,
+        'If pods hold session state, set `nginx.ingress.kubernetes.io/affinity: cookie` before the rollout.',
       ),
     ];
   return [
     routeFinding(
       'nginx-hash-by-subset',
       main,
-      `: annotation upstream-hash-by-subset${whose(main, first)} makes an upstream that does not learn of a canary until nginx is reloaded`,
-      'Remove it for the release. With upstream-hash-by alone, weights are in force at once',
+      `: the annotation upstream-hash-by-subset${whose(main, first)} makes nginx ignore the canary until its next reload`,
+      'Remove it for the rollout. With only upstream-hash-by, weights take effect immediately.',
       { allow: 'hash-by-subset' },
     ),
   ];
@@ -86,8 +86,8 @@ const errorPages = (main: Main, all: readonly KubeObject[]): readonly Finding[] 
         routeFinding(
           'nginx-error-pages',
           main,
-          `: error pages come from the annotation default-backend${whose(main, own)} and are split like all requests: in place of its part of them, the canary is asked for /, and answers with that`,
-          'Remove the annotation default-backend for the release: error pages then come from the default backend of the controller.',
+          `: the annotation default-backend${whose(main, own)} serves error pages, and those requests are split too. The canary would answer its share with its page for /`,
+          "Remove the annotation default-backend for the rollout. The controller's default backend then serves error pages.",
         ),
       ];
 };
@@ -102,8 +102,8 @@ const meshNames = (main: Main, { namespace, service }: Named): readonly Finding[
         routeFinding(
           'mesh-destination-header',
           main,
-          `: an annotation writes the name of Service ${service} into each request. Where the proxy of a mesh goes by it, the canary gets none`,
-          'In a mesh, name its own route in place of the Ingress (docs/routers/README.md).',
+          `: an annotation adds the name of Service ${service} to each request. If a mesh proxy routes by it, the canary gets no traffic`,
+          "In a mesh, set `route` to the mesh's route instead of the Ingress (docs/routers/README.md).",
         ),
       ]
     : [];
@@ -132,7 +132,7 @@ const shadowed = (main: Main, { service }: Named): readonly Finding[] => {
           routeFinding(
             'nginx-path-conflict',
             main,
-            `: Ingress ${rival.metadata.name} is older and leads ${pathText(hit)} to Service ${hit.service}, whose requests the canary would get`,
+            `: the older Ingress ${rival.metadata.name} routes ${pathText(hit)} to Service ${hit.service}. The canary would get that Service's requests`,
             'Remove the path from one of the two Ingresses.',
           ),
         ];
@@ -158,22 +158,22 @@ const secondBackend = (main: Main, target: Named): readonly Finding[] => {
 const LIKE_NGINX = /nginx|higress|^mse$|^webapprouting\.kubernetes\.azure\.com$/i;
 
 const OF_TRAEFIK =
-  "write an IngressRoute in its place and name that (docs/routers/traefik.md), or let Traefik's provider for these annotations read it (class `nginx`)";
+  "replace it with an IngressRoute (docs/routers/traefik.md), or use Traefik's ingress-nginx provider (class `nginx`)";
 
 /** Classes whose controllers take a second Ingress for the same host and path as a conflict, or as stable's: with what to name. */
 const OTHERS: readonly (readonly [pattern: RegExp, instead: string])[] = [
-  [/^alb$/, 'name it as `alb/NAME`, with an action annotation that leads to the Service'],
-  [/^skipper/, 'name it as `skipper/NAME`'],
+  [/^alb$/, 'set `route: alb/NAME`, with an action annotation that forwards to the Service'],
+  [/^skipper/, 'set `route: skipper/NAME`'],
   [/traefik/, OF_TRAEFIK],
-  [/contour/, 'name an HTTPProxy'],
-  [/kong|cilium|istio|haproxy|gce|azure|agic/, 'name an HTTPRoute'],
-  [/ambassador|emissary/, 'name a Mapping'],
-  [/openshift/, 'name a Route'],
-  [/apisix/, 'name an ApisixRoute'],
-  [/tailscale|cloudflare/, 'use `route: replicas`, which splits by the number of pods'],
+  [/contour/, 'use an HTTPProxy'],
+  [/kong|cilium|istio|haproxy|gce|azure|agic/, 'use an HTTPRoute'],
+  [/ambassador|emissary/, 'use a Mapping'],
+  [/openshift/, 'use a Route'],
+  [/apisix/, 'use an ApisixRoute'],
+  [/tailscale|cloudflare/, 'use `route: replicas`, which splits traffic by pod count'],
   [
     /ngrok|pomerium|netscaler|citrix|voyager|caddy/,
-    'name an HTTPRoute, if the controller serves those by their weights, or use `route: replicas`',
+    'use an HTTPRoute if the controller supports its weights, or use `route: replicas`',
   ],
 ];
 
@@ -195,7 +195,7 @@ const looksLikeNginx = (object: KubeObject): boolean => LIKE_NGINX.test(classOf(
 export const othersOf = (object: KubeObject): { readonly whose: string; readonly instead: string } | null => {
   const name = classOf(object);
   const instead = otherOf(name);
-  if (instead !== null) return { whose: `is of class ${quoted(name ?? '')}, whose controller`, instead };
+  if (instead !== null) return { whose: `has class ${quoted(name ?? '')}, whose controller`, instead };
   // The default class of a cluster may be any: that of k3s is Traefik's.
   return isOfTraefik(object) && !looksLikeNginx(object)
     ? { whose: 'is served by Traefik, which', instead: OF_TRAEFIK }
@@ -234,12 +234,12 @@ const retired = ({ ref }: Main): Finding =>
   routeFinding(
     'router-end-of-life',
     { ref },
-    ': ingress-nginx is retired since March 2026, and holes in it are not closed any more',
-    "Move to the Gateway API. Until then, Traefik's provider for these annotations and forks of ingress-nginx go on being cared for.",
+    ': ingress-nginx was retired in March 2026 and no longer gets security patches',
+    "Migrate to the Gateway API. Until then, Traefik's ingress-nginx provider and forks of ingress-nginx are still maintained.",
   );
 
-const WITHOUT_NAME = 'Write spec.ingressClassName, with the name that its controller goes by. ';
-const SPLITTERS = `Only a controller that reads ${PREFIX}canary-weight splits by it; with another prefix (--annotations-prefix) it does not.`;
+const WITHOUT_NAME = "Set spec.ingressClassName to your controller's class. ";
+const SPLITTERS = `Check that the controller supports ${PREFIX}canary-weight. A custom --annotations-prefix is not supported.`;
 
 const classFindings = ({ ref, object }: Main): readonly Finding[] => {
   const name = classOf(object);
@@ -248,8 +248,8 @@ const classFindings = ({ ref, object }: Main): readonly Finding[] => {
       routeFinding(
         'nginx-other-controller',
         { ref },
-        " has annotations of F5's controller (nginx.org, nginx.com), which knows no canary Ingress",
-        'Name a VirtualServer of that controller (`virtualserver/NAME`).',
+        ' has annotations of the F5 NGINX Ingress Controller (nginx.org, nginx.com), which does not support canary Ingresses',
+        'Use a VirtualServer (`route: virtualserver/NAME`).',
       ),
     ];
   if (name !== null && LIKE_NGINX.test(name)) return [];
@@ -259,8 +259,8 @@ const classFindings = ({ ref, object }: Main): readonly Finding[] => {
       routeFinding(
         'nginx-other-controller',
         { ref },
-        ` ${others.whose} does not read canary annotations`,
-        `The canary's Ingress would take requests at any weight: ${others.instead}.`,
+        ` ${others.whose} does not support canary annotations`,
+        `The canary Ingress would get requests regardless of its weight. Instead, ${others.instead}.`,
       ),
     ];
   return hasNginxKeys(object) || isOfIngressNginx(object)
@@ -269,7 +269,7 @@ const classFindings = ({ ref, object }: Main): readonly Finding[] => {
         routeFinding(
           'nginx-unknown-class',
           { ref },
-          name === null ? ' names no class' : ` is of class ${quoted(name)}`,
+          name === null ? ' has no ingress class' : ` has the unrecognised class ${quoted(name)}`,
           name === null ? WITHOUT_NAME + SPLITTERS : SPLITTERS,
         ),
       ];
@@ -290,8 +290,8 @@ const rivalFindings = (main: Main, target: Named): readonly Finding[] => {
           routeFinding(
             'nginx-canary-exists',
             main,
-            `: Ingress ${rival.metadata.name} is a canary of ${pathText(hit)} already, and a rule has one at most`,
-            `Remove Ingress ${rival.metadata.name}: the rollout makes its own.`,
+            `: Ingress ${rival.metadata.name} is already a canary for ${pathText(hit)}, and a rule can have only one`,
+            `Delete Ingress ${rival.metadata.name}. The rollout creates its own.`,
           ),
         ];
   });
@@ -305,8 +305,8 @@ const testHosts = (main: Main, { canaryService }: Named): readonly Finding[] =>
       routeFinding(
         'nginx-canary-service-in-use',
         main,
-        `: Ingress ${name} leads to Service ${canaryService} without being a canary, and ingress-nginx then sends that Service no share`,
-        `Let Ingress ${name} lead to another Service, or remove it and use \`preview\`.`,
+        `: the non-canary Ingress ${name} routes to Service ${canaryService}, so ingress-nginx would ignore the canary weight`,
+        `Point Ingress ${name} at another Service, or delete it and use \`preview\`.`,
       ),
     );
 
@@ -320,8 +320,8 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
           routeFinding(
             'nginx-canary-exists',
             main,
-            ' is a canary Ingress itself, by its annotation nginx.ingress.kubernetes.io/canary',
-            'Name the Ingress that has the traffic, and remove this one. If there is no other, remove its `canary` annotations.',
+            ' is itself a canary Ingress (annotation nginx.ingress.kubernetes.io/canary)',
+            'Set `route` to the main Ingress and delete this one. If this is the only Ingress, remove its `canary` annotations.',
           ),
         ]
       : []),
@@ -330,10 +330,10 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
           routeFinding(
             'route-default-backend',
             main,
-            `: its default backend leads to Service ${service}, which no canary Ingress splits`,
+            `: its default backend is Service ${service}, and a canary Ingress cannot split a default backend`,
             root === undefined
-              ? 'Write a rule with the path / in its place.'
-              : `Remove \`spec.defaultBackend\`: the rule of ${pathText(root)} leads there already. If other hosts need the Service too, give them a rule with the path / and no host.`,
+              ? 'Replace it with a rule for the path /.'
+              : `Remove \`spec.defaultBackend\`. The rule for ${pathText(root)} already routes there. If other hosts need the Service, add a rule with the path / and no host.`,
           ),
         ]
       : []),
@@ -343,8 +343,8 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
           routeFinding(
             'nginx-empty-path',
             main,
-            `: the rule of ${pathText(blank)} has no path, and is not found again`,
-            'Write `path: /`.',
+            `: the rule for ${pathText(blank)} has no path, so a canary Ingress cannot match it`,
+            'Set `path: /`.',
           ),
         ]),
     ...(isOn(object, 'ssl-passthrough')
@@ -352,8 +352,8 @@ const shapeFindings = (main: Main, { service }: Named): readonly Finding[] => {
           routeFinding(
             'nginx-ssl-passthrough',
             main,
-            ' passes TLS through to the Service, which no canary Ingress splits (annotation ssl-passthrough)',
-            'Let the controller terminate TLS, or name a TLSRoute or TraefikService; `route: replicas` splits the connections by the number of pods.',
+            ' uses TLS passthrough (annotation ssl-passthrough), which a canary Ingress cannot split',
+            'Terminate TLS at the controller, use a TLSRoute or TraefikService, or split connections by pod count with `route: replicas`.',
           ),
         ]
       : []),

@@ -43,7 +43,7 @@ const previewFields: PreviewFields = {
   },
   cannot: ({ kind, name, value }) =>
     kind === 'cookie' && value !== ALWAYS
-      ? `a cookie leads to a canary by the value \`${ALWAYS}\` alone: write \`cookie ${name}=${ALWAYS}\``
+      ? `cookie routing supports only the value \`${ALWAYS}\`. Use \`cookie ${name}=${ALWAYS}\``
       : null,
 };
 
@@ -172,29 +172,29 @@ const joined: NonNullable<TrafficRouter['joined']> = (object, other, { name }) =
 const others: NonNullable<TrafficRouter['others']> = (object) => {
   if (isOfF5(object))
     return {
-      whose: "has annotations of F5's controller, which knows no canary Ingress",
-      wayOut: 'name a VirtualServer of that controller (`virtualserver/NAME`)',
+      whose: 'has annotations of the F5 NGINX Ingress Controller, which does not support canary Ingresses',
+      wayOut: 'use a VirtualServer (`route: virtualserver/NAME`)',
     };
   if (isCanary(object))
     return {
-      whose: `is a canary Ingress itself, by its annotation ${PREFIX}canary`,
-      wayOut: 'let the main Ingress of its host lead to the Service, and remove this one',
+      whose: `is itself a canary Ingress (annotation ${PREFIX}canary)`,
+      wayOut: "route the host's main Ingress to the Service, and delete this one",
     };
   const known = othersOf(object);
   if (known !== null)
-    return { whose: `${known.whose} does not split it by annotations of nginx`, wayOut: known.instead };
+    return { whose: `${known.whose} does not support ingress-nginx canary annotations`, wayOut: known.instead };
   const hint = hintedBy(object);
   if (hint !== null)
     return {
-      whose: `has no class, and the annotation ${quoted(hint.key)} of a controller whose Ingresses are not split`,
+      whose: `has no class, and its annotation ${quoted(hint.key)} belongs to a controller without canary Ingress support`,
       wayOut: hint.instead,
     };
   const name = classOf(object);
   return name === null
     ? null
     : {
-        whose: `is of class ${quoted(name)}, which does not tell its controller`,
-        wayOut: `if that is ingress-nginx, or reads its annotations, name it as \`nginx/${object.metadata.name}\``,
+        whose: `has class ${quoted(name)}, which does not identify its controller`,
+        wayOut: `if the controller is ingress-nginx or supports its annotations, set \`route: nginx/${object.metadata.name}\``,
       };
 };
 
@@ -205,8 +205,8 @@ const router = siblingRouter({
   // 3.3 s between two syncs of the controller (--sync-rate-limit 0.3) and 1 s until a worker reads its backends (balancer.lua).
   settleMs: 10_000,
   writes: [
-    'an Ingress of its own (`checkout-canary`) with the rules that lead to the Service',
-    '`metadata.annotations[nginx.ingress.kubernetes.io/canary-weight]` of it',
+    'a canary Ingress (`checkout-canary`) with the rules that route to the Service',
+    'its annotation `nginx.ingress.kubernetes.io/canary-weight`',
   ],
 });
 

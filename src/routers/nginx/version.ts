@@ -55,11 +55,11 @@ export const isOfTraefik = isServedBy('traefik');
 export const isOfIngressNginx = isServedBy('nginx-ingress-controller');
 
 const ADVICE =
-  'choose whole percents; or, where the controller is ingress-nginx 1.7.0 or newer, or Traefik, `allow: canary-weight-total` writes the tenths';
+  'use whole percentages, or set `allow: canary-weight-total` if the controller is Traefik or ingress-nginx 1.7.0 or newer';
 
 const coarse = (known: string): Coarser => ({
   granularity: 100,
-  why: `ingress-nginx before 1.7.0 takes tenths of a percent for whole ones, and ${known}`,
+  why: `ingress-nginx before 1.7.0 reads tenths of a percent as whole percents, and ${known}`,
   advice: ADVICE,
   allow: 'canary-weight-total',
 });
@@ -71,7 +71,7 @@ export const wholePercents: NonNullable<TrafficRouter['coarser']> = (cache, { ro
     if (ingress === null || isOfTraefik(ingress)) continue;
     const at = classRef(ingress);
     const version = versionOf(at === null ? null : objectIn(cache, at));
-    if (version === null) return coarse(`nothing that can be read tells which version serves ${refText(ref)}`);
+    if (version === null) return coarse(`the controller version for ${refText(ref)} is unknown`);
     if (!readsTotal(version))
       return coarse(`IngressClass ${quoted(at?.name ?? '')} is labelled with version ${quoted(version)}`);
   }

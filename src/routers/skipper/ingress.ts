@@ -114,7 +114,7 @@ const weightsOf = (object: KubeObject, names: ReadonlySet<string>): Result<Weigh
   for (const name of names) {
     if (!Object.hasOwn(decoded, name)) continue;
     const weight = countOf(decoded[name]);
-    if (weight === null) return problem(`annotation ${WEIGHTS}: the weight of ${name} is not a whole number`);
+    if (weight === null) return problem(`annotation ${WEIGHTS}: the weight of ${name} is not an integer`);
     found.set(name, weight);
   }
   return ok(found);
@@ -166,7 +166,7 @@ const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string
   const weights = weightsOf(object, shared);
   if (!weights.ok) return weights;
   const twice = groups.find(({ twice: service }) => service !== null && shared.has(service));
-  if (twice !== undefined) return problem(`${twice.text} names Service ${twice.twice} more than once`);
+  if (twice !== undefined) return problem(`${twice.text} lists Service ${twice.twice} more than once`);
   const ours = groups.filter(({ entries }) =>
     entries.some(({ service }) => service === sides.service || service === sides.canaryService),
   );
@@ -207,8 +207,8 @@ const defaultFindings = (route: Route, sides: Sides): readonly Finding[] => {
     routeFinding(
       'route-default-backend',
       route,
-      `: spec.defaultBackend leads to Service ${service}, and only paths can be split`,
-      'Write it as a rule with the path `/`.',
+      `: spec.defaultBackend routes to Service ${service}, but only paths can be split`,
+      'Replace it with a rule for the path `/`.',
     ),
   ];
 };
@@ -219,8 +219,8 @@ const predicateFindings = (route: Route): readonly Finding[] =>
         routeFinding(
           'skipper-traffic-predicate',
           route,
-          `: annotation ${PREDICATE} has a Traffic() predicate, which does not go together with weights`,
-          `Write the split as weights in ${WEIGHTS}.`,
+          `: annotation ${PREDICATE} has a Traffic() predicate, which cannot be combined with weights`,
+          `Use weights in ${WEIGHTS} instead.`,
         ),
       ]
     : [];

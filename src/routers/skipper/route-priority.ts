@@ -31,8 +31,8 @@ const findingOf = (route: Route, own: string, other: string, backends: number): 
   ...routeFinding(
     'skipper-route-priority',
     route,
-    `: ${other} has the path of ${own} and hardly more predicates: requests that are for it could go to the canary`,
-    `Add the predicate \`Weight(${backends})\` to ${other}, which keeps it first.`,
+    `: ${other} has the same path as ${own} and too few extra predicates to keep its priority. Its requests could go to the canary`,
+    `Add the predicate \`Weight(${backends})\` to ${other} to keep its priority.`,
   ),
   // Skipper can be told to split in a way that adds none: -kubernetes-backend-traffic-algorithm=traffic-segment-predicate
   allow: `${route.ref.kind}/${route.ref.name}`,

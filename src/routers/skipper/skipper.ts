@@ -134,7 +134,7 @@ const rules = (object: KubeObject, sides: Sides): Result<readonly Rule[], string
   const describeEntry = describe(definitionsOf(object, sides));
   return readRules(listsOf(object, previewNames(object, sides)), ([text, list, matches], index) => {
     const backends = readEntries(list, pointerOf(text), describeEntry, EVEN_IF_ALL_ABSENT);
-    if (backends === null) return `${text} is not a list of backends with whole weights`;
+    if (backends === null) return `${text} is not a list of backends with integer weights`;
     return { index, text, signature: canonical(matches), backends, form: null };
   });
 };
@@ -172,7 +172,7 @@ const nameFindings = (route: Route, sides: Sides): readonly Finding[] => {
     routeFinding(
       'route-name-conflict',
       route,
-      `: spec.backends defines ${taken.name} already, which the rollout would add for Service ${sides.canaryService}`,
+      `: spec.backends already defines ${taken.name}, the backend name needed for Service ${sides.canaryService}`,
       'Remove or rename it.',
     ),
   ];
@@ -190,8 +190,8 @@ const trafficFindings = (route: Route): readonly Finding[] =>
       routeFinding(
         'skipper-traffic-predicate',
         route,
-        `: spec.routes[${index}] splits its requests by a Traffic() predicate, which does not go together with weights`,
-        'Write the split as weights of its backends.',
+        `: spec.routes[${index}] splits its requests by a Traffic() predicate, which cannot be combined with weights`,
+        'Use backend weights instead.',
       ),
     ];
   });
@@ -309,14 +309,14 @@ const previewGroup: PreviewRules = {
     const stable = definitionsOf(object, sides).filter(({ role }) => role === 'stable');
     const all = ledIn(object, new Set(stable.map(({ name }) => name)));
     const led = all.filter(({ backend }) => backend !== null);
-    if (taken !== undefined) return problem(`spec.backends defines ${taken} already`);
-    if (led.length === 0) return problem(`no route leads to Service ${service}`);
+    if (taken !== undefined) return problem(`spec.backends already defines ${taken}`);
+    if (led.length === 0) return problem(`no rule routes to Service ${service}`);
     if (led.some(({ route }) => predicatesIn(route).some((text) => alreadyMatches(text, cohort))))
-      return problem(`its routes ask for the header ${cohort.name} already`);
+      return problem(`its rules already match on the header ${cohort.name}`);
     const passed = led.flatMap((one) => passedBy(all, one) ?? []).at(0);
     if (passed !== undefined)
       return problem(
-        `spec.routes[${passed.index}] has a path of the Service too and hardly more predicates, and would lose the requests that meet both: add \`Weight(${passed.backends + 1})\` to it`,
+        `spec.routes[${passed.index}] has an overlapping path and would lose requests that match both rules. Add \`Weight(${passed.backends + 1})\` to it`,
       );
     const used = new Set(led.map(({ backend }) => backend));
     const definitions = stable
@@ -375,11 +375,11 @@ const previewIngress: PreviewRoute = {
     const groups = groupsOf(object).filter(({ entries }) => entries.some((entry) => entry.service === service));
     const own = object.metadata.annotations?.[OWN] ?? '';
     const most = Math.max(0, ...groups.map(({ entries }) => entries.length));
-    if (groups.length === 0) return problem(`no path leads to Service ${service}`);
-    if (alreadyMatches(own, cohort)) return problem(`annotation ${OWN} asks for the header ${cohort.name} already`);
+    if (groups.length === 0) return problem(`no path routes to Service ${service}`);
+    if (alreadyMatches(own, cohort)) return problem(`annotation ${OWN} already matches on the header ${cohort.name}`);
     if (isExtraOutranked(object, most + 1))
       return problem(
-        `a route in annotation ${EXTRA} has hardly more predicates, and would lose the requests that meet both: add \`Weight(${most + 1})\` to it`,
+        `a route in annotation ${EXTRA} would lose requests that match both routes. Add \`Weight(${most + 1})\` to it`,
       );
     const annotations = Object.entries(copiedAnnotations(object)).filter(
       ([key]) => ![WEIGHTS, EXTRA].includes(key) && !NOT_COPIED.test(key),
@@ -411,7 +411,7 @@ const router = weightedRouter({
   // Each instance asks the API server every 3 s (source-poll-timeout) and then builds its routes.
   settleMs: 10_000,
   writes: [
-    'Ingress: annotation `zalando.org/backend-weights`, and a path of the canary beside each of stable',
+    'Ingress: the annotation `zalando.org/backend-weights`, and a canary path for each stable path',
     'RouteGroup: `spec.routes[].backends` and `spec.defaultBackends`, and a definition in `spec.backends` for the canary',
   ],
 });
@@ -424,7 +424,7 @@ const byBoth: TrafficRouter = {
   ...router,
   check: (cache, target, original) => {
     const cohort = original === undefined ? target.preview?.cohort : undefined;
-    const why = 'the release has an Ingress and a RouteGroup';
+    const why = 'the rollout uses both an Ingress and a RouteGroup';
     const refused = cohort === undefined ? [] : target.routes.map((ref) => cannotPreview(ref, why, cohort));
     return [...router.check(cache, target, original), ...refused];
   },

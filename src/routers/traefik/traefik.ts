@@ -66,7 +66,7 @@ const shared: Pick<Dialect, 'limits' | 'zeroWeightEntry' | 'insert' | 'remove' |
   ...namedEntries('name', ({ text }) => text),
 };
 
-const NO_LIST = 'is not a list of services with whole weights';
+const NO_LIST = 'is not a list of services with integer weights';
 
 /** Whether requests reach stable by one of these entries. */
 const leadsIn = (list: readonly unknown[], object: KubeObject, sides: Sides): boolean =>
@@ -105,8 +105,8 @@ const emptiness = (stables: readonly Backend[], warn: Report): readonly Finding[
     : [
         warn(
           'traefik-empty-services',
-          'while no pod of the canary is ready, Traefik answers 404 to everybody, unless it runs with `providers.kubernetesCRD.allowEmptyServices`, which cannot be seen from here',
-          `The Helm chart sets that option, the program's own default is off: ${PAGE}.`,
+          'Traefik returns 404 for all requests while no canary pod is ready, unless `providers.kubernetesCRD.allowEmptyServices` is enabled. Pre-flight cannot read that setting',
+          `Check that it is enabled. The Helm chart enables it, but Traefik's own default is off (${PAGE}).`,
         ),
       ];
 
@@ -128,8 +128,8 @@ const scattered = ({ text }: Rule, stables: readonly Backend[], report: Report):
     : [
         report(
           'traefik-pod-affinity',
-          `${text} holds each user on one pod by ${hold}, and nothing holds them on one version: beside the canary, requests of one user go to both, and may come back to another pod`,
-          `Let a TraefikService with \`weighted.sticky.cookie\` hold them: ${PAGE} has one to paste.`,
+          `${text} pins users to a pod with ${hold}, but not to a version. A user's requests can go to either version, and may return to a different pod`,
+          `Use a TraefikService with \`weighted.sticky.cookie\`. See ${PAGE} for an example.`,
         ),
       ];
 };
@@ -140,8 +140,8 @@ const outside = ({ text }: Rule, stables: readonly Backend[], report: Report): r
     ? [
         report(
           'traefik-node-port',
-          `${text} has nodePortLB, and the Service of the canary has no node ports: a Traefik outside the cluster could not reach it`,
-          'Let Traefik run where it reaches the addresses of pods, or split by another route.',
+          `${text} has nodePortLB, but the canary Service has no node ports. Traefik could not reach it from outside the cluster`,
+          'Run Traefik where it can reach pod IPs, or use another route.',
         ),
       ]
     : [];
@@ -150,8 +150,8 @@ const outside = ({ text }: Rule, stables: readonly Backend[], report: Report): r
 const held = (canaryService: string, warn: Report): Finding =>
   warn(
     'route-version-affinity',
-    'spec.weighted.sticky.cookie holds users on the version that they met first: a higher weight counts for new users only',
-    `Whoever is on ${canaryService} leaves it when its entry goes, which a roll back does at once.`,
+    'spec.weighted.sticky.cookie pins users to the version that served them first, so weight changes affect only new users',
+    `A rollback removes the backend ${canaryService} immediately, which returns its users to stable.`,
   );
 
 /** Releases have lived with all of it: it is told. */
@@ -194,7 +194,7 @@ const merged = (route: Route, report: Report): readonly Finding[] => {
     return [
       report(
         'traefik-conflicting-settings',
-        `${before.rule.text} and ${one.rule.text} reach Service ${one.backend.name} with another ${fields.join(', ')}: beside the canary, Traefik takes the settings of one of them for both`,
+        `${before.rule.text} and ${one.rule.text} route to Service ${one.backend.name} with different ${fields.join(', ')}. During the rollout, Traefik would apply one rule's settings to both`,
         APART,
       ),
     ];
@@ -295,11 +295,11 @@ const previewRoute: PreviewRoute = {
   copy: (object, service, cohort) => {
     const all = routesOf(object);
     const routes = all.filter((route) => servicesTo(route, service).length > 0);
-    if (routes.length === 0) return problem(`no route leads to Service ${service}`);
+    if (routes.length === 0) return problem(`no rule routes to Service ${service}`);
     const equal = equalTo(all, routes);
     if (equal >= 0)
       return problem(
-        `spec.routes[${equal}] would have the same priority, and could lose the requests that meet both: write a higher \`priority\` into it`,
+        `spec.routes[${equal}] would have the same priority and could lose requests that match both rules. Raise its \`priority\``,
       );
     const spec = copyOf({
       ...fieldsOf(object['spec']),
@@ -391,17 +391,18 @@ const ingressRouteTcp: Dialect = {
 /** What a TraefikService is in place of a weighted one, with what helps. */
 const OTHER_FORMS: Readonly<Record<string, string>> = {
   mirroring:
-    'spec.mirroring copies requests and splits none: let its `name` be a weighted TraefikService (`kind: TraefikService`) that leads to the Service, and name that',
-  highestRandomWeight:
-    'spec.highestRandomWeight sends each client to one service: use spec.weighted for what is released',
+    'spec.mirroring does not split traffic. Point its `name` at a weighted TraefikService (`kind: TraefikService`) for the Service, and set `route` to that',
+  highestRandomWeight: 'spec.highestRandomWeight pins each client to one service. Use spec.weighted instead',
   failover:
-    'spec.failover splits nothing: let its `service` be a weighted TraefikService (`kind: TraefikService`) that leads to the Service, and name that',
+    'spec.failover does not split traffic. Point its `service` at a weighted TraefikService (`kind: TraefikService`) for the Service, and set `route` to that',
 };
 
 /** For whoever looks for a route, and finds none but this. */
 const otherForm: NonNullable<TrafficRouter['others']> = ({ kind, spec }) => {
   const [, wayOut] = Object.entries(OTHER_FORMS).find(([name]) => fieldsOf(spec)[name] !== undefined) ?? [];
-  return kind === 'TraefikService' && wayOut !== undefined ? { whose: 'names it, but has no weights', wayOut } : null;
+  return kind === 'TraefikService' && wayOut !== undefined
+    ? { whose: 'references it, but has no weights', wayOut }
+    : null;
 };
 
 const serviceRules: Dialect['rules'] = (object, sides) => {
@@ -409,7 +410,7 @@ const serviceRules: Dialect['rules'] = (object, sides) => {
   const { weighted } = spec;
   if (!isFields(weighted)) {
     const form = Object.keys(OTHER_FORMS).find((name) => spec[name] !== undefined);
-    return problem(form === undefined ? 'spec.weighted is not there' : (OTHER_FORMS[form] ?? form));
+    return problem(form === undefined ? 'spec.weighted is missing' : (OTHER_FORMS[form] ?? form));
   }
   const backends = readEntries(weighted['services'] ?? [], '/spec/weighted/services', describe(object, sides));
   const text = 'spec.weighted.services';
@@ -463,7 +464,7 @@ const router = weightedRouter({
   writes: [
     '`spec.routes[].services[].weight` of an IngressRoute or IngressRouteTCP',
     '`spec.weighted.services[].weight` of a TraefikService',
-    'an entry for the canary in the same list, while its weight is above 0',
+    'a canary entry in the same list, while its weight is above 0',
   ],
 });
 

@@ -36,7 +36,7 @@ const refused = (ref: ObjectRef, why: string): Finding =>
   finding(
     'mirror-route-unsupported',
     refText(ref),
-    `${refText(ref)} cannot send copies of requests to the canary: ${why}`,
+    `${refText(ref)} cannot mirror requests to the canary: ${why}`,
     'Leave `mirror` out.',
   );
 
@@ -106,7 +106,7 @@ export const withMirror = (router: TrafficRouter, dialect: MirrorRules): Traffic
       const other = routes(cache, target).find(({ rules }) => rules.some(({ share }) => (share ?? 0) !== want.mirror));
       return other === undefined
         ? router.verify(cache, target, { ...want, mirror: 0 }, original)
-        : { kind: 'pending', waitingFor: `${refText(other.ref)} to copy ${formatWeight(want.mirror)} of the requests` };
+        : { kind: 'pending', waitingFor: `${refText(other.ref)} to mirror ${formatWeight(want.mirror)} of requests` };
     },
   };
 };

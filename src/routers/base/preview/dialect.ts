@@ -103,4 +103,4 @@ export const wouldLose = (match: Fields, own: Fields, winsTies: boolean): boolea
   return placeOf(match) === placeOf(own) && isBefore && !staysBefore;
 };
 
-export const LOSES = 'a rule that leads elsewhere asks for as much, and would lose the requests that meet both';
+export const LOSES = 'an equally specific rule for another backend would lose requests that match both rules';

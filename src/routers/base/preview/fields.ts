@@ -92,7 +92,7 @@ export const withPreviewFields = (router: TrafficRouter, dialect: PreviewFields)
       const closed = parts(cache, target).find(({ made }) => cohort !== null && !holds(made, dialect.open(cohort)));
       return closed === undefined
         ? router.verify(cache, target, { ...want, cohort: null }, original)
-        : { kind: 'pending', waitingFor: `${refText(closed.ref)} to lead testers to the canary` };
+        : { kind: 'pending', waitingFor: `${refText(closed.ref)} to route preview traffic to the canary` };
     },
   };
 };

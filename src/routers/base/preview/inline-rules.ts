@@ -142,7 +142,7 @@ export const withPreviewRules = (router: TrafficRouter, dialect: PreviewRules): 
       const to = cohortService(target);
       const closed = routes(cache, target).find((route) => to !== null && !leadsTo(route, to));
       return want.cohort !== null && closed !== undefined
-        ? { kind: 'pending', waitingFor: `${refText(closed.ref)} to lead to Service ${to}` }
+        ? { kind: 'pending', waitingFor: `${refText(closed.ref)} to route to Service ${to}` }
         : router.verify(cache, target, { ...want, cohort: null }, original);
     },
   };

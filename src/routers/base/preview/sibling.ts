@@ -93,7 +93,7 @@ const opening = (
 ): Result<readonly Request[], string> => {
   const { dialect, ref, main, madeRef, made } = pair;
   if (made !== null) {
-    if (!isBound(pair)) return problem(`${refText(madeRef)} lost its condition`);
+    if (!isBound(pair)) return problem(`${refText(madeRef)} lost its match condition`);
     const condition = conditionIn(pair, made.metadata.annotations);
     return ok(leadsTo(pair, to) ? [] : [pointed(pair, made, to, guard.holder, condition)]);
   }
@@ -109,7 +109,7 @@ const opening = (
 const verdictOf = (pair: Pair, service: string): Verification | null => {
   const { dialect, madeRef, made } = pair;
   if (made === null || !leadsTo(pair, service))
-    return { kind: 'pending', waitingFor: `${refText(madeRef)} to lead to Service ${service}` };
+    return { kind: 'pending', waitingFor: `${refText(madeRef)} to route to Service ${service}` };
   return dialect.status?.({ ref: madeRef, object: made }) ?? null;
 };
 
@@ -120,7 +120,7 @@ const permissionsOf = (kinds: readonly RouteKind[], dialects: readonly PreviewRo
       group: groupOf(kind),
       resource: kind.plural,
       verbs: ['get', 'create', 'patch', 'delete'],
-      why: 'make the route of the preview, and remove it',
+      why: 'create and delete the preview route',
     }));
 
 /** A router that leads those who ask for the new version there by a route of its own, beside the user's. */
@@ -227,7 +227,7 @@ const findingsOf = (
 ): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const dialect = dialectOf(dialects, ref);
-    if (dialect === null) return [cannotPreview(ref, `${ref.kind} knows no headers`, cohort)];
+    if (dialect === null) return [cannotPreview(ref, `${ref.kind} cannot match on headers`, cohort)];
     const object = objectIn(cache, ref);
     if (object === null || isClaimed({ object }, target)) return [];
     const copy = dialect.copy(object, target.service ?? '', cohort);

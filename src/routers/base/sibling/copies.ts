@@ -112,7 +112,7 @@ export const otherReader = ({ ref, main, madeRef, made }: Pair, dialect: Sibling
   const tie = dialect.ties(main).find(isUntied);
   if (tie === undefined) return null;
   const [here, there] = [quoted(valueAt(made, tie.pointer)), quoted(tie.value)];
-  return `${refText(madeRef)}: ${tie.text} is ${here}, and ${there} in ${refText(ref)}, so that another controller may read it`;
+  return `${refText(madeRef)}: ${tie.text} is ${here}, but ${there} in ${refText(ref)}. A different controller may serve it`;
 };
 
 const lacking = (places: readonly Place[], wanted: readonly Place[]): Place | null =>
@@ -132,12 +132,12 @@ export const foreignEdit = (
   if (!places.ok) return `${refText(ref)}: ${places.problem}`;
   const start = original === undefined ? places.value : recordedIn(original, ref);
   const gone = lacking(places.value, start);
-  if (gone !== null) return `${refText(ref)}: ${gone.text} does not lead to Service ${service} any more`;
+  if (gone !== null) return `${refText(ref)}: ${gone.text} no longer routes to Service ${service}`;
   if (made === null) return null;
   const copied = dialect.places(made, namespace, canaryService);
   if (!copied.ok) return `${refText(madeRef)}: ${copied.problem}`;
   const lost = lacking(copied.value, start);
-  if (lost !== null) return `${refText(madeRef)}: ${lost.text} does not lead to Service ${canaryService} any more`;
+  if (lost !== null) return `${refText(madeRef)}: ${lost.text} no longer routes to Service ${canaryService}`;
   return otherReader(pair, dialect);
 };
 
@@ -158,7 +158,7 @@ export const shareOf = ({ made, madeRef }: Pair, dialect: SiblingDialect): Resul
   const share = made === null ? 0 : dialect.read(made);
   return share !== null && share <= ALL_TRAFFIC
     ? ok(share)
-    : problem(`${refText(madeRef)}: ${dialect.field} is no weight of ours any more`);
+    : problem(`${refText(madeRef)}: ${dialect.field} no longer holds a weight set by this rollout`);
 };
 
 /** What the object holds now, tested, or that it holds nothing. */

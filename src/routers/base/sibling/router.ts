@@ -59,7 +59,7 @@ const laterFindings = (
     routeFinding(
       'route-changed',
       pair,
-      `: ${text} was added during the rollout and is not in ${refText(pair.madeRef)}; its traffic may stay with stable`,
+      `: ${text} was added during the rollout and is not in ${refText(pair.madeRef)}; its traffic may stay on stable`,
     ),
   );
 
@@ -103,7 +103,7 @@ const permissionsOf = ({ kind, readsSiblings }: SiblingDialect): readonly Permis
     group: groupOf(kind),
     resource: kind.plural,
     verbs: [...(readsSiblings ? ['list'] : []), 'create', 'delete'],
-    why: `make the ${kind.kind} of the canary, and remove it`,
+    why: `create and delete the canary ${kind.kind}`,
   },
 ];
 
@@ -151,9 +151,9 @@ const isCandidate = (object: KubeObject, dialect: SiblingDialect, namespace: str
 };
 
 const unsupported = ({ canary, cohort, mirror }: Traffic, { parts }: SiblingDialect): string | null => {
-  if (cohort !== null || mirror > 0) return 'headers, cookies and mirrors are not in this version';
+  if (cohort !== null || mirror > 0) return 'header routing, cookie routing and mirroring cannot be set as weights';
   const isWhole = Number.isInteger((canary * parts) / 10_000) && canary >= 0 && canary <= 10_000;
-  return isWhole ? null : `no weight can be ${canary / 100} %`;
+  return isWhole ? null : `a weight of ${canary / 100}% is not supported`;
 };
 
 const NO_SERVICE = 'it needs a Service that selects the stable pods';
@@ -218,7 +218,7 @@ const verifyOf =
       ? { kind: 'reached', rung: 'V0' }
       : {
           kind: 'pending',
-          waitingFor: `the routes to give the canary ${formatWeight(want.canary)} (they give ${formatWeight(share.value)})`,
+          waitingFor: `the canary weight to reach ${formatWeight(want.canary)} (currently ${formatWeight(share.value)})`,
         };
   };
 

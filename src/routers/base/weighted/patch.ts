@@ -98,8 +98,10 @@ const pairsIn = (
 ): Result<ReturnType<typeof pairingOf>['pairs'], string> => {
   const { pairs, strays } = pairingOf(rule);
   if (pairs.length !== record.stable.length)
-    return problem(`${rule.text} had ${record.stable.length} entries of Service ${sides.service}, now ${pairs.length}`);
-  return strays.length > 0 ? problem(`${rule.text} has an entry of the canary that copies none of stable`) : ok(pairs);
+    return problem(
+      `${rule.text} had ${record.stable.length} backends for Service ${sides.service} and now has ${pairs.length}`,
+    );
+  return strays.length > 0 ? problem(`${rule.text} has a canary backend without a matching stable backend`) : ok(pairs);
 };
 
 /** Foreign weights, multiplied like stable's; the problem names one that somebody changed. */
@@ -133,7 +135,7 @@ export const changeFor = (
   const limits = limitsFor(dialect, route.object);
   // Before the first write nobody else had a weight: somebody gave them one since.
   if (limits.sum !== undefined && totalOf(ofRole(rule, 'foreign')) > 0)
-    return problem(`${rule.text} gives others a weight too now: all have to add up to ${limits.sum.total}`);
+    return problem(`${rule.text} now has other weighted backends, and all weights must add up to ${limits.sum.total}`);
   // Nothing of ours is in the rule, and nothing is to be.
   if (!keeps && found.value.every(({ canary: entry }) => entry === null))
     return ok({ relies: [], operations: [], hasCanary: false });
@@ -146,7 +148,7 @@ export const changeFor = (
   for (const [index, { stable, canary: entry }] of found.value.entries()) {
     const wanted = weightsOf(record, originals[index], canary, limits);
     if (exact(wanted.canary * 10_000) !== exact(canary * exact(wanted.stable + wanted.canary)))
-      return problem(`${rule.text} can be split by whole percents only`);
+      return problem(`${rule.text} supports only whole percentages`);
     const isOpened = entry === null && keeps && dialect.opens?.(rule) === true;
     // A weight that is absent may count otherwise as soon as another entry is there, although it reads the same now.
     const setStable = entry === null && stable.written === null ? fixWeight : setWeight;

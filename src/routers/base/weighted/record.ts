@@ -158,16 +158,16 @@ const shareOf = (
           pairs.map(({ stable }) => stable),
         );
   for (const [index, { stable, canary }] of pairs.entries()) {
-    if (canary === null) return problem(`${rule.text} lost an entry of the canary`);
+    if (canary === null) return problem(`${rule.text} lost a canary backend`);
     const total = exact(stable.weight + canary.weight);
     const wanted = record?.factor == null ? null : (originals[index]?.counts ?? 1) * record.factor;
     if (wanted !== null && wanted !== total)
-      return problem(`${rule.text}: the weights of stable and canary add up to ${total} in place of ${wanted}`);
+      return problem(`${rule.text}: the stable and canary weights add up to ${total} instead of ${wanted}`);
     if (total > 0) shares.add(Math.round((canary.weight * 10_000) / total));
   }
   const [share, other] = [...shares];
-  if (share === undefined) return problem(`${rule.text}: the weights of stable and canary are all 0`);
-  return other === undefined ? ok(share) : problem(`${rule.text}: its entries give the canary different shares`);
+  if (share === undefined) return problem(`${rule.text}: the stable and canary weights are all 0`);
+  return other === undefined ? ok(share) : problem(`${rule.text}: its canary backends have inconsistent weights`);
 };
 
 type Share = BasisPoints | 'absent';
@@ -179,13 +179,15 @@ const changedForeign = (rule: Rule, record: RuleRecord | null): string | null =>
     const state = foreignState(record, backend);
     return state === 'original' || state === 'changed';
   });
-  return changed === undefined ? null : `${rule.text}: somebody set the weight of ${changed.name} to ${changed.weight}`;
+  return changed === undefined
+    ? null
+    : `${rule.text}: the weight of ${changed.name} was changed to ${changed.weight} outside this rollout`;
 };
 
 const ruleShare = (rule: Rule, record: RuleRecord | null, sides: Sides): Result<Share, string> => {
   const { pairs, strays } = pairingOf(rule);
-  if (pairs.length === 0) return problem(`${rule.text} lost its entry of Service ${sides.service}`);
-  if (strays.length > 0) return problem(`${rule.text} has an entry of the canary that copies none of stable`);
+  if (pairs.length === 0) return problem(`${rule.text} lost its backend for Service ${sides.service}`);
+  if (strays.length > 0) return problem(`${rule.text} has a canary backend without a matching stable backend`);
   const share = shareOf(rule, record, pairs);
   if (!share.ok || share.value === 'absent') return share;
   const changed = changedForeign(rule, record);
@@ -204,7 +206,7 @@ const rulesOf = (
   return [...ours, ...strange.map((rule) => ({ record: null, rule }))];
 };
 
-const shareText = (share: Share): string => (share === 'absent' ? 'no entry of the canary' : formatWeight(share));
+const shareText = (share: Share): string => (share === 'absent' ? 'no canary backend' : formatWeight(share));
 
 /**
  * The share that the weights of all routes give the canary: 0 where none has an entry of it. The problem names the rule
@@ -219,14 +221,14 @@ export const currentShare = (
   for (const { route } of routes) {
     const where = refText(route.ref);
     for (const { record, rule } of rulesOf(route, original)) {
-      if (rule === null) return problem(`${where}: the rule that was ${record?.text} at the start is gone`);
+      if (rule === null) return problem(`${where}: the rule originally at ${record?.text} was removed`);
       const share = ruleShare(rule, record, sides);
       if (!share.ok) return problem(`${where}: ${share.problem}`);
       if (!shares.has(share.value)) shares.set(share.value, `${where} ${rule.text}`);
     }
   }
   const [first, second] = [...shares];
-  if (first === undefined) return problem(`no rule leads to Service ${sides.service}`);
+  if (first === undefined) return problem(`no rule routes to Service ${sides.service}`);
   return second === undefined
     ? ok(first[0] === 'absent' ? 0 : first[0])
     : problem(`${first[1]} has ${shareText(first[0])}, ${second[1]} has ${shareText(second[0])}`);

@@ -35,8 +35,8 @@ const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialec
       routeFinding(
         'route-already-split',
         route,
-        `: ${rule.text} has its weights already split: Service ${target.service} has weight 0 in it${others.length === 0 ? '' : `, or none, and its requests go to ${someOf(others.map(({ name }) => name))}`}`,
-        'Give the Service that runs the stable version its traffic back first, or name the Deployment that has it.',
+        `: ${rule.text} sends no traffic to Service ${target.service}, which has weight 0${others.length === 0 ? '' : ` or no weight. Its requests go to ${someOf(others.map(({ name }) => name))}`}`,
+        'Shift traffic back to the stable Service first, or set `deployment` to the Deployment that gets the traffic.',
       ),
     ];
   if (limits.maxBackends !== null && rule.backends.length + stable.length > limits.maxBackends)
@@ -44,7 +44,7 @@ const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialec
       routeFinding(
         'route-too-many-backends',
         route,
-        `: ${rule.text} has ${rule.backends.length} backends: there is no place for the canary, the limit is ${limits.maxBackends}`,
+        `: ${rule.text} has ${rule.backends.length} backends and the limit is ${limits.maxBackends}, so the canary cannot be added`,
       ),
     ];
   if (others.length > 0 && isShared(route, target))
@@ -52,8 +52,8 @@ const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialec
       routeFinding(
         'route-used-by-other-rollout',
         route,
-        `: ${rule.text} is shared with other backends while another rollout of this action writes this route`,
-        'Start again when the other rollout has ended: both would multiply the weights of this rule.',
+        `: ${rule.text} has other backends, and another rollout is updating this route`,
+        'Retry when the other rollout has finished. Both would rescale the weights of this rule.',
       ),
     ];
   const record = recordOf(rule, limits);
@@ -62,8 +62,8 @@ const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialec
       routeFinding(
         'route-weights-inexact',
         route,
-        `: ${rule.text} splits its requests with ${others.map(({ name }) => name).join(', ')}: its weights have to add up to ${limits.sum.total}, which leaves no exact part for the canary`,
-        'Release while stable has all of the rule, or give the canary a rule of its own.',
+        `: ${rule.text} shares traffic with ${others.map(({ name }) => name).join(', ')}. Its weights must add up to ${limits.sum.total}, so the canary weight cannot be set exactly`,
+        'Make stable the only backend of the rule, or give the canary its own rule.',
       ),
     ];
   if (!fits(record, limits))
@@ -71,17 +71,17 @@ const splitFindings = (route: Route, rule: Rule, target: Target, dialect: Dialec
       routeFinding(
         'route-weights-inexact',
         route,
-        `: ${rule.text} has weights that cannot be split exactly: multiplied by ${record.factor} they exceed ${limits.relative?.largest}`,
+        `: ${rule.text} cannot be split exactly. Multiplied by ${record.factor}, its weights exceed the maximum of ${limits.relative?.largest}`,
         'Use smaller weights in the same proportion.',
       ),
     ];
   if (record.factor === null || record.factor === 1) return [];
-  const note = `${rule.text} also leads to ${others.map(({ name }) => name).join(', ') || 'a second port'}: its weights are multiplied by ${record.factor} for the rollout, and put back`;
-  const coarse = `${rule.text} can be split by whole percents only: no weight may exceed ${limits.relative?.largest}`;
+  const note = `${rule.text} also routes to ${others.map(({ name }) => name).join(', ') || 'a second port'}. Its weights are multiplied by ${record.factor} during the rollout and restored afterwards`;
+  const coarse = `${rule.text} supports only whole percentages because the maximum weight is ${limits.relative?.largest}`;
   return [
     routeFinding('route-weights-scaled', route, `: ${note}`),
     ...(limits.relative?.coarser !== undefined && isCoarse(record)
-      ? [routeFinding('route-whole-percents', route, `: ${coarse}`, 'Choose `weights` without tenths.')]
+      ? [routeFinding('route-whole-percents', route, `: ${coarse}`, 'Use whole numbers in `weights`.')]
       : []),
   ];
 };
@@ -94,26 +94,26 @@ const weightOf = (backends: Rule['backends']): number => backends.reduce((sum, {
  */
 const foreignEntry = (route: Route, rule: Rule, { service, canaryService }: Target): Finding => {
   const weight = weightOf(ofRole(rule, 'canary'));
-  const split = `has its weights already split: it names Service ${canaryService}`;
+  const split = `already routes to Service ${canaryService}`;
   if (weight === 0)
     return routeFinding(
       'route-canary-backend-exists',
       route,
-      `: ${rule.text} still names Service ${canaryService}, at weight 0: the rollout would take that entry for its own, and remove it at the end`,
-      `Remove the entry of ${canaryService}, also in the chart or file that the route comes from: it has no requests, and the rollout adds its own.`,
+      `: ${rule.text} still lists Service ${canaryService} at weight 0. The rollout would take over that backend and remove it at the end`,
+      `Remove the backend ${canaryService} from the route and from its chart or manifest. It gets no traffic, and the rollout adds its own.`,
     );
   if (ofRole(rule, 'stable').length === 0)
     return routeFinding(
       'route-canary-backend-exists',
       route,
-      `: ${rule.text} ${split}, and not Service ${service}`,
-      `Remove the entry of ${canaryService}, or the rule, once its users may go to ${service}. Testers get a rule of the rollout's own with \`preview\`.`,
+      `: ${rule.text} ${split} instead of Service ${service}`,
+      `Remove the backend ${canaryService}, or the rule, once its traffic can go to ${service}. Use \`preview\` to route testers to the canary.`,
     );
   return routeFinding(
     'route-canary-backend-exists',
     route,
-    `: ${rule.text} ${split}, which has ${weight} of its ${weightOf(rule.backends)} parts`,
-    `Remove the entry of ${canaryService} once its users may go to ${service}: the rollout adds its own.`,
+    `: ${rule.text} ${split}, with weight ${weight} of ${weightOf(rule.backends)}`,
+    `Remove the backend ${canaryService} once its traffic can go to ${service}. The rollout adds its own.`,
   );
 };
 
@@ -137,7 +137,7 @@ const laterFindings = (route: Route, target: Target, original: Json | undefined)
   const warn = (rule: Rule, text: string): Finding => routeFinding('route-changed', route, `: ${rule.text} ${text}`);
   if (original !== undefined) {
     const { added } = locate(route, recordsIn(original, route));
-    return added.map((rule) => warn(rule, 'was added during the rollout; its traffic stays with stable'));
+    return added.map((rule) => warn(rule, 'was added during the rollout. Its traffic stays on stable'));
   }
   const lacks = (rule: Rule): boolean => hasStable(rule) && ofRole(rule, 'canary').length === 0;
   if (!route.rules.some((rule) => ofRole(rule, 'canary').length > 0)) return [];
@@ -146,7 +146,7 @@ const laterFindings = (route: Route, target: Target, original: Json | undefined)
     .map((rule) =>
       warn(
         rule,
-        `has no entry of Service ${target.canaryService}: it was added, or lost it; its traffic stays with stable`,
+        `has no backend for Service ${target.canaryService}, because the rule was added or edited. Its traffic stays on stable`,
       ),
     );
 };
@@ -264,8 +264,10 @@ const readable = (dialectOf: DialectOf, cache: ObjectCache, target: Target): rea
   });
 
 const unsupported = ({ canary, cohort, mirror }: Traffic, dialects: readonly Dialect[]): string | null => {
-  if (cohort !== null || mirror > 0) return 'headers, cookies and mirrors are not in this version';
-  return dialects.every(({ limits }) => isExpressible(canary, limits)) ? null : `no weight can be ${canary / 100} %`;
+  if (cohort !== null || mirror > 0) return 'header routing, cookie routing and mirroring cannot be set as weights';
+  return dialects.every(({ limits }) => isExpressible(canary, limits))
+    ? null
+    : `a weight of ${canary / 100}% is not supported`;
 };
 
 const changesFor = (
@@ -277,11 +279,12 @@ const changesFor = (
   const records = recordsIn(original, route);
   const { ours, strange } = locate(route, records);
   const [copied] = strange;
-  if (records.length === 0) return problem('the weights it had at the start are not known');
-  if (copied !== undefined) return problem(`${copied.text} was added with an entry of Service ${target.canaryService}`);
+  if (records.length === 0) return problem('its original weights are unknown');
+  if (copied !== undefined)
+    return problem(`${copied.text} was added with a backend for Service ${target.canaryService}`);
   const changes: RuleChange[] = [];
   for (const { record, rule } of ours) {
-    if (rule === null) return problem(`the rule that was ${record.text} at the start is gone`);
+    if (rule === null) return problem(`the rule originally at ${record.text} was removed`);
     const change = changeFor(route, rule, record, { dialect, sides: target, canary });
     if (!change.ok) return change;
     changes.push(change.value);
@@ -310,7 +313,7 @@ const verifyWith =
     if (share.value !== want.canary)
       return {
         kind: 'pending',
-        waitingFor: `the routes to give the canary ${formatWeight(want.canary)} (they give ${formatWeight(share.value)})`,
+        waitingFor: `the canary weight to reach ${formatWeight(want.canary)} (currently ${formatWeight(share.value)})`,
       };
     const verdicts = routes.value.flatMap(({ dialect, route }) => dialect.status?.(route) ?? []);
     return leastSure(verdicts) ?? { kind: 'reached', rung };
