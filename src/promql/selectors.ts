@@ -64,7 +64,7 @@ export const readSelector = (text: string): Result<Selector, string> => {
   let [node] = childrenOf(top);
   while (node?.name === 'ParenExpr') [node] = childrenOf(node);
   if (node?.name !== 'VectorSelector' || hasError(top))
-    return problem('it is no plain selector such as `http_requests_total{…}`');
+    return problem('it is not a plain selector such as `http_requests_total{…}`');
   const { selector, name, terms } = selectorAt(node, text);
   try {
     const all = terms.map(matcherOf);
@@ -77,7 +77,7 @@ export const readSelector = (text: string): Result<Selector, string> => {
       matchesLabels: (labels) => matchers.every(({ label, matches }) => matches(labels.get(label) ?? '')),
     });
   } catch (error) {
-    return problem(error instanceof Error ? error.message : 'it cannot be read');
+    return problem(error instanceof Error ? error.message : 'it cannot be parsed');
   }
 };
 

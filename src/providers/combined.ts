@@ -181,7 +181,7 @@ const slower = ({ metric }: BoundQuery): Finding =>
   finding(
     'scrape-fallback',
     whereOf({ metric }),
-    'The pods that are read themselves do not have it: Prometheus answers it, and sees new pods later.',
+    'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
   );
 
 /** As Prometheus is asked when it is alone. */

@@ -38,7 +38,7 @@ export const parseExposition = (text: string): Result<readonly Exposed[], string
       continue;
     }
     const sample = line.length > LONGEST_LINE ? null : parseLine(line);
-    if (sample === null) return problem(`line ${number} is no sample of the Prometheus text format`);
+    if (sample === null) return problem(`line ${number} is not a valid sample in the Prometheus text format`);
     if (found.length === MOST_SERIES) return problem(`it has more than ${MOST_SERIES} series`);
     found.push(gauges.has(sample.name) ? { ...sample, isGauge: true } : sample);
   }

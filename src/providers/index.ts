@@ -18,15 +18,18 @@ import { LIST_BINDINGS } from './vendors/target-groups.ts';
 
 /** Where metrics may come from, for tables and error texts; by the input that names it. */
 export const METRICS_PROVIDERS = [
-  { name: 'prometheus', title: 'Prometheus and what speaks its query API: Thanos, Mimir, VictoriaMetrics' },
-  { name: 'scrape', title: "the app's pods themselves, every second: sees a new pod at once, has no history" },
-  { name: 'scrape-router', title: "the router's pods themselves, every second: sees failures that the app never saw" },
+  { name: 'prometheus', title: 'Prometheus and compatible APIs: Thanos, Mimir, VictoriaMetrics' },
+  { name: 'scrape', title: "scrapes the application's pods every second: sees new pods immediately, has no history" },
+  {
+    name: 'scrape-router',
+    title: "scrapes the router's pods every second: sees failures that never reach the application",
+  },
 ] as const;
 
 /** Rights in the cluster that the sources need: none for a URL. Those without a namespace are in the rollout's. */
 export const sourcePermissions = ({ prometheus, scrape, scrapeRouter, store }: SourcesSpec): readonly Permission[] => [
   ...(prometheus === null ? [] : ofAddress(prometheus, 'Prometheus')),
-  ...(store === undefined ? [] : ofAddress(store, 'the store')),
+  ...(store === undefined ? [] : ofAddress(store, 'the metrics provider')),
   ...(store?.readsTargetGroups ? [LIST_BINDINGS] : []),
   ...(scrape === null ? [] : [listPods(), proxyPods()]),
   ...(scrapeRouter === null
@@ -37,9 +40,9 @@ export const sourcePermissions = ({ prometheus, scrape, scrapeRouter, store }: S
 const ofAddress = ({ address }: PrometheusSpec, whom: string): readonly Permission[] =>
   address.kind === 'url'
     ? []
-    : [{ ...serviceProxyPermission(address, `ask ${whom} through the API server`), namespace: address.namespace }];
+    : [{ ...serviceProxyPermission(address, `query ${whom} through the API server`), namespace: address.namespace }];
 
-const listPods = (): Permission => ({ group: '', resource: 'pods', verbs: ['list'], why: 'find the pods to read' });
+const listPods = (): Permission => ({ group: '', resource: 'pods', verbs: ['list'], why: 'find the pods to scrape' });
 
 const readService = (): Permission => ({
   group: '',
@@ -54,7 +57,7 @@ const proxyPods = (): Permission => ({
   resource: 'pods/proxy',
   verbs: [],
   optional: ['get'],
-  why: "read the pods' own metrics through the API server; it reaches every GET on every port of the namespace's pods",
+  why: "scrape pods through the API server; this allows any GET on any port of the namespace's pods",
 });
 
 /** What a plan says about sources whose rights reach further than their use. */
@@ -67,8 +70,8 @@ const proxyPermissionWarning = (where: 'scrape' | 'scrape-router', namespace: st
   finding(
     'scrape-proxy-permission',
     where,
-    `Where the runner does not reach the pods' own addresses, their metrics are read with the right to \`get\` \`pods/proxy\`. That right reaches every GET on every port of every pod in the namespace ${namespace}; only the configured port and path are read.`,
-    'Give it to an identity that nothing else uses, or run where the addresses of pods can be reached.',
+    `If the runner cannot reach pod IPs, scraping needs the RBAC permission \`get\` on \`pods/proxy\`. It allows any GET on any port of every pod in the namespace ${namespace}. The action requests only the configured port and path.`,
+    'Grant it to a dedicated ServiceAccount, or use a runner that can reach pod IPs.',
   );
 
 export interface SourcesOptions {

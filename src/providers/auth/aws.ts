@@ -63,7 +63,7 @@ const assume = async (
   );
   return id && secret && session
     ? ok(signing(auth, deps, { id, secret, session }, HOUR_MS))
-    : problem('STS answered without keys');
+    : problem('STS returned no credentials');
 };
 
 /** The login action does not leave the role's name. A session's ARN has it, but for its path. */
@@ -76,13 +76,13 @@ const roleOf = async (auth: RegionalAuth, deps: AuthDependencies, keys: AwsKeys)
 };
 
 const naming = ({ input }: RegionalAuth): string =>
-  `write \`${input}: aws role=ARN\` and give the job \`permissions: id-token: write\``;
+  `set \`${input}: aws role=ARN\` and give the job \`permissions: id-token: write\``;
 
 const endOf = (auth: RegionalAuth, deps: AuthDependencies, startedAt: Ms): NonNullable<Credentials['end']> => {
   const stated = auth.expiresAt ?? Date.parse(variable(deps, 'AWS_CREDENTIAL_EXPIRATION') ?? '');
-  const advice = `${naming(auth)}: then they are renewed`;
+  const advice = `${naming(auth)}, so that the credentials are refreshed`;
   return Number.isNaN(stated)
-    ? { at: startedAt + HOUR_MS, isKnown: false, advice: `${advice}. Or say when they end, by \`expires=TIME\`` }
+    ? { at: startedAt + HOUR_MS, isKnown: false, advice: `${advice}. Or set their expiry with \`expires=TIME\`` }
     : { at: stated, isKnown: true, advice };
 };
 
@@ -90,7 +90,7 @@ const withoutKeys = async (auth: RegionalAuth, deps: AuthDependencies): Promise<
   const [role, file] = [variable(deps, 'AWS_ROLE_ARN'), variable(deps, 'AWS_WEB_IDENTITY_TOKEN_FILE')];
   if (role === null)
     return problem(
-      `the job has no keys, and those of its machine are never asked for; ${naming(auth)}, or run aws-actions/configure-aws-credentials before`,
+      `the job has no AWS credentials, and instance metadata is never used. Run aws-actions/configure-aws-credentials first, or ${naming(auth)}`,
     );
   return assume(auth, deps, role, file === null ? undefined : fileToken(deps, file, 'AWS_WEB_IDENTITY_TOKEN_FILE'));
 };
@@ -103,8 +103,8 @@ export const awsAuth = (spec: AwsAuth, deps: AuthDependencies): (() => Promise<O
   // Kept, because the keys that told it end.
   let { role } = spec;
   return async () => {
-    if (!/^[a-z0-9-]+$/.test(region)) return problem('the address does not tell its region; add `region=REGION`');
-    if (!URL.canParse(stsOf(auth, deps))) return problem('AWS_ENDPOINT_URL_STS or AWS_ENDPOINT_URL is no URL');
+    if (!/^[a-z0-9-]+$/.test(region)) return problem('the region cannot be inferred from the URL. Add `region=REGION`');
+    if (!URL.canParse(stsOf(auth, deps))) return problem('AWS_ENDPOINT_URL_STS or AWS_ENDPOINT_URL is not a valid URL');
     if (role !== null) return assume(auth, deps, role);
     const keys = keysOfJob(deps);
     if (keys === null) return withoutKeys(auth, deps);

@@ -66,7 +66,7 @@ const proofOf = async (
   const secret = own('AZURE_CLIENT_SECRET') ?? textOf(entry['client_secret']);
   if (secret !== null) {
     deps.mask([secret]);
-    return ok({ fields: { client_secret: secret }, advice: 'see that the client secret has not ended' });
+    return ok({ fields: { client_secret: secret }, advice: 'check that the client secret has not expired' });
   }
   const file = own('AZURE_FEDERATED_TOKEN_FILE');
   const earlier = textOf(claimsOf(textOf(entry['client_assertion']) ?? '')['aud']);
@@ -105,7 +105,7 @@ export const azureAuth = async (auth: AzureAuth, deps: AuthDependencies): Promis
   const identity = identityOf(auth, deps);
   if (identity === null)
     return problem(
-      'the job names no client and tenant, and the identity of its machine is never asked for; add `client-id=ID tenant-id=ID`, or run azure/login before',
+      "the job has no Azure client and tenant ID, and the runner's managed identity is never used. Add `client-id=ID tenant-id=ID`, or run azure/login first",
     );
   const audience = audienceOf(auth, deps);
   const proof = await proofOf(auth, deps, identity, audience);

@@ -86,7 +86,7 @@ export const fetchText = async (
   const stated = textOf(fieldsOf(jsonIn(answer.body))['error_description']) ?? elementIn(answer.body, 'Message');
   const words = wordsOf(stated ?? answer.body);
   const next = status >= 400 && status <= 404 ? `; ${advice}` : '';
-  return problem(`${new URL(url).host} answered ${status}${words === null ? '' : `: ${words}`}${next}`);
+  return problem(`${new URL(url).host} returned HTTP ${status}${words === null ? '' : `: ${words}`}${next}`);
 };
 
 /** The token in `field` of a JSON answer, masked. */
@@ -100,7 +100,7 @@ export const fetchToken = async (
   if (!answer.ok) return answer;
   const fields = fieldsOf(jsonIn(answer.value));
   const token = textOf(fields[field]) ?? '';
-  if (!/^[!-~]+$/.test(token)) return problem(`${new URL(request.url).host} answered without a token`);
+  if (!/^[!-~]+$/.test(token)) return problem(`${new URL(request.url).host} returned no token`);
   deps.mask([token]);
   const seconds = Number(fields['expires_in']);
   return ok({ token, lastsMs: seconds > 0 ? seconds * 1000 : HOUR_MS });
@@ -128,7 +128,7 @@ export const jobToken = async (deps: AuthDependencies, audience: string): Promis
 export const fileToken = (deps: AuthDependencies, path: string, namedBy: string): Result<string, string> => {
   const token = deps.readFile(path)?.trim() ?? '';
   if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token))
-    return problem(`the file in ${namedBy} cannot be read, or holds no OIDC token`);
+    return problem(`the file in ${namedBy} is unreadable or does not contain an OIDC token`);
   deps.mask([token]);
   return ok(token);
 };
@@ -136,5 +136,5 @@ export const fileToken = (deps: AuthDependencies, path: string, namedBy: string)
 /** Most refusals come from a subject other than the one that was set up: an `environment` changes it. */
 export const trustAdvice = (who: string, token: string): string => {
   const { sub, aud } = claimsOf(token);
-  return `see that ${who} trusts the subject \`${wordsOf(String(sub))}\` with the audience \`${wordsOf(String(aud))}\``;
+  return `check that ${who} trusts the subject \`${wordsOf(String(sub))}\` with the audience \`${wordsOf(String(aud))}\``;
 };

@@ -45,7 +45,7 @@ const federated = async (
     subject_token_type: 'urn:ietf:params:oauth:token-type:jwt',
     subject_token: token.value,
   });
-  const got = await fetchToken(deps, request, trustAdvice('the provider', token.value));
+  const got = await fetchToken(deps, request, trustAdvice('the workload identity provider', token.value));
   return got.ok && auth.serviceAccount !== null ? impersonated(auth, deps, got.value) : got;
 };
 
@@ -59,7 +59,7 @@ const impersonated = (auth: GoogleAuth, deps: AuthDependencies, { token }: Token
     ],
     body: JSON.stringify({ scope: [READ], lifetime: `${HOUR_MS / 1000}s` }),
   };
-  const advice = 'give the repository `roles/iam.workloadIdentityUser` on the service account';
+  const advice = 'grant the repository `roles/iam.workloadIdentityUser` on the service account';
   return fetchToken(deps, request, advice, 'accessToken');
 };
 
@@ -76,7 +76,7 @@ const ofExternalAccount = async (auth: GoogleAuth, deps: AuthDependencies, file:
   const url = URL.parse(textOf(source['url']) ?? '');
   if (url === null || url.origin !== jobTokenUrl(deps)?.origin)
     return problem(
-      `the file in ${FILE} takes its token from a program or a service other than this job's, which is never asked; add \`provider=NAME\``,
+      `the file in ${FILE} gets its token from an executable or an external service, which is not supported. Add \`provider=NAME\``,
     );
   const token = await jobToken(deps, auth.audience ?? url.searchParams.get('audience') ?? `https:${audience}`);
   return federated(named, deps, audience, token);
@@ -105,11 +105,12 @@ const ofKey = async (auth: GoogleAuth, deps: AuthDependencies, file: Fields): Pr
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.');
   const signature = signatureOf(text, textOf(file['private_key']) ?? '');
-  if (signature === null) return problem(`\`private_key\` of the file in ${FILE} is no key; store the file unchanged`);
+  if (signature === null)
+    return problem(`\`private_key\` in the file in ${FILE} is not a valid key. Store the file unmodified`);
   const assertion = `${text}.${signature}`;
   deps.mask([assertion]);
   const fields = { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion };
-  return fetchToken(deps, formTo(`${originOf(auth, 'oauth2')}/token`, fields), 'see that the key is still active');
+  return fetchToken(deps, formTo(`${originOf(auth, 'oauth2')}/token`, fields), 'check that the key is still active');
 };
 
 const tokenOf = async (auth: GoogleAuth, deps: AuthDependencies): Promise<Got> => {
@@ -120,15 +121,17 @@ const tokenOf = async (auth: GoogleAuth, deps: AuthDependencies): Promise<Got> =
   const path = variable(deps, FILE);
   if (path === null)
     return problem(
-      'the job has no credentials, and those of its machine are never asked for; add `provider=NAME`, or run google-github-actions/auth before',
+      'the job has no Google credentials, and the metadata server is never used. Add `provider=NAME`, or run google-github-actions/auth first',
     );
   const text = deps.readFile(path);
   if (text === null)
-    return problem(`the file in ${FILE} cannot be read; a checkout removes it, so log in after the checkout`);
+    return problem(`the file in ${FILE} cannot be read. A checkout deletes it, so authenticate after the checkout`);
   const file = fieldsOf(jsonIn(text));
   if (file['type'] === 'external_account') return ofExternalAccount(auth, deps, file);
   if (file['type'] === 'service_account') return ofKey(auth, deps, file);
-  return problem(`the file in ${FILE} is no \`external_account\` and no \`service_account\`; add \`provider=NAME\``);
+  return problem(
+    `the file in ${FILE} is not of type \`external_account\` or \`service_account\`. Add \`provider=NAME\``,
+  );
 };
 
 /** The provider that is named; else what the job's credentials file says. */

@@ -59,7 +59,7 @@ export const createAuthenticators = (given: AuthDependencies): Authenticators =>
 };
 
 const ADVICE =
-  'give a token that lasts longer; at Amazon, Google and Azure give a login in place of the header, which is renewed';
+  'use a longer-lived token. On AWS, Google Cloud and Azure, replace the header with the cloud login input, which refreshes its credentials';
 
 /** Tells of each token in a header that ends: a JWT says when, and Google's access tokens are known by their first letters. */
 const noticingEnds = ({ http, clock }: AuthDependencies, tell: (end: CredentialEnd) => void): Http => {
@@ -96,8 +96,11 @@ const awaited = (login: () => Promise<Obtained>, { signal, timeoutMs }: HttpOpti
       signal.removeEventListener('abort', giveUp);
       resolve(got);
     };
-    const giveUp = (): void => end(problem('the call was given up'));
-    const timer = setTimeout(() => end(problem(`no credentials came within ${timeoutMs / 1000} s`)), timeoutMs);
+    const giveUp = (): void => end(problem('the request was cancelled'));
+    const timer = setTimeout(
+      () => end(problem(`timed out after ${timeoutMs / 1000} s waiting for credentials`)),
+      timeoutMs,
+    );
     signal.addEventListener('abort', giveUp);
     if (signal.aborted) giveUp();
     else void login().then(end);
@@ -116,7 +119,7 @@ const loggedIn = (spec: AuthSpec, { http, clock }: AuthDependencies, credentials
   };
   const ask = async (call: Call): Promise<HttpAnswer> => {
     if (URL.parse(call.url)?.origin !== spec.origin)
-      return { kind: 'unreachable', message: `the credentials of \`${spec.input}\` go to ${spec.origin} only` };
+      return { kind: 'unreachable', message: `the credentials of \`${spec.input}\` are sent only to ${spec.origin}` };
     const first = await awaited(credentials.current, call.options);
     if (!first.ok) return { kind: 'unreachable', message: `\`${spec.input}: ${spec.cloud}\` failed: ${first.problem}` };
     const answer = await send(call, first.value);

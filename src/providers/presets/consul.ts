@@ -15,5 +15,6 @@ export const consul: Preset = {
   kind: 'router',
   variants: [envoyCluster(clusterIn('{{namespace}}')), envoyCluster(clusterIn('default'))],
   blended: null,
-  advice: "The callers' proxies must be scraped: the annotation `consul.hashicorp.com/enable-metrics` opens them.",
+  advice:
+    "Prometheus must scrape the callers' proxies. Enable their metrics with the annotation `consul.hashicorp.com/enable-metrics`.",
 };

@@ -10,5 +10,5 @@ export const contour: Preset = {
   kind: 'router',
   variants: [envoyCluster(CLUSTER)],
   blended: null,
-  advice: "Contour's Envoy pods must be scraped (`/stats/prometheus`).",
+  advice: "Prometheus must scrape Contour's Envoy pods (`/stats/prometheus`).",
 };

@@ -12,7 +12,7 @@ export const envoyGateway: Preset = {
   variants: [envoyCluster(CLUSTER)],
   blended: {
     requests: `envoy_cluster_upstream_rq{${RULE}}`,
-    why: 'Envoy Gateway counts all backends of a rule as one cluster, or by their place in the list',
+    why: 'Envoy Gateway reports all backends of a rule as one cluster, or by their list index',
   },
   advice: 'Set `mergeBackends: {}` in EnvoyProxy (Envoy Gateway 1.9), with no filters on the backends of the route.',
 };

@@ -17,7 +17,7 @@ const DURATION = 'http_request_duration_seconds';
 
 export const http: Preset = {
   name: 'http',
-  title: "the pods' own metrics by the usual names: `http_requests_total`, `http_request_duration_seconds`",
+  title: 'application metrics with standard names: `http_requests_total`, `http_request_duration_seconds`',
   kind: 'application',
   variants: [
     ...STATUSES.map((status) => variant('http_requests_total', DURATION, status)),
@@ -37,13 +37,12 @@ export const http: Preset = {
   ],
   blended: null,
   advice:
-    'The pods must be scraped, with the labels `namespace` and `pod`. Other names need `requests` and `failures` of their own.',
+    'Prometheus must scrape the pods and add the labels `namespace` and `pod`. For other metric names, set `requests` and `failures`.',
 };
 
 export const frameworks: Preset = {
   name: 'frameworks',
-  title:
-    "the pods' own metrics as libraries for Rails, Django, Flask, Starlette, Echo, Gin, Axum, Ktor and Plug name them",
+  title: 'application metrics from libraries for Rails, Django, Flask, Starlette, Echo, Gin, Axum, Ktor and Plug',
   kind: 'application',
   variants: [
     // prometheus_exporter, lib/prometheus_exporter/server/web_collector.rb. Its times are a summary unless asked otherwise.
@@ -74,5 +73,5 @@ export const frameworks: Preset = {
   ],
   blended: null,
   advice:
-    'The pods must be scraped, with the labels `namespace` and `pod`. Other names need `requests` and `failures` of their own.',
+    'Prometheus must scrape the pods and add the labels `namespace` and `pod`. For other metric names, set `requests` and `failures`.',
 };

@@ -38,5 +38,5 @@ export const istio: Preset = {
   kind: 'router',
   variants: [...variants('http'), ...variants('grpc')],
   blended: null,
-  advice: 'The gateway, the clients or the pods must be proxies of Istio, and these must be scraped.',
+  advice: 'The gateway, the clients or the pods must run an Istio proxy that Prometheus scrapes.',
 };

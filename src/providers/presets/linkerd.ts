@@ -9,7 +9,7 @@ const INBOUND = 'direction="inbound", namespace="{{namespace}}", deployment="{{d
 /** Labels from linkerd2-proxy, `linkerd/app/outbound/src/metrics.rs`; a request that got no answer has `error` and no status. */
 export const linkerd: Preset = {
   name: 'linkerd',
-  title: "Linkerd: the clients' proxies, or the pods' own",
+  title: 'Linkerd: client-side or server-side proxies',
   kind: 'router',
   variants: [
     {
@@ -36,5 +36,5 @@ export const linkerd: Preset = {
   ],
   blended: null,
   advice:
-    "The clients or the pods must be meshed and their proxies scraped with Linkerd's own rules, which set `deployment`.",
+    "The clients or the pods must be meshed, and their proxies scraped with Linkerd's scrape config, which adds the label `deployment`.",
 };

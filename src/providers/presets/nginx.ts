@@ -46,8 +46,8 @@ export const nginx: Preset = {
   // Of whichever Service: its labels have several spellings, and the controller is the same.
   blended: {
     requests: 'nginx_ingress_controller_requests{method=""}',
-    why: 'ingress-nginx before 1.1.2 may count both versions as stable, and these series lack the label `method` as it does',
+    why: 'these series have no `method` label, which indicates ingress-nginx before 1.1.2. It may count both versions as stable',
   },
   advice:
-    "ingress-nginx 1.1.2 or newer must be scraped (`controller.metrics.enabled` of its chart). The pods' own metrics do as well: `preset: http` or `preset: otel`.",
+    'Prometheus must scrape ingress-nginx 1.1.2 or newer (`controller.metrics.enabled` in its chart). Or use application metrics with `preset: http` or `preset: otel`.',
 };

@@ -24,7 +24,7 @@ const variants = (
 /** Names from OpenTelemetry's semantic conventions, stable ones first, as Prometheus spells them. */
 export const otel: Preset = {
   name: 'otel',
-  title: "the pods' own metrics by OpenTelemetry's conventions: `http.server.request.duration`",
+  title: 'application metrics with OpenTelemetry semantic conventions: `http.server.request.duration`',
   kind: 'application',
   variants: [
     ...variants('http', 'http_server_request_duration_seconds', 's', `http_response_status_code=~"${HTTP_ERRORS}"`),
@@ -33,5 +33,5 @@ export const otel: Preset = {
   ],
   blended: null,
   advice:
-    'The series need the labels `namespace` and `pod`, or `k8s_namespace_name` and `k8s_pod_name`: let the collector turn these resource attributes into labels.',
+    'The series need the labels `namespace` and `pod`, or `k8s_namespace_name` and `k8s_pod_name`. Configure the collector to convert these resource attributes to labels.',
 };

@@ -78,5 +78,5 @@ export const traefik: Preset = {
   ],
   variantsOf,
   blended: null,
-  advice: 'Traefik needs `metrics.prometheus.addServicesLabels` (on by default), and its pods must be scraped.',
+  advice: 'Prometheus must scrape Traefik, with `metrics.prometheus.addServicesLabels` enabled (the default).',
 };

@@ -39,9 +39,9 @@ const textIn = (value: unknown, depth: number): string | null => {
  */
 export const missingIn = (answer: Readonly<Record<string, unknown>>): string | null => {
   const warnings = listOf(answer['warnings']);
-  const reason = warnings.map((one) => cut(oneLine(textOf(one) ?? 'without saying why'))).find(reportsMissingData);
+  const reason = warnings.map((one) => cut(oneLine(textOf(one) ?? 'no reason given'))).find(reportsMissingData);
   if (reason !== undefined) return reason;
-  return answer['isPartial'] === true ? 'not all of its storage nodes answered' : null;
+  return answer['isPartial'] === true ? 'some storage nodes did not respond' : null;
 };
 
 /** What Thanos puts before a remark that a remote engine made (pkg/query/remote_engine.go). */

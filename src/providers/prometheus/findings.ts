@@ -23,12 +23,12 @@ export const errorOf = (query: BoundQuery, { code, message, isUnauthorised }: Qu
     ? finding(
         'metrics-provider-unreachable',
         'prometheus',
-        `The metrics store did not answer: ${message}.`,
+        `Could not query Prometheus: ${message}.`,
         isUnauthorised
-          ? 'Give a valid token or tenant as `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`; for a Basic login, as at Grafana Cloud, `username: …` and `password: …`), or log in to the store of a cloud with `prometheus-login`.'
+          ? "Set a valid token or tenant in `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`). For basic auth, as on Grafana Cloud, set `username: …` and `password: …` there. For a cloud's managed Prometheus, use `prometheus-login`."
           : null,
       )
-    : finding('query-rejected', whereOf(query), `The query cannot be used: ${message}.`);
+    : finding('query-rejected', whereOf(query), `Invalid query: ${message}.`);
 
 export const failed = (query: BoundQuery, problem: QueryProblem): Checked => ({
   findings: [errorOf(query, problem)],
@@ -58,8 +58,8 @@ export const explain = async (
   { text, metric, labels }: SelectorText,
   signal: AbortSignal,
 ): Promise<Missing> => {
-  const unknownMetric = 'See that the name is right and that the pods are scraped.';
-  const nothing = { text: `${text} matches nothing.`, advice: unknownMetric };
+  const unknownMetric = 'Check the metric name, and that the pods are scraped.';
+  const nothing = { text: `${text} matches no series.`, advice: unknownMetric };
   if (metric === null) return nothing;
   const name = JSON.stringify(metric);
   const answer = await run(`topk(${MOST_EXAMPLES}, {__name__=${name}})`, null, signal);
@@ -68,13 +68,12 @@ export const explain = async (
   if (examples.length === 0) {
     const near = await nearMetric(run, metric, signal);
     const advice = near === null ? unknownMetric : `Did you mean ${JSON.stringify(near)}?`;
-    return { text: `There is no metric ${name}.`, advice };
+    return { text: `The metric ${name} does not exist.`, advice };
   }
   if (isOfTheOtherArm(text, query))
     return {
-      text: `${text} matches nothing: before and after the steps there is only one version.`,
-      advice:
-        'Let the query read one version: `max-increase`, or `requests` and `failures`, compare it with the other.',
+      text: `${text} matches no series, because only one version runs before and after the steps.`,
+      advice: 'Query one version only. Use `max-increase`, or `requests` and `failures`, to compare the versions.',
     };
   const respelled = await otherBound(run, text, signal);
   if (respelled !== null) return respelled;
@@ -82,14 +81,14 @@ export const explain = async (
   const wrong = unknown.length === 0 ? await wrongMatcher(run, text, signal) : null;
   if (wrong !== null)
     return {
-      text: `${text} matches nothing, but the metric exists. ${wrong.text}`,
-      advice: wrong.instead === null ? adviceOnValues(query, text) : `Write ${wrong.instead}.`,
+      text: `${text} matches no series, but the metric exists. ${wrong.text}`,
+      advice: wrong.instead === null ? adviceOnValues(query, text) : `Use ${wrong.instead}.`,
       isLasting: wrong.instead !== null,
     };
-  const without = unknown.length === 0 ? '' : ` Labels it does not have: ${unknown.join(', ')}.`;
+  const without = unknown.length === 0 ? '' : ` Unknown labels: ${unknown.join(', ')}.`;
   return {
-    text: `${text} matches nothing, but the metric exists.${without} It has, for example: ${examples.map((one) => labelsText(Object.entries(one).filter(([label]) => label !== '__name__'))).join('; ')}.`,
-    advice: unknown.length > 0 ? 'Use the labels that the metric has.' : adviceOnValues(query, text),
+    text: `${text} matches no series, but the metric exists.${without} Example series: ${examples.map((one) => labelsText(Object.entries(one).filter(([label]) => label !== '__name__'))).join('; ')}.`,
+    advice: unknown.length > 0 ? 'Use labels that exist on the metric.' : adviceOnValues(query, text),
     isLasting: unknown.length > 0,
   };
 };
@@ -135,8 +134,8 @@ const otherBound = async (run: RunQuery, text: string, signal: AbortSignal): Pro
   if (!answer.ok || answer.value.series.length === 0) return null;
   const both = `${label}=~"${whole}|${whole}[.]0"`;
   return {
-    text: `${text} matches nothing: this store has ${other}.`,
-    advice: `Write ${both}, which every version of Prometheus understands.`,
+    text: `${text} matches no series. This Prometheus has ${other}.`,
+    advice: `Use ${both}, which works in every Prometheus version.`,
     isLasting: true,
   };
 };
@@ -146,10 +145,10 @@ const BY_ARM = /=~?\s*"stable"/;
 
 const adviceOnValues = (query: BoundQuery, selector: string): string => {
   if (BY_ARM.test(selector))
-    return 'Where no label says "stable" or "canary", select the pods of each version by `pod=~"{{pods}}"`.';
+    return 'If no label distinguishes canary from stable, select each version\'s pods with `pod=~"{{pods}}"`.';
   return query.kind === 'measured'
-    ? 'See that the values are right. A series that only appears with the first error can be filled in: `… or vector(0)`.'
-    : 'See that the values are right and that stable gets traffic.';
+    ? 'Check the label values. If the series only appears after the first error, add `… or vector(0)`.'
+    : 'Check the label values, and that stable gets traffic.';
 };
 
 /** Each costs a question. */
@@ -179,7 +178,7 @@ const wrongMatcher = async (run: RunQuery, selector: string, signal: AbortSignal
   if (only === undefined || others.length > 0) return null;
   const { matcher, values } = only;
   return {
-    text: `${matcher.text} leaves no series: there ${matcher.label} is ${listed(nearestFirst(matcher, values))}.`,
+    text: `${matcher.text} excludes every series. Existing values of ${matcher.label}: ${listed(nearestFirst(matcher, values))}.`,
     instead: spellingsOf(matcher, values).find((text) => takesAny(text, values)) ?? null,
   };
 };

@@ -23,7 +23,7 @@ export const checkingLabels = (source: MetricsProvider): MetricsProvider => {
         if (lost === null) return sample;
         return invalidSample(
           sample,
-          `the canary's series have no label \`${lost}\`, by which \`failures\` are counted`,
+          `the canary's series are missing the label \`${lost}\`, which \`failures\` filters on`,
         );
       });
     },

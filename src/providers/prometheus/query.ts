@@ -87,7 +87,7 @@ const throughCluster =
     if (answer.kind !== 'ok') {
       const retryAfterMs = answer.kind === 'throttled' ? answer.retryAfterMs : null;
       const which = answer.kind === 'missing' ? ` (Service ${address.namespace}/${address.name})` : '';
-      return unreachable(`through the API server: ${answer.message}${which}`, retryAfterMs);
+      return unreachable(`API server proxy: ${answer.message}${which}`, retryAfterMs);
     }
     const { status, body, retryAfterMs = null } = answer.value;
     return { answer: readAnswer(status, body, retryAfterMs), body };
@@ -100,14 +100,14 @@ const throughCluster =
 const wayThroughCluster = ({ url }: Url, message: string): string => {
   const { protocol, hostname, port, pathname } = new URL(url);
   if (/^(?:localhost|127\..*|\[::1\])$/.test(hostname) && message.includes('ECONNREFUSED'))
-    return '; this is the runner itself: for a store in the cluster write `service://NAMESPACE/NAME:PORT`';
+    return '. This address is the runner itself. For an in-cluster Prometheus, use `service://NAMESPACE/NAME:PORT`';
   const [, name, namespace = 'NAMESPACE'] =
     /^([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9.-]+)?)?)?$/.exec(hostname) ?? [];
   if (name === undefined || !/ENOTFOUND|EAI_AGAIN/.test(message)) return '';
   const secure = protocol === 'https:';
   const service = `${secure ? 'https:' : ''}${name}:${port || (secure ? '443' : '80')}`;
   const meant = `service://${namespace}/${service}${pathname.replace(/\/+$/, '')}`;
-  return `; if it is a name of the cluster, which only pods can resolve, write \`${meant}\``;
+  return `. The runner cannot resolve cluster DNS names. For an in-cluster Service, use \`${meant}\``;
 };
 
 /** Of a Service only path and query count. */

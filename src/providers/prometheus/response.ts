@@ -21,7 +21,7 @@ export type QueryAnswer = Result<
 /** Asks one instant query. `at` null: the store's own now. Never rejects. */
 export type RunQuery = (query: string, at: Ms | null, signal: AbortSignal) => Promise<QueryAnswer>;
 
-export const RANGE_MESSAGE = 'the query gives a range of values where one number is needed';
+export const RANGE_MESSAGE = 'the query returns a range vector instead of a single value';
 
 /** Longer messages are cut: an error page is no message. */
 const LONGEST_MESSAGE = 500;
@@ -36,33 +36,31 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
     case 400:
     case 422:
       if (message !== null) return invalid(message);
-      return unreachable(`it answered ${status}, without Prometheus's reason${reason}${wayOut(body)}`);
+      return unreachable(`HTTP ${status} without a Prometheus error message${reason}${wayOut(body)}`);
     case 401:
     case 403:
       return problem({
         code: 'metrics-unreachable',
-        message: `it refused the credentials (${status})${reason}`,
+        message: `the credentials were rejected (HTTP ${status})${reason}`,
         retryAfterMs: null,
         isUnauthorised: true,
       });
     case 404:
       return unreachable(
-        'it answered 404: there is no Prometheus API at this address; see to its path: Prometheus has none unless it was given a prefix, Mimir has `/prometheus`, a VictoriaMetrics cluster `/select/0/prometheus`',
+        'HTTP 404, no Prometheus API at this URL. Check the path prefix: none by default for Prometheus, `/prometheus` for Mimir, `/select/0/prometheus` for a VictoriaMetrics cluster',
       );
     case 429:
-      return unreachable('it answered 429: too many requests', retryAfterMs);
+      return unreachable('HTTP 429, too many requests', retryAfterMs);
     default:
       return status >= 300 && status < 400
-        ? unreachable(`it answered ${status}: redirects are not followed with credentials`)
-        : unreachable(`it answered ${status}${reason}`, retryAfterMs);
+        ? unreachable(`HTTP ${status}. Redirects are not followed with credentials`)
+        : unreachable(`HTTP ${status}${reason}`, retryAfterMs);
   }
 };
 
 /** The words of Go's server (net/http/server.go) to who speaks plainly to a port with TLS. */
 const wayOut = (body: string): string =>
-  body.includes('HTTP request to an HTTPS server')
-    ? '; write `https://…`, or `service://NAMESPACE/https:NAME:PORT`'
-    : '';
+  body.includes('HTTP request to an HTTPS server') ? '. Use `https://…` or `service://NAMESPACE/https:NAME:PORT`' : '';
 
 const errorIn = (body: string): string | null => {
   const content = parseJson(body);
@@ -75,24 +73,23 @@ export const unreachable = (message: string, retryAfterMs: Ms | null = null): Re
 export const invalid = (message: string): Result<never, QueryProblem> =>
   problem({ code: 'metric-invalid', message, retryAfterMs: null });
 
-const HISTOGRAM =
-  'the query gives a native histogram; only numbers and the `_bucket` series of a classic one can be read';
+const HISTOGRAM = 'the query returns a native histogram. Only numbers and classic `_bucket` series are supported';
 
-const NOT_A_RESULT = 'it answered with JSON that is not a Prometheus query result';
+const NOT_A_RESULT = 'the response is JSON, but not a Prometheus query result';
 
 /** https://prometheus.io/docs/prometheus/latest/querying/api/#expression-query-result-formats */
 const readSuccess = (body: string): QueryAnswer => {
   const content = parseJson(body);
-  if (content === undefined) return unreachable('it answered with something that is not JSON');
+  if (content === undefined) return unreachable('the response is not JSON');
   if (!isFields(content) || content['status'] !== 'success') return unreachable(NOT_A_RESULT);
   const { data } = content;
   if (!isFields(data)) return unreachable(NOT_A_RESULT);
   const missing = missingIn(content);
-  if (missing !== null) return unreachable(`it answered only in part: ${missing}`);
+  if (missing !== null) return unreachable(`partial response: ${missing}`);
   const { resultType: type, result } = data;
   switch (type) {
     case 'string':
-      return invalid('the query gives a text where a number is needed');
+      return invalid('the query returns a string instead of a number');
     case 'scalar': {
       const point = toPoint(result);
       return point === null ? unreachable(NOT_A_RESULT) : ok({ type, series: [{ labels: {}, points: [point] }] });

@@ -123,7 +123,7 @@ const sampleCounted = async (query: Counters & { readonly kind: 'counted' }, raw
 };
 
 export const NO_BOUNDS_MESSAGE =
-  'the series have no label `le`: they are not the `_bucket` series of a classic histogram';
+  'the series have no `le` label, so they are not the `_bucket` series of a classic histogram';
 
 const sampleLatency = async (query: Counters & { readonly kind: 'latency' }, raw: Raw, oldest: Ms): Promise<Sample> => {
   const { metric, arm, histogram, replicaLabels } = query;
@@ -175,7 +175,7 @@ const sampleMeasured = async (run: RunQuery, query: Measured, to: Ms, signal: Ab
   const isNone = failures.every((answer) => answer.ok && answer.value.series.length === 0);
   if (again.kind === 'no-data' && again.why === 'several') return again;
   if (again.kind !== 'value' || !isNone) return sample;
-  const assumed = `there are requests, and no series of ${filled.shown.join(' and ')}: that is counted as no failures`;
+  const assumed = `there are requests but no series for ${filled.shown.join(' and ')}, which counts as zero failures`;
   return { ...again, assumed };
 };
 
@@ -215,7 +215,7 @@ export const withoutSuccesses = async (
   ]);
   const isNone = successes.ok && successes.value.series.length === 0;
   if (!isNone || whole.kind !== 'value' || ![1, 100].some((all) => Math.abs(whole.value - all) < 1e-6)) return null;
-  const assumed = `there are requests, and no series of ${share.shown}: that is counted as no successes`;
+  const assumed = `there are requests but no series for ${share.shown}, which counts as zero successes`;
   return { ...whole, value: 0, assumed };
 };
 

@@ -155,8 +155,8 @@ const orFailing = async (run: RunQuery, query: Measured, found: Finding, signal:
   if ((await withoutSuccesses(run, { ...query, failsAtZero: true }, null, signal)) === null) return found;
   return {
     ...found,
-    message: `${found.message} Either stable fails every request, or that is not how its successes are told.`,
-    advice: [found.advice, 'A version without successes is rolled back.'].filter(Boolean).join(' '),
+    message: `${found.message} Either stable fails every request, or the selector does not match its successful requests.`,
+    advice: [found.advice, 'A version with no successful requests is rolled back.'].filter(Boolean).join(' '),
     allow: METRIC_ALLOWANCES.failing,
   };
 };
@@ -176,8 +176,8 @@ const several = (query: Measured, series: readonly LabelledSeries[]): Finding =>
   finding(
     'query-several-series',
     whereOf(query),
-    `The query gives ${series.length} series for stable where one number is needed.`,
-    `${towardsOneNumber(query.query)}. They differ in: ${differingLabels(series).join(', ') || 'nothing but time'}.`,
+    `The query returns ${series.length} series for stable instead of one.`,
+    `${towardsOneNumber(query.query)}. They differ in: ${differingLabels(series).join(', ') || 'timestamps only'}.`,
   );
 
 /** At most ten, so that hostile labels do not flood a report. */
@@ -196,8 +196,8 @@ const beyondLimits = (query: Measured, value: number): readonly Finding[] => {
     finding(
       'query-stable-beyond-threshold',
       whereOf(query),
-      `Stable itself is beyond the limit: ${Number(value.toPrecision(3))} is ${beyond}, and a version like it will be rolled back.`,
-      'See that the limit is right, and in the unit that the query gives.',
+      `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${beyond}. A canary that behaves the same will be rolled back.`,
+      "Check the threshold, and that it uses the query's unit.",
     ),
   ];
 };
@@ -210,8 +210,8 @@ const nothingToIncrease = (query: Measured, value: number): readonly Finding[] =
     finding(
       'query-stable-zero',
       whereOf(query),
-      "Stable's value is 0, of which `max-increase` can take no share: a version above 0 keeps its weight until `no-data-timeout`, however bad it is.",
-      'Add `max`, which holds at once; for failures, `requests` and `failures` compare without a limit.',
+      "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
+      'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
     ),
   ];
 };
@@ -224,8 +224,8 @@ const scalarOfSeveral = async (run: RunQuery, query: Measured, signal: AbortSign
   return finding(
     'query-several-series',
     whereOf(query),
-    `The query gives NaN for stable: \`scalar\` is given ${most} series, and makes a number of one only.`,
-    'Add them up first: scalar(sum(…)).',
+    `The query returns NaN for stable, because \`scalar\` gets ${most} series and needs exactly one.`,
+    'Aggregate them first: scalar(sum(…)).',
   );
 };
 
@@ -233,8 +233,8 @@ const notANumber = (query: BoundQuery, value: number): Finding =>
   finding(
     'query-nan',
     whereOf(query),
-    `The query gives ${value} for stable now, which counts as no data.`,
-    'Without traffic on stable a ratio or quantile has no value. See that there is traffic during the rollout.',
+    `The query currently returns ${value} for stable, which counts as no data.`,
+    'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
   );
 
 /** `rate` and its like give nothing for one sample. */
@@ -242,8 +242,8 @@ const tooNew = (query: BoundQuery, message: string): Finding =>
   finding(
     'query-too-few-samples',
     whereOf(query),
-    `${message} The store has read each of stable's pods only once so far, and a rate needs two samples.`,
-    'Run again when stable has been scraped a few times.',
+    `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
+    'Retry after a few scrape intervals.',
     { passes: 'soon' },
   );
 
@@ -256,7 +256,7 @@ const shortRange = (query: Measured, raw: readonly LabelledSeries[]): Finding | 
     'query-range-too-short',
     whereOf(query),
     `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000} s, and a rate needs two samples.`,
-    'Write [{{window}}], which is at least four scrapes long.',
+    'Use [{{window}}], which covers at least four scrapes.',
   );
 };
 
@@ -264,8 +264,8 @@ const nothingJoined = (query: BoundQuery, message: string): Finding =>
   finding(
     'query-empty-result',
     whereOf(query),
-    `${message} Its metrics have series, but the expression leaves none of them.`,
-    'See that both sides of an operator have the same labels; a comparison in a query filters values away.',
+    `${message} Its metrics have series, but the expression filters all of them out.`,
+    'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
   );
 
 /** As many gaps make a median of them trustworthy. */
@@ -309,7 +309,7 @@ const checkBounds = (query: Latency, series: readonly LabelledSeries[]): readonl
       finding(
         'histogram-missing-buckets',
         whereOf(query),
-        `The query cannot be used: ${NO_BOUNDS_MESSAGE}.`,
+        `Invalid query: ${NO_BOUNDS_MESSAGE}.`,
         'Select `NAME_bucket` series only.',
       ),
     ];
@@ -320,14 +320,14 @@ const checkBounds = (query: Latency, series: readonly LabelledSeries[]): readonl
       finding(
         'histogram-missing-buckets',
         whereOf(query),
-        'The histogram has no bucket le="+Inf", so nobody knows how many requests there were.',
-        'See that neither the selector nor relabelling leaves it out.',
+        'The histogram has no le="+Inf" bucket, so the total request count is unknown.',
+        'Check that the selector and relabelling do not drop it.',
       ),
     ];
   }
   const { bound = null } = query;
   if (bound === null || bounds.every((all) => all.has(bound))) return [];
-  const message = `The histogram has no bound ${bound}, so nobody knows how many requests took longer.`;
+  const message = `The histogram has no bucket boundary at ${bound}, so slower requests cannot be counted.`;
   return [finding('histogram-unknown-bound', whereOf(query), message, nearestTo(bound, bounds))];
 };
 
@@ -344,7 +344,7 @@ const boundsOf = (query: Latency, series: readonly LabelledSeries[]): readonly R
 const nearestTo = (bound: number, bounds: readonly ReadonlySet<number>[]): string => {
   // Milliseconds for seconds, or the other way round.
   const meant = [bound / 1000, bound * 1000].find((one) => bounds.every((all) => all.has(one)));
-  if (meant !== undefined) return `It counts in ${meant < bound ? 'seconds' : 'milliseconds'}: write ${meant}.`;
+  if (meant !== undefined) return `Its unit is ${meant < bound ? 'seconds' : 'milliseconds'}. Use ${meant}.`;
   const common = [...(bounds[0] ?? [])].filter((one) => bounds.every((all) => all.has(one)) && Number.isFinite(one));
   const below = common
     .filter((one) => one < bound)
@@ -354,8 +354,8 @@ const nearestTo = (bound: number, bounds: readonly ReadonlySet<number>[]): strin
     .reduce<number | null>((best, one) => Math.min(best ?? one, one), null);
   const nearest = [below, above].filter((one) => one !== null);
   return nearest.length === 0
-    ? 'It has none that all its series share.'
-    : `Write one that it has. The nearest: ${nearest.join(' and ')}.`;
+    ? 'Its series have no bucket boundary in common.'
+    : `Use an existing boundary. Nearest: ${nearest.join(' and ')}.`;
 };
 
 const BUCKET = '_bucket';
@@ -378,12 +378,12 @@ const explainHistogram = async (
     // The function gives nothing for numbers, and is an error where the store knows no native histograms.
     if (!(await isAny(named(metric))) && (await isAny(`histogram_count(${named(base)})`))) {
       return {
-        text: `${text} matches nothing: ${base} is a native histogram, which has no \`${BUCKET}\` series.`,
-        advice: 'Let the store keep the classic buckets too, or judge a quantile by `query`.',
+        text: `${text} matches no series. ${base} is a native histogram, which has no \`${BUCKET}\` series.`,
+        advice: 'Configure Prometheus to keep classic buckets too, or analyse a quantile with `query`.',
       };
     }
   } else if (metric !== null && (await isAny(named(`${metric}${BUCKET}`)))) {
-    return { text: `${text} matches nothing.`, advice: `Select the buckets: ${metric}${BUCKET}.` };
+    return { text: `${text} matches no series.`, advice: `Select the buckets: ${metric}${BUCKET}.` };
   }
   return explain(run, query, selector, signal);
 };
@@ -423,11 +423,11 @@ const checkEmptySelectors = async (
   const found = texts.map(async (text) => {
     const selector = mayBeEmpty(query.query, text, () => false) ? null : read(text);
     if (selector === null || ALERTS.includes(selector.metric)) return NOTHING;
-    const what = `${codeOf(`${selector.metric}{…}`)} of the query`;
+    const what = `${codeOf(`${selector.metric}{…}`)} in the query`;
     return checkEmptySelector(seriesIndex, {
       metric: query.metric,
       what,
-      effect: 'the query goes without it',
+      effect: 'the query is evaluated without it',
       selector,
       others,
     });
@@ -462,8 +462,8 @@ const onlyFailures = (
     finding(
       'query-failures-only',
       whereOf(query),
-      `${codeOf(`${selector.metric}{…}`)} of the query selects failures only. A new version that never fails has none, so the query gives no value for it, and that is no pass.`,
-      'Fill it in: `(… or vector(0))`.',
+      `${codeOf(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
+      'Default it to zero: `(… or vector(0))`.',
     ),
   );
 };

@@ -59,7 +59,7 @@ const typeIn =
   (name: string): string | null =>
     !/_(total|count|bucket)$/.test(name) &&
     readings.some(({ series }) => series.some((one) => one.isGauge === true && one.name === name))
-      ? "is a gauge by the pods' own `# TYPE`"
+      ? "is a gauge according to the pods' `# TYPE` line"
       : null;
 
 const checkEmptyFailures = async (
@@ -75,7 +75,7 @@ const checkEmptyFailures = async (
 };
 
 const invalid = (query: CounterQuery, why: string): Finding =>
-  finding('query-rejected', whereOf(query), `The query cannot be used: ${why}.`);
+  finding('query-rejected', whereOf(query), `Invalid query: ${why}.`);
 
 /** Why a selector has no series on the pods that answered: no such metric, one without such a label, or other values of it. */
 const notFound = (query: CounterQuery, selector: Selector, readings: readonly Reading[]): Finding => {
@@ -86,26 +86,25 @@ const notFound = (query: CounterQuery, selector: Selector, readings: readonly Re
 
 const explain = (text: string, selector: Selector, readings: readonly Reading[]) => {
   const { metric } = selector;
-  if (metric === null) return { text: `${text} matches nothing.`, advice: 'See that the name is right.' };
+  if (metric === null) return { text: `${text} matches no series.`, advice: 'Check the metric name.' };
   const found = readings.flatMap((reading) => matchesIn({ ...selector, matchesLabels: () => true }, reading));
   if (found.length === 0) {
     const near = nearest(metric, readings);
     return {
-      text: `No pod that answered has a metric ${JSON.stringify(metric)}.`,
-      advice:
-        near === null ? 'See that the name, the port and the path are right.' : `Did you mean ${JSON.stringify(near)}?`,
+      text: `None of the scraped pods exposes the metric ${JSON.stringify(metric)}.`,
+      advice: near === null ? 'Check the metric name, port and path.' : `Did you mean ${JSON.stringify(near)}?`,
     };
   }
   const unknown = selector.labels.filter((label) => found.every(({ labels }) => !labels.has(label)));
-  const without = unknown.length === 0 ? '' : ` Labels it does not have: ${unknown.join(', ')}.`;
+  const without = unknown.length === 0 ? '' : ` Unknown labels: ${unknown.join(', ')}.`;
   return {
-    text: `${text} matches nothing.${without} There is: ${found
+    text: `${text} matches no series.${without} Example series: ${found
       .slice(0, MOST_EXAMPLES)
       .map(({ labels }) => labelsText([...labels]))
       .join(', ')}.`,
     advice: unknown.some((label) => OF_PROMETHEUS.includes(label))
-      ? `${OF_PROMETHEUS.join(' and ')} are labels that Prometheus adds; a pod's own series have namespace, pod and container.`
-      : 'See that the values are right and that stable gets traffic.',
+      ? `${OF_PROMETHEUS.join(' and ')} are labels that Prometheus adds. Directly scraped series have namespace, pod and container.`
+      : 'Check the label values, and that stable gets traffic.',
   };
 };
 
@@ -161,7 +160,7 @@ export const intervalOf = (rounds: readonly Round[]): Ms | null => {
 /** The first one speaks for all: pods of an arm fail alike. */
 export const silenceText = (silent: Read['silent']): string => {
   const [first] = silent;
-  const who = silent.length === 1 ? 'the only pod that was asked' : `all ${silent.length} pods that were asked`;
+  const who = silent.length === 1 ? 'the only pod scraped' : `any of the ${silent.length} pods scraped`;
   return `no metrics from ${who}: ${first?.pod}: ${first?.problem.message}`;
 };
 
@@ -175,7 +174,7 @@ interface About {
 export const findingsOf = (about: About, round: Round): readonly Finding[] => {
   if (round.kind === 'unlisted') return [unlisted(about, round)];
   if (round.pods === 0) {
-    return [finding('scrape-unreachable', about.name, round.unknown[0] ?? `There are none of ${about.whose}.`)];
+    return [finding('scrape-unreachable', about.name, round.unknown[0] ?? `Found none of ${about.whose}.`)];
   }
   if (round.readings.length === 0) return [silence(about, round)];
   return [...someUnknown(about, round), ...someSilent(about, round), ...tooLarge(about, round)];
@@ -188,7 +187,7 @@ const unlisted = (about: About, { problem }: Round & { readonly kind: 'unlisted'
         'scrape-forbidden',
         about.name,
         message,
-        'It needs the right to `list` `pods`, and with `scrape-router` to `get` `services`.',
+        'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.',
       )
     : finding('scrape-unreachable', about.name, message);
 };
@@ -199,11 +198,11 @@ const silence = (about: About, { silent, postponed }: Read): Finding => {
     return finding(
       'scrape-forbidden',
       about.name,
-      `Pod ${refused.pod} does not answer at its own address, and may not be asked through the API server: ${refused.problem.message}.`,
-      'Give the right to `get` `pods/proxy`, or run where the addresses of pods can be reached.',
+      `Pod ${refused.pod} is unreachable at its IP, and the API server denied proxy access: ${refused.problem.message}.`,
+      'Grant `get` on `pods/proxy`, or use a runner that can reach pod IPs.',
     );
-  const message = silent.length === 0 ? `${postponed} pods were not asked yet.` : `There are ${silenceText(silent)}.`;
-  return finding('scrape-unreachable', about.name, message, 'See that port and path are those of the metrics.');
+  const message = silent.length === 0 ? `${postponed} pods have not been scraped yet.` : `Got ${silenceText(silent)}.`;
+  return finding('scrape-unreachable', about.name, message, 'Check the metrics port and path.');
 };
 
 const someUnknown = (about: About, { unknown, pods }: Read): readonly Finding[] =>
@@ -213,15 +212,15 @@ const someUnknown = (about: About, { unknown, pods }: Read): readonly Finding[] 
         finding(
           'scrape-partial',
           about.name,
-          `Of ${unknown.length + pods} pods ${unknown.length} cannot be read. ${unknown[0]}`,
+          `${unknown.length} of ${unknown.length + pods} pods cannot be scraped. ${unknown[0]}`,
         ),
       ];
 
 const someSilent = (about: About, { silent, readings }: Read): readonly Finding[] => {
   const [first] = silent;
   if (first === undefined) return [];
-  const message = `Of ${silent.length + readings.length} pods that were asked ${silent.length} did not answer: ${first.pod}: ${first.problem.message}.`;
-  return [finding('scrape-partial', about.name, message, 'What they count is not judged.')];
+  const message = `${silent.length} of ${silent.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
+  return [finding('scrape-partial', about.name, message, 'Their requests are not included in the analysis.')];
 };
 
 /** Said once, before the start: the pods may grow later. */
@@ -234,8 +233,8 @@ const tooLarge = (about: About, { readings, pods }: Read): readonly Finding[] =>
     finding(
       'scrape-large-response',
       about.name,
-      `Each pod sends about ${Math.round(bytes / 1024)} KiB of metrics: ${fit} of ${pods} are read in a second, in turn.`,
-      'A path with fewer metrics makes it faster.',
+      `Each pod exposes about ${Math.round(bytes / 1024)} KiB of metrics, so only ${fit} of ${pods} pods are scraped each second, in rotation.`,
+      'Use a metrics path with fewer series to scrape faster.',
     ),
   ];
 };

@@ -48,7 +48,7 @@ export const createCounters = (selectors: Selectors): Counters => {
     readings: readonly Reading[],
   ): Result<readonly Kind[], string> => {
     const selector = selectors(text);
-    if (!selector.ok) return problem(`the query cannot be used: ${selector.problem}`);
+    if (!selector.ok) return problem(`invalid query: ${selector.problem}`);
     const found = readings.flatMap((reading) => pointsOf(memory, side, selector.value, reading));
     return found.length <= MOST_FOUND ? ok(found) : problem(`the query matches more than ${MOST_FOUND} series`);
   };

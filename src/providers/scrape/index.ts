@@ -28,7 +28,7 @@ export const createScrape = (options: ScrapeOptions & { readonly spec: Where }):
   return createPodSource({
     ...options,
     name: 'scrape',
-    whose: "stable's pods",
+    whose: 'the stable pods',
     podsOf: ({ pods }) => ({ key: refKey(pods), list: (signal) => cluster.list(pods, signal) }),
     bytesPerSecond: bytesPerSecond / 2,
   });
@@ -175,7 +175,8 @@ const sampleOne = (counters: Counters, query: CounterQuery, round: Round): Sampl
   return unknown[0] === undefined ? noData(query, 'empty') : error(unknown[0]);
 };
 
-const NEEDS_PROMETHEUS = 'query is an expression, which needs `prometheus`: pods are asked for counters only';
+const NEEDS_PROMETHEUS =
+  'query is a PromQL expression, which needs `prometheus`. Direct scraping supports only counters';
 
 export const needsPrometheus = ({ metric }: BoundQuery): Finding =>
   finding(

@@ -94,7 +94,7 @@ const scrapeDirectly = async (
   timeoutMs: Ms,
   signal: AbortSignal,
 ): Promise<PodAnswer> => {
-  if (ip === null) return trouble('unreachable', 'it has no address yet');
+  if (ip === null) return trouble('unreachable', 'it has no IP address yet');
   const host = ip.includes(':') ? `[${ip}]` : ip;
   const answer = await http.get(`${scheme}://${host}:${port}${path}`, {
     headers: [['accept', ACCEPT]],
@@ -130,12 +130,12 @@ const read = (status: number, body: string): PodAnswer => {
   const bytes = Buffer.byteLength(body);
   if (status !== 200) {
     const words = status >= 300 && status < 400 ? ': redirects are not followed' : '';
-    return { ...trouble('unreachable', `it answered ${status}${words}`), bytes };
+    return { ...trouble('unreachable', `HTTP ${status}${words}`), bytes };
   }
   const parsed = parseExposition(body);
   return parsed.ok
     ? { kind: 'answer', bytes, series: parsed.value }
-    : { ...trouble('unreadable', `its answer is no metrics: ${parsed.problem}`), bytes };
+    : { ...trouble('unreadable', `the response is not valid metrics: ${parsed.problem}`), bytes };
 };
 
 const trouble = (kind: PodProblem['kind'], message: string, retryAfterMs: Ms | null = null): PodAnswer => ({
@@ -179,10 +179,10 @@ export const endpointOf = (pod: KubeObject, spec: Where): Result<Endpoint, strin
   const { port: wanted, path, scheme } = asked.value;
   const found = /^\d+$/.test(wanted) ? Number(wanted) : (ports.find(({ name }) => name === wanted)?.port ?? null);
   if (found === null) return problem(`Pod ${metadata.name} has no container port named "${wanted}"${portText(ports)}.`);
-  if (found < 1 || found > 65_535) return problem(`Pod ${metadata.name}: ${short(wanted)} is no port.`);
+  if (found < 1 || found > 65_535) return problem(`Pod ${metadata.name}: ${short(wanted)} is not a valid port.`);
   if (scheme !== 'http' && scheme !== 'https')
-    return problem(`Pod ${metadata.name}: "${short(scheme)}" is no scheme; http and https are known.`);
-  if (!isPodPath(path)) return problem(`Pod ${metadata.name}: "${short(path)}" is no path to read metrics from.`);
+    return problem(`Pod ${metadata.name}: the scheme "${short(scheme)}" is not supported. Use http or https.`);
+  if (!isPodPath(path)) return problem(`Pod ${metadata.name}: "${short(path)}" is not a valid metrics path.`);
   const { container = firstContainer(pod) } = ports.find(({ port }) => port === found) ?? {};
   const { uid = metadata.name, namespace = '' } = metadata;
   return ok({ id: uid, namespace, pod: metadata.name, container, ip: addressOf(pod), scheme, port: found, path });
@@ -197,11 +197,12 @@ const endpointByAnnotations = (
     const value = Object.entries(metadata.annotations ?? {}).find(([key]) => key === `prometheus.io/${name}`)?.[1];
     return typeof value === 'string' ? value : undefined;
   };
-  if (annotation('scrape') === 'false') return problem(`Pod ${metadata.name} says prometheus.io/scrape: "false".`);
+  if (annotation('scrape') === 'false')
+    return problem(`Pod ${metadata.name} has the annotation prometheus.io/scrape: "false".`);
   const port = annotation('port') ?? (annotation('scrape') !== undefined && ports.length === 1 ? ports[0]?.port : null);
   if (port == null)
     return problem(
-      `Pod ${metadata.name} does not say where its metrics are: looked for the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.`,
+      `Pod ${metadata.name} does not declare a metrics endpoint in the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.`,
     );
   return ok({ port: String(port), path: annotation('path') ?? '/metrics', scheme: annotation('scheme') ?? 'http' });
 };

@@ -64,10 +64,11 @@ export const azure: CountProvider = {
     'With OpenTelemetry, `AppRoleInstance` may be a random ID until you set `k8s.pod.name` in `OTEL_RESOURCE_ATTRIBUTES`',
   problemOf: ({ text, use }) => {
     const plain = outsideQuotes(text, QUOTES);
-    if (/;|\bago\s*\(/.test(plain)) return 'must be one expression without `let` or `ago`: the time is added';
+    if (/;|\bago\s*\(/.test(plain))
+      return 'must be a single expression without `let` or `ago`. The time range is added automatically';
     if (use === 'count')
       return AGGREGATES.test(outermost(plain))
-        ? 'must give the rows themselves, such as `AppRequests | where Success == false`: they are counted here'
+        ? 'must return raw rows, such as `AppRequests | where Success == false`. The action counts them'
         : null;
     return /\bby\b/.test(SUMMARIZE.exec(plain)?.[1] ?? 'by')
       ? 'must end in one aggregation without `by`, such as `| summarize percentile(DurationMs, 99)`'

@@ -153,16 +153,15 @@ const rowsOf = (
 const problemOf = (query: ProviderQuery): string | null => {
   const { Stat, Namespace, names, isDifference } = partsOf(query);
   if (!isInsights(query) && names === '')
-    return 'write statistic, namespace, metric and dimensions, such as `Sum AWS/ApplicationELB RequestCount LoadBalancer=app/shop/1a2b TargetGroup={{target-group}}`, or a `SELECT` of Metrics Insights';
+    return 'must be a statistic, namespace, metric and dimensions, such as `Sum AWS/ApplicationELB RequestCount LoadBalancer=app/shop/1a2b TargetGroup={{target-group}}`, or a Metrics Insights `SELECT`';
   if (Namespace === ALB && /\S-|-\S/.test(names))
-    return `no metric of ${ALB} has a hyphen in its name; to subtract, put spaces around \`-\``;
+    return `${ALB} metric names contain no hyphens. To subtract, put spaces around \`-\``;
   if (isDifference && query.isFailures !== true) return 'only `failures` can be a difference';
-  if (isDifference && names.includes('+'))
-    return 'a difference is one metric minus others, without `+`; write `Requests - A - B`';
+  if (isDifference && names.includes('+')) return 'a difference cannot contain `+`. Use `Requests - A - B`';
   const counts = isInsights(query) ? /^select\s+(?:sum|count)\b/i.test(query.text) : /^(?:Sum|SampleCount)$/.test(Stat);
   return query.use === 'value' || counts
     ? null
-    : 'must count: by `Sum` or `SampleCount`, in a `SELECT` by `SUM` or `COUNT`';
+    : 'must be a count. Use `Sum` or `SampleCount`, or `SUM` or `COUNT` in a `SELECT`';
 };
 
 export const cloudwatch: CountProvider = {
@@ -206,7 +205,7 @@ export const cloudwatch: CountProvider = {
     const status = results.find(({ StatusCode }) => StatusCode !== 'Complete')?.StatusCode;
     if (status === 'Forbidden') return problem({ kind: 'denied', words: message?.Value ?? status });
     const lack = message?.Value ?? status;
-    if (lack !== undefined || NextToken) return partial(lack ?? 'there is a further page');
+    if (lack !== undefined || NextToken) return partial(lack ?? 'the result has more pages');
     // A `SELECT` with `GROUP BY` has several results of one Id.
     const points = new Map(
       [...Map.groupBy(results, ({ Id }) => Id)].map(([Id, some]): [string, Points] => [

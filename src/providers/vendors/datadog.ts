@@ -50,9 +50,9 @@ export const datadog: CountProvider = {
   perRequest: 20,
   problemOf: ({ text, use }) => {
     const plain = text.replace(/\{\{[^{}]*\}\}/g, 'x');
-    if (plain.includes('.rollup(')) return 'leave `.rollup(…)` out: it is added, for the length of a bucket';
+    if (plain.includes('.rollup(')) return 'remove `.rollup(…)`. It is added automatically for the bucket length';
     if (use === 'value')
-      return /,\s*\w+:[\w.]+\{/.test(plain) ? 'must be one query; give each a metric of its own' : null;
+      return /,\s*\w+:[\w.]+\{/.test(plain) ? 'must be a single query. Use a separate metric for each query' : null;
     return COUNT.test(plain)
       ? null
       : 'must be one metric without `by` or functions, such as `sum:shop.requests{kube_deployment:{{deployment}}}`';

@@ -82,9 +82,9 @@ export const dynatrace: CountProvider = {
   perRequest: 10,
   problemOf: ({ text }) => {
     if (/^(?:timeseries|fetch)\s/.test(text))
-      return 'this is DQL; write a metric selector, such as `shop.requests:filter(eq("k8s.workload.name","{{deployment}}"))`';
+      return 'DQL is not supported. Use a metric selector, such as `shop.requests:filter(eq("k8s.workload.name","{{deployment}}"))`';
     return /:(?:fold|last|timeshift)(?![\w.-])/.test(outsideQuotes(text, '"'))
-      ? 'leave `:fold`, `:last` and `:timeshift` out: each bucket is needed, at its own time'
+      ? 'remove `:fold`, `:last` and `:timeshift`. The analysis needs every bucket with its original timestamp'
       : null;
   },
   ask: ({ queries, from, to, bucketMs }) => ({
@@ -102,11 +102,11 @@ export const dynatrace: CountProvider = {
     const { nextPageKey, result } = parsed;
     const warning = warningIn(parsed);
     if (warning !== null) return warning;
-    if (nextPageKey) return partial('there is a further page');
+    if (nextPageKey) return partial('the result has more pages');
     if (result.some((one) => Math.max(one.dataPointCountRatio ?? 0, one.dimensionCountRatio ?? 0) >= 1))
       return partial('the query reached the limit of data points or series');
     if (slotSeconds(parsed) * 1000 > bucketMs) return tooCoarse(slotSeconds(parsed));
-    if (result.length !== queries.length) return invalid('each selector has to name exactly one metric');
+    if (result.length !== queries.length) return invalid('each selector must name exactly one metric');
     return ok(
       result.flatMap(({ data }, query) =>
         data.flatMap(({ dimensionMap, timestamps, values }) =>

@@ -94,16 +94,16 @@ export const elasticsearch: CountProvider = {
   perRequest: 4,
   problemOf: ({ text, use }) => {
     if (/^\{\s*"/.test(text))
-      return 'must be a query string of Lucene, such as `kubernetes.pod.name:/{{pods}}/ AND status:>=500`';
+      return 'must be a Lucene query string, such as `kubernetes.pod.name:/{{pods}}/ AND status:>=500`';
     if (/(?:^|[\s(])[\w.@-]+(?<!\b(?:AND|OR|NOT))\s*[<>]/.test(operatorsOf(text)))
-      return "a comparison without a colon is Kibana's language, and would find nothing; in Lucene's write `status:>=500`";
+      return 'a comparison without a colon is KQL and would match nothing. Use Lucene syntax, such as `status:>=500`';
     return use === 'count' || VALUE.test(text)
       ? null
-      : 'write `avg`, `min`, `max`, `sum` or a percentile of a field, such as `p99(duration) where kubernetes.pod.name:/{{pods}}/`';
+      : 'must be `avg`, `min`, `max`, `sum` or a percentile of a field, such as `p99(duration) where kubernetes.pod.name:/{{pods}}/`';
   },
   warningOf: ({ text }) =>
     /\s(?:and|or|not)\s/.test(operatorsOf(text))
-      ? 'Lucene searches for lower-case `and`, `or` and `not` as words, so the query may find nothing. For operators write `AND`, `OR` and `NOT`'
+      ? 'Lucene treats lower-case `and`, `or` and `not` as search terms, so the query may match nothing. Use `AND`, `OR` and `NOT`'
       : null,
   ask: (question) => {
     const [path, body] = [`/${question.settings['index']}/_search`, json(search(question))];
@@ -119,7 +119,7 @@ export const elasticsearch: CountProvider = {
   },
   read: (body, { queries }) => {
     const { timed_out: isLate, _shards: shards, _clusters: clusters, aggregations } = answer().parse(JSON.parse(body));
-    if (shards.total === 0) return invalid('no index has the name that `index` in `store-settings` gives');
+    if (shards.total === 0) return invalid('no index matches `index` in `store-settings`');
     if (shards.failed > 0) return partial(`${shards.failed} of ${shards.total} shards failed`);
     // OpenSearch 2.19.1 counts an unassigned shard as neither successful nor failed. Skipped shards count as successful.
     if (shards.successful < shards.total)
@@ -127,7 +127,7 @@ export const elasticsearch: CountProvider = {
     if (isLate) return partial('the search timed out');
     // The others are skipped, partial, failed or running: `ClusterStatistics` of elastic/elasticsearch-specification.
     if (clusters !== undefined && clusters.successful < clusters.total)
-      return partial(`only ${clusters.successful} of ${clusters.total} clusters answered in full`);
+      return partial(`only ${clusters.successful} of ${clusters.total} clusters returned complete results`);
     const shape = aggregation();
     const buckets = queries.flatMap((_, query) =>
       shape.parse(aggregations[labelOf(query)]).times.buckets.map((one) => ({ ...one, query })),

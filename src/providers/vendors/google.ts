@@ -53,10 +53,12 @@ export const google: CountProvider = {
     if (!text.includes('metric.type'))
       return 'must be a monitoring filter with `metric.type = "…"`; for PromQL use `prometheus`';
     if (use === 'count')
-      return VALUE.test(text) ? 'must be the filter alone: `ALIGN_DELTA` and `REDUCE_SUM` are added' : null;
+      return VALUE.test(text)
+        ? 'must be only the filter. `ALIGN_DELTA` and `REDUCE_SUM` are added automatically'
+        : null;
     return VALUE.test(text)
       ? null
-      : 'write aligner, reducer and filter, such as `ALIGN_DELTA REDUCE_PERCENTILE_99 metric.type = "…"`';
+      : 'must be an aligner, reducer and filter, such as `ALIGN_DELTA REDUCE_PERCENTILE_99 metric.type = "…"`';
   },
   ask: ({ queries: [query], from, to, bucketMs, settings: { project, pod } }) => {
     const text = query?.text ?? '';
@@ -81,7 +83,7 @@ export const google: CountProvider = {
       unreachable,
       executionErrors: [error],
     } = answer().parse(JSON.parse(body));
-    if (error !== undefined || nextPageToken) return partial(error?.message ?? 'there is a further page');
+    if (error !== undefined || nextPageToken) return partial(error?.message ?? 'the result has more pages');
     if (unreachable.length > 0) return partial(`unreachable: ${unreachable.join(', ')}`);
     const [owner, , label = ''] = pod.split('.');
     return ok(

@@ -52,9 +52,9 @@ export const influxdb: CountProvider = {
   problemOf: ({ text }) => {
     // Also within quotes: version 1 runs what writes or drops even by GET, and a comment may hide where quotes end.
     if (!/^select\s/i.test(text) || /;|(?<![a-z_])into\b/i.test(text.replace(/\{\{[^{}]*\}\}/g, '')))
-      return 'must be one `SELECT` of InfluxQL without `;` or `INTO`, such as `SELECT sum(value) FROM requests WHERE pod =~ /{{pods}}/`';
+      return 'must be a single InfluxQL `SELECT` without `;` or `INTO`, such as `SELECT sum(value) FROM requests WHERE pod =~ /{{pods}}/`';
     return /\bgroup\s+by\b|\btime\s*[<>]|\$timeFilter|\slimit\s+\d|\(\s*select\s/i.test(outsideQuotes(text, QUOTES))
-      ? 'leave the time, `GROUP BY`, `LIMIT` and subqueries out: the time and the buckets are added'
+      ? 'remove time conditions, `GROUP BY`, `LIMIT` and subqueries. The time range and buckets are added automatically'
       : null;
   },
   ask: (question) => ({
@@ -73,9 +73,9 @@ export const influxdb: CountProvider = {
     if (error !== undefined) return invalid(error);
     const all = results.flatMap(({ statement_id: query, series }) => series.map((one) => ({ ...one, query })));
     if (results.length < queries.length || [...results, ...all].some((one) => one.partial))
-      return partial('it was cut at `max-row-limit`');
+      return partial('the result was truncated at `max-row-limit`');
     if (all.some(({ values }) => values.some(({ length }) => length > 2)))
-      return invalid('it selects several numbers where one is needed');
+      return invalid('it selects several values instead of one');
     return ok(
       all.flatMap(({ query, tags, values }) =>
         values.map(([at, value]) => ({ query, pod: tags?.[pod] ?? null, at, value })),

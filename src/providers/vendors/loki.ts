@@ -38,10 +38,10 @@ export const loki: CountProvider = {
   perRequest: 8,
   problemOf: ({ text, use }) => {
     if (use === 'value')
-      return text.startsWith('{') ? 'must give a number, such as `sum(rate({pod=~"{{pods}}"}[{{window}}]))`' : null;
+      return text.startsWith('{') ? 'must return a number, such as `sum(rate({pod=~"{{pods}}"}[{{window}}]))`' : null;
     return text.startsWith('{')
       ? null
-      : 'must give the lines themselves, such as `{pod=~"{{pods}}"} | json | status >= 500`: they are counted here';
+      : 'must return raw log lines, such as `{pod=~"{{pods}}"} | json | status >= 500`. The action counts them';
   },
   ask: ({ queries, from, to, bucketMs, settings: { pod } }) => {
     const step = `${bucketMs / 1000}s`;

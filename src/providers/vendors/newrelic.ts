@@ -65,7 +65,9 @@ export const newrelic: CountProvider = {
     if (!/^(?:select|from)\s/i.test(text))
       return "must be NRQL, such as `SELECT count(*) FROM Log WHERE pod_name RLIKE '{{pods}}'`";
     const own = /\s(since|until|timeseries|facet|limit|compare with)(?:\s|$)/i.exec(outsideQuotes(text, QUOTES))?.[1];
-    return own === undefined ? null : `leave \`${own}\` out: the time, the buckets and the grouping by pod are added`;
+    return own === undefined
+      ? null
+      : `remove \`${own}\`. The time range, buckets and grouping by pod are added automatically`;
   },
   // newrelic/entity-definitions at e4353fd: golden_metrics.yml of apm-application counts it, that of ext-service sums it.
   warningOf: ({ text }) =>
@@ -101,8 +103,7 @@ export const newrelic: CountProvider = {
         numbers: numbersIn(columns),
       })),
     );
-    if (rows.some(({ numbers }) => numbers.length > 1))
-      return invalid('it selects several numbers where one is needed');
+    if (rows.some(({ numbers }) => numbers.length > 1)) return invalid('it selects several values instead of one');
     const coarse = rows.find(({ seconds }) => seconds * 1000 > bucketMs);
     if (coarse !== undefined) return tooCoarse(coarse.seconds);
     return ok(rows.map(({ query, pod, at, numbers }) => ({ query, pod, at, value: numbers[0] ?? null })));

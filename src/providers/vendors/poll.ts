@@ -56,7 +56,9 @@ const partsOf = async (
 ): Promise<Result<readonly Part[], ProviderProblem>> => {
   const { store } = query;
   if (store === undefined || !isSameProvider(store, spec))
-    return invalid('the rollout began with another `store`, `bucket` or `delay`; give those of its release');
+    return invalid(
+      'the rollout started with a different `store`, `bucket` or `delay`. Use the same values as the run that started it',
+    );
   const hasGroup = (text: string): boolean => placeholdersIn(text).some(({ name }) => name === TARGET_GROUP);
   const texts = textsOf(query);
   const groups = texts.some(([, text]) => hasGroup(text))
@@ -85,10 +87,10 @@ type Answers = ReadonlyMap<Part, Result<readonly Point[], ProviderProblem>>;
 const sidesOf = (parts: readonly Part[], answers: Answers): Polled['answer'] => {
   const sides: Record<Side, readonly Point[]> = { requests: [], failures: [], values: [] };
   for (const part of parts) {
-    const answer = answers.get(part) ?? invalid('it was not asked');
+    const answer = answers.get(part) ?? invalid('the query was not sent');
     if (!answer.ok) return answer;
     if (part.use === 'count' && !answer.value.every(({ value }) => value >= 0 && value <= Number.MAX_SAFE_INTEGER))
-      return invalid(`\`${part.side}\` gives what is no count: a number below 0, or none`);
+      return invalid(`\`${part.side}\` returned a negative or non-numeric count`);
     sides[part.side] = [...sides[part.side], ...answer.value];
   }
   return ok(sides);
@@ -212,11 +214,11 @@ const trouble = (code: ProviderProblem['code'], message: string, retryAfterMs: M
   problem({ code, message, retryAfterMs });
 
 const REFUSALS: Readonly<Record<Refusal['kind'], readonly [code: ProviderProblem['code'], state: string]>> = {
-  partial: ['metrics-unreachable', 'answered only in part'],
-  invalid: ['metric-invalid', 'cannot answer the query'],
-  'not-found': ['metric-not-found', 'does not know the metric'],
-  denied: ['metrics-unreachable', 'refused the credentials'],
-  limited: ['metrics-unreachable', 'is asked too often'],
+  partial: ['metrics-unreachable', 'returned a partial response'],
+  invalid: ['metric-invalid', 'rejected the query'],
+  'not-found': ['metric-not-found', 'could not find the metric'],
+  denied: ['metrics-unreachable', 'rejected the credentials'],
+  limited: ['metrics-unreachable', 'is rate limiting requests'],
 };
 
 const refusal = (
@@ -243,10 +245,7 @@ const send = async (options: SendOptions, question: ProviderQueryRange, signal: 
   }
   const read = readSafely(vendor, answer.body, question);
   if (read === null)
-    return trouble(
-      'metrics-unreachable',
-      `the answer is not one of ${vendor.title}; is \`store-url\` that of its API?`,
-    );
+    return trouble('metrics-unreachable', `the response is not from the ${vendor.title} API. Check \`store-url\``);
   if (read.ok) return ok(read.value.filter(({ at }) => at >= question.from && at < question.to));
   return refusal(vendor, read.problem.kind, said(read.problem.words));
 };
@@ -282,7 +281,7 @@ const refused = (vendor: CountProvider, answer: HttpAnswer & { readonly kind: 'a
   if (status === 400 || status === 422) return refusal(vendor, 'invalid', detail);
   if (status === 206) return refusal(vendor, 'partial', detail);
   const what = status < 400 ? 'a redirect, which is not followed' : 'an error';
-  return trouble('metrics-unreachable', `${vendor.title} answered with ${what}${detail}`, retryAfterMs);
+  return trouble('metrics-unreachable', `${vendor.title} returned ${what}${detail}`, retryAfterMs);
 };
 
 /** An address that was copied with the beginning of the API's own path has it once. */
@@ -306,7 +305,7 @@ const deliver = async (
     const answer = await cluster.proxy(address, `${url.pathname}${url.search}`, deadline, headers);
     return answer.kind === 'ok'
       ? { kind: 'answer', retryAfterMs: null, ...answer.value }
-      : { kind: 'unreachable', message: `through the API server: ${answer.message}` };
+      : { kind: 'unreachable', message: `API server proxy: ${answer.message}` };
   }
   // A connection that lay idle for a bucket may have been closed; a question changes nothing, also as a POST.
   const options = { headers, ca, timeoutMs: TIMEOUT_MS, signal, retries: 1 };

@@ -114,19 +114,19 @@ const findingsOf = ({ vendor, spec }: SendOptions, polled: Polled, span: Span): 
       finding(
         'query-several-series',
         where,
-        'The query gives several series for stable where one number is needed.',
-        'Aggregate them to one',
+        'The query returns several series for stable instead of one.',
+        'Aggregate them into one series.',
       ),
     ];
   if (sample.kind === 'no-data') {
-    const time = `the ${formatDuration(span.to - span.from)} up to ${formatDuration(spec.delayMs)} ago`;
+    const time = `the ${formatDuration(span.to - span.from)} ending ${formatDuration(spec.delayMs)} ago`;
     const key = query.kind === 'measured' ? 'query' : 'requests';
     return [
       finding(
         'query-no-data',
         where,
-        `${vendor.title} has nothing of stable for \`${key}\` in ${time}.`,
-        `Check the names in the query, and that stable had requests then${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}`,
+        `${vendor.title} has no \`${key}\` data for stable in ${time}.`,
+        `Check the names in the query, and that stable had traffic in that period${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}.`,
       ),
     ];
   }
@@ -138,11 +138,11 @@ const problemRule = (code: Finding['code'], vendor: string): readonly [rule: Rul
   if (code === 'metric-not-found')
     return [
       'query-no-data',
-      'Check its name. If it only exists after the first failure, select the failures from the request metric by status',
+      'Check the metric name. If it only exists after the first failure, filter the request metric by status instead.',
     ];
   return code === 'metric-invalid'
-    ? ['query-rejected', `Try the query in ${vendor}, with stable's names for the placeholders`]
-    : ['metrics-provider-unreachable', 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`'];
+    ? ['query-rejected', `Run the query in ${vendor}, with stable's values in place of the placeholders.`]
+    : ['metrics-provider-unreachable', 'Check `store-url`, `store-settings`, and `store-headers` or `store-login`.'];
 };
 
 const warningsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs: Ms): readonly Warning[] => {
@@ -153,26 +153,26 @@ const warningsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs:
   if (!failures.some(({ value }) => value > 0))
     warnings.push([
       'counter-no-failures',
-      `\`failures\` found nothing of stable in ${formatDuration(to - from)}: either nothing failed, or it never finds anything, and then every release passes.`,
-      'Try it in the store over a time in which requests failed',
+      `\`failures\` matched nothing for stable in ${formatDuration(to - from)}. Either nothing failed, or the query never matches and every release would pass.`,
+      'Run the query in your metrics provider over a period with known failures.',
     ]);
   if (sums.length >= RISING_BUCKETS && sums.every((sum, index) => sum > (sums[index - 1] ?? 0)))
     warnings.push([
       'counter-running-total',
-      '`requests` rose from each bucket to the next, as a running total does: the same requests would count again and again.',
-      'Ask for the increase within a bucket',
+      '`requests` increased in every bucket, like a cumulative counter. The same requests would be counted repeatedly.',
+      'Query the increase per bucket.',
     ]);
   if (2 * sums.filter((sum) => Math.abs(sum - Math.round(sum)) > 0.01).length > sums.length)
     warnings.push([
       'counter-fractions',
-      '`requests` gives fractions, as a rate or an average does: evidence needs counts.',
-      'Ask for the number of requests',
+      '`requests` returns fractions, like a rate or an average. Canary analysis needs counts.',
+      'Query the number of requests.',
     ]);
   if (behind > 0 && (sums.toSorted((a, b) => a - b)[Math.floor(sums.length / 2)] ?? 0) >= BUSY)
     warnings.push([
       'metrics-provider-delay',
-      `The newest count of stable is ${formatDuration(behind)} older than \`delay\` allows for: steps will take longer than planned.`,
-      'Raise `delay` in `store-settings` by as much',
+      `Stable's latest data lags ${formatDuration(behind)} more than \`delay\` allows, so steps will take longer than planned.`,
+      'Increase `delay` in `store-settings` by that amount.',
     ]);
   return warnings;
 };
@@ -223,7 +223,7 @@ const toSample = ({ query, answer }: Polled, before: Totals, bucketMs: Ms): Samp
 
 /** For a job that goes on with a rollout, and was given less than its release. */
 const absent = (inputs: string): MetricsProvider => {
-  const lack = { code: 'metrics-unreachable', message: `it needs ${inputs}, which this job was not given` } as const;
+  const lack = { code: 'metrics-unreachable', message: `this job is missing ${inputs}` } as const;
   const answer = async (queries: readonly BoundQuery[]): Promise<readonly Sample[]> =>
     queries.map((query) => errorOf(query, lack));
   return {

@@ -17,7 +17,7 @@ const messagesOf = <Shape extends z.ZodRawShape>(
 
 const QUOTES = `"'`;
 const COUNTS = /\brollup\s*=\s*["'](?:sum|delta)["']|^histogram\(.*\.count\(/s;
-const ROLLUPS = "give `data(…)` `rollup='sum'`, or `rollup='delta'` for a cumulative counter";
+const ROLLUPS = "add `rollup='sum'` to `data(…)`, or `rollup='delta'` for a cumulative counter";
 
 export const splunkObservability: CountProvider = {
   name: 'splunk-observability',
@@ -32,16 +32,16 @@ export const splunkObservability: CountProvider = {
   perRequest: 20,
   problemOf: ({ text, use }) => {
     if (/\bpublish\s*\(|^\w+\s*=/.test(text))
-      return 'must be one stream without a name or `.publish()`, which is added';
+      return 'must be a single unnamed stream without `.publish()`, which is added automatically';
     if (use === 'value' || COUNTS.test(text)) return null;
     // docs.signalfx.com/en/latest/concepts/rollups-resolutions.html
     if (/\brollup\s*=\s*["']count["']/.test(text))
       return `\`rollup='count'\` counts data points, not requests; ${ROLLUPS}`;
     const isPlainData = text.startsWith('data(') && !/\)\s*[-.*/+]/.test(outsideQuotes(text, QUOTES));
-    return isPlainData ? `must count: ${ROLLUPS}` : null;
+    return isPlainData ? `must be a count; ${ROLLUPS}` : null;
   },
   warningOf: ({ text, use }) =>
-    use === 'value' || COUNTS.test(text) ? null : `the stream may give a rate instead of a count; ${ROLLUPS}`,
+    use === 'value' || COUNTS.test(text) ? null : `the stream may return a rate instead of a count; ${ROLLUPS}`,
   ask: ({ queries, from, to, bucketMs, settings: { pod } }) => {
     const sum = pod ? `.sum(by=['${pod}'], allow_missing=True)` : '.sum()';
     const lines = queries.map(
@@ -64,7 +64,7 @@ export const splunkObservability: CountProvider = {
     const ends = messagesOf(body, 'control-message', { event: z.string() }).some(
       ({ event }) => event === 'END_OF_CHANNEL',
     );
-    if (!ends) return partial('the computation did not come to its end');
+    if (!ends) return partial('the computation did not finish');
     const contents = z.object({ resolutionMs: z.number().optional() }).nullish();
     for (const { message } of messagesOf(body, 'message', {
       message: z.object({ messageCode: z.string(), contents }),

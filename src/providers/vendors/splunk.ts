@@ -61,9 +61,10 @@ export const splunk: CountProvider = {
     if (use === 'value' && !STATS.test(text))
       return 'must end in one function without `as` or `by`, such as `| stats p99(duration)`';
     const plain = outsideQuotes(use === 'value' ? text.replace(STATS, '') : text, '"');
-    if (/\b(?:earliest|latest)\s*=/i.test(plain)) return 'leave `earliest` and `latest` out: the time is added';
+    if (/\b(?:earliest|latest)\s*=/i.test(plain))
+      return 'remove `earliest` and `latest`. The time range is added automatically';
     return NOT_ONLY_READING.test(plain)
-      ? 'must select events, which are counted here: after `|` only `search`, `where`, `regex`, `rex`, `eval`, `spath`, `fields` and `rename` are taken, and no macro or subsearch'
+      ? 'must return raw events, which the action counts. After `|`, only `search`, `where`, `regex`, `rex`, `eval`, `spath`, `fields` and `rename` are supported, without macros or subsearches'
       : null;
   },
   ask: (question) => {

@@ -23,12 +23,12 @@ export const targetGroupsOf = async (
 ): Promise<Result<readonly string[], string>> => {
   const listed = await cluster.list(listRef(BINDINGS, namespace), signal);
   if (listed.kind !== 'ok')
-    return problem(`\`{{target-group}}\` needs the TargetGroupBindings of ${namespace}: ${listed.message}`);
+    return problem(`\`{{target-group}}\` could not list TargetGroupBindings in ${namespace}: ${listed.message}`);
   const groups = listed.value.flatMap(({ spec }) => {
     const { data } = binding().safeParse(spec);
     return data?.serviceRef.name === service ? (/targetgroup\/.+$/.exec(data.targetGroupARN)?.[0] ?? []) : [];
   });
   return groups.length > 0
     ? ok([...new Set(groups)])
-    : problem(`\`{{target-group}}\` has no value: no TargetGroupBinding leads to the Service ${service}`);
+    : problem(`\`{{target-group}}\` has no value, because no TargetGroupBinding references Service ${service}`);
 };

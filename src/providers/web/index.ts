@@ -82,7 +82,7 @@ export const endpointPermissions = (
     const service = serviceAddress(url?.replace(/\{\{.*?\}\}/g, 'any') ?? '');
     if (service === null) return [];
     const elsewhere = service.namespace !== namespace && { namespace: service.namespace };
-    const named = serviceProxyPermission(service, 'ask a web endpoint through the API server');
+    const named = serviceProxyPermission(service, 'query a web endpoint through the API server');
     const { name: _unknown, ...ofEveryService } = named;
     const isKnown = !/^service:\/\/[^/]*\/[^/?]*\{\{/.test(url ?? '');
     return [{ ...(isKnown ? named : ofEveryService), ...elsewhere }];
@@ -109,7 +109,7 @@ const pollerOf =
     const pages = new Map<string, Promise<Page>>();
     const read = async (query: BoundQuery): Promise<Reading> => {
       if (query.kind === 'measured' && (query.counters || query.points))
-        return problem({ why: 'empty', message: 'nothing is known of what the number is made of' });
+        return problem({ why: 'empty', message: 'the underlying request counts are not available' });
       if (query.endpoint?.kind !== 'web') return readExternal(options, query, at, signal);
       const { url } = query.endpoint;
       const asked = pages.get(url) ?? readPage(options, url, signal);
@@ -125,8 +125,8 @@ const fallsOf = ([query, reading]: Read): readonly Finding[] => {
     reading.ok && reading.value.kind === 'counters' ? [...reading.value.requests, ...reading.value.failures] : [];
   if (!series.some(({ points }) => points.some(([, value], index) => value < (points[index - 1]?.[1] ?? 0)))) return [];
   const advice =
-    'Let the endpoint tell the total of all pods of a version since their start. Counters of single pods are read by `scrape`, a number of the last minutes by `query`.';
-  const message = 'Asked about stable, its counters fell from one answer to the next.';
+    'Return a cumulative total for all pods of a version. Use `scrape` for per-pod counters, or `query` for a value over a recent window.';
+  const message = "The endpoint's counters for stable decreased between two responses.";
   return [finding('counter-decreases', whereOf(query), message, advice)];
 };
 
@@ -210,29 +210,29 @@ const get = async (
   );
   return answer.kind === 'ok'
     ? { kind: 'answer', retryAfterMs: null, ...answer.value }
-    : { kind: 'unreachable', message: `through the API server: ${answer.message}` };
+    : { kind: 'unreachable', message: `API server proxy: ${answer.message}` };
 };
 
 const refusalOf = (status: number): string => {
   if (status === 401 || status === 403)
-    return `refused the credentials (${status}); \`web-headers\` go to what is below \`web\` only`;
-  if (status === 206) return 'answered only in part (206)';
-  return `answered ${status}${status >= 300 && status < 400 ? ': redirects are not followed' : ''}`;
+    return `rejected the credentials (HTTP ${status}). \`web-headers\` are sent only to URLs under \`web\``;
+  if (status === 206) return 'returned a partial response (HTTP 206)';
+  return `returned HTTP ${status}${status >= 300 && status < 400 ? ': redirects are not followed' : ''}`;
 };
 
 /** No text of an answer is quoted: a pull request may have chosen the address, and would read it in its comment. */
 const readPage = async (options: PageOptions, given: string, signal: AbortSignal): Promise<Page> => {
   const url = wholeUrl(given, options.web);
-  if (url === null) return invalid('`url` is a path, and this job has no `web`');
+  if (url === null) return invalid('`url` is a relative path, but `web` is not set in this job');
   // Once more: it may come from a saved state.
   if (climbs(url)) return invalid('`url` has `..` in its path');
   const answer = await get(options, url, signal);
-  if (answer.kind === 'unreachable') return unreachable(`the endpoint did not answer: ${answer.message}`);
+  if (answer.kind === 'unreachable') return unreachable(`the endpoint did not respond: ${answer.message}`);
   if (answer.status !== 200) return unreachable(`the endpoint ${refusalOf(answer.status)}`, answer.retryAfterMs);
   try {
     return ok(JSON.parse(answer.body.trim()));
   } catch {
-    return unreachable('the endpoint answered with something that is not JSON');
+    return unreachable("the endpoint's response is not JSON");
   }
 };
 
@@ -245,11 +245,11 @@ const KEPT = 30;
 
 const numberAt = (content: unknown, text: string): Result<number, Lack> => {
   const path = parseJsonPath(text);
-  if (!path.ok) return invalid(`\`${text}\` is no path into JSON`);
+  if (!path.ok) return invalid(`\`${text}\` is not a valid JSON path`);
   const near = meantKey(content, path.value.steps);
   const advice =
     near === null
-      ? 'Write the path of one number in the answer, or compare a text: `$.status == "ok"`.'
+      ? 'Use the path of a single number in the response, or compare a string: `$.status == "ok"`.'
       : `Did you mean \`${near}\`?`;
   return onlyNumber(numbersAt(content, path.value), `\`${text}\``, advice);
 };
@@ -259,15 +259,15 @@ const countAt = (content: unknown, text: string): Result<number, Lack> => {
   if (!found.ok || (Number.isSafeInteger(found.value) && found.value >= 0)) return found;
   return problem({
     why: 'nan',
-    message: `\`${text}\` is no count of requests`,
-    advice: 'Judge a rate or a ratio by `query`.',
+    message: `\`${text}\` is not a request count`,
+    advice: 'Use `query` for a rate or a ratio.',
   });
 };
 
 /** What a page says to a query at `at`. Failures that are not there are not 0: the new version may call them otherwise. */
 const readWeb = (query: BoundQuery, content: unknown, at: Ms, counts: Counts): Reading => {
   const { metric, arm } = query;
-  if (query.kind === 'latency') return invalid('an endpoint has no histogram');
+  if (query.kind === 'latency') return invalid('web endpoints do not support histograms');
   if (query.kind === 'measured') {
     const found = numberAt(content, query.query);
     return found.ok ? ok({ metric, arm, kind: 'value', value: found.value, at }) : found;
@@ -298,16 +298,16 @@ interface ExternalOptions {
 const refused = (name: string, trouble: CallProblem): Reading => {
   const words = wordsOf(trouble.message) ?? trouble.kind;
   if (trouble.kind === 'missing') {
-    const advice = `\`kubectl get --raw /apis/${VALUES.apiVersion}\` shows whether an adapter is installed, and what it lists.`;
+    const advice = `Run \`kubectl get --raw /apis/${VALUES.apiVersion}\` to check that an adapter is installed and lists the metric.`;
     return problem({ why: 'empty', message: `the cluster has no external metric \`${name}\``, advice });
   }
-  if (trouble.kind === 'invalid') return invalid(`the External Metrics API refused the question: ${words}`);
+  if (trouble.kind === 'invalid') return invalid(`the External Metrics API rejected the request: ${words}`);
   if (trouble.kind === 'forbidden' || trouble.kind === 'unauthorised')
     return unreachable(
-      `the API server refused the credentials, which need \`list\` on \`${name}\` in the group ${EXTERNAL_GROUP}: ${words}`,
+      `the API server denied access, which needs \`list\` on \`${name}\` in the API group ${EXTERNAL_GROUP}: ${words}`,
     );
   return unreachable(
-    `the External Metrics API did not answer: ${words}`,
+    `the External Metrics API did not respond: ${words}`,
     trouble.kind === 'throttled' ? trouble.retryAfterMs : null,
   );
 };
@@ -320,14 +320,14 @@ const readExternal = async (
   signal: AbortSignal,
 ): Promise<Reading> => {
   if (query.kind !== 'measured' || query.endpoint?.kind !== 'external')
-    return invalid('an external metric is one number');
+    return invalid('an external metric is a single value');
   const { metric, arm, query: name, endpoint, pods } = query;
   const ref = listRef({ ...VALUES, plural: name }, pods.namespace, endpoint.labels);
   const answer = await cluster.list(ref, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
   if (answer.kind !== 'ok') return refused(name, answer);
   const what = `the external metric \`${name}\`${endpoint.labels === '' ? '' : ` with \`${endpoint.labels}\``}`;
   const numbers = answer.value.map(({ value }) => quantityOf(value) ?? Number.NaN);
-  const found = onlyNumber(numbers, what, 'See that `labels` select one series of each version.');
+  const found = onlyNumber(numbers, what, 'Check that `labels` selects one series per version.');
   if (!found.ok) return found;
   const told = Date.parse(textOf(answer.value[0]?.['timestamp']) ?? '');
   const at = told < now ? told : now;
@@ -335,7 +335,7 @@ const readExternal = async (
     return problem({
       why: 'stale',
       message: `${what} is ${formatDuration(now - at)} old`,
-      advice: 'See that the adapter still reaches its store.',
+      advice: 'Check that the adapter can reach its metrics backend.',
     });
   // `9m` must not be above `max: 0.009`.
   return ok({ metric, arm, kind: 'value', value: Number(found.value.toPrecision(15)), at });
@@ -353,10 +353,10 @@ const TIMEOUT_MS: Ms = 8_000;
 /** `what` names what was asked. */
 const onlyNumber = (numbers: readonly number[], what: string, advice: string): Result<number, Lack> => {
   const [only, ...others] = numbers;
-  if (only === undefined) return problem({ why: 'empty', message: `${what} finds nothing`, advice });
+  if (only === undefined) return problem({ why: 'empty', message: `${what} matches no series`, advice });
   if (others.length > 0)
-    return problem({ why: 'several', message: `${what} finds ${numbers.length} values, where one is needed`, advice });
-  return Number.isFinite(only) ? ok(only) : problem({ why: 'nan', message: `${what} is no number`, advice });
+    return problem({ why: 'several', message: `${what} matches ${numbers.length} series instead of one`, advice });
+  return Number.isFinite(only) ? ok(only) : problem({ why: 'nan', message: `${what} is not a number`, advice });
 };
 
 const sampleOf = (query: BoundQuery, reading: Reading): Sample => {
@@ -375,7 +375,7 @@ const findingOf = (query: BoundQuery, lack: Lack): Finding => {
   return finding(
     isIdle ? 'query-nan' : ruleOf(lack),
     whereOf(query),
-    `Asked about stable, ${lack.message}.`,
+    `Could not read the metric for stable: ${lack.message}.`,
     lack.advice,
   );
 };

@@ -243,15 +243,14 @@ export const choose = async (
   const listed = queries[0] === undefined ? null : await cluster.list(queries[0].pods, signal);
   const pod =
     listed?.kind === 'ok' ? listed.value.find((one) => isReady(one) && !one.metadata.deletionTimestamp) : undefined;
-  if (pod === undefined) return none('no pod of stable could be asked');
+  if (pod === undefined) return none('no stable pod is available to scrape');
   const places = await placesOf(pod, cluster, signal);
-  if (places.length === 0) return none('no annotation, monitor or name of a port says where they have their metrics');
+  if (places.length === 0)
+    return none('no annotation, PodMonitor, ServiceMonitor or port name identifies their metrics endpoint');
   const { namespace = '' } = pod.metadata;
   const may = await cluster.can([{ verb: 'get', group: '', resource: 'pods/proxy', namespace, name: null }], signal);
   if (may.kind !== 'ok' || may.value[0] !== true)
-    return none(
-      "that needs the right to `get` `pods/proxy`, which reaches every GET on every port of the namespace's pods",
-    );
+    return none("it needs `get` on `pods/proxy`, which allows any GET on any port of the namespace's pods");
   const stored = await store.sample(queries, clock.now(), clock.now(), signal);
   const refused: string[] = [];
   for (const place of places) {
@@ -275,15 +274,15 @@ const tryPlace = async (
   const doubts = await Promise.all(
     queries.map(async (query, index) => {
       const [theirs, own] = [stored.find(({ metric }) => metric === query.metric), read[index]];
-      if (own?.kind === 'error' && own.code === 'metrics-unreachable') return 'they do not answer with metrics';
+      if (own?.kind === 'error' && own.code === 'metrics-unreachable') return 'they do not return metrics';
       if (!isTold(theirs) || !isTold(own) || !agree(query, theirs, own))
-        return 'they do not show the series that the store has';
+        return 'they do not expose the series that Prometheus has';
       const isCounted = await countsReads(query, theirs, { reader: createPodReader(ways), endpoint }, signal);
-      return isCounted ? 'they seem to count each reading as a request' : null;
+      return isCounted ? 'they appear to count each scrape as a request' : null;
     }),
   );
   const metrics = queries.filter((_, index) => doubts[index] === null).map(({ metric }) => metric);
-  const how = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (by ${by})`;
+  const how = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (from ${by})`;
   if (metrics.length === 0) return none(`${how} ${doubts[0]}`);
   return { metrics, how, pods: createScrape({ ...ways, spec: where, roundMs: ROUND_MS }) };
 };
@@ -375,7 +374,7 @@ export const placesOf = async (
 const byName = (pod: KubeObject): readonly Candidate[] =>
   podPorts(pod)
     .filter(({ name }) => PORT_NAME.test(name))
-    .map(({ name }) => ({ where: { kind: 'port', port: name, path: '/metrics' }, by: 'the name of the port' }));
+    .map(({ name }) => ({ where: { kind: 'port', port: name, path: '/metrics' }, by: 'the port name' }));
 
 /**
  * `port` is a name, of the pod's port or of the Service's, and outranks `targetPort` (prometheus-operator@0664831,
