@@ -58,7 +58,7 @@ describe('the words of a route', () => {
   });
 });
 
-const HEADINGS = ['What it writes', 'Refused', 'Preview', 'When a weight is in force', 'What to set'];
+const HEADINGS = ['Setup', 'Header routing', 'Limitations'];
 
 describe('every router', () => {
   test.each(routers.map(({ name }) => name))('has a page with its tables: %s', (name) => {
@@ -69,8 +69,40 @@ describe('every router', () => {
     const headings = [...textOf(`docs/routers/${name}.md`).matchAll(/^## (.+)$/gm)].map(([, text = '']) => text);
 
     expect(headings).toEqual(HEADINGS.filter((one) => headings.includes(one)));
-    expect(headings).toContain('When a weight is in force');
-    expect(headings.includes('Preview')).toBe(routers.find((router) => router.name === name)?.preview !== undefined);
+    expect(headings).toContain('Limitations');
+    expect(headings.includes('Header routing')).toBe(
+      routers.find((router) => router.name === name)?.preview !== undefined,
+    );
+  });
+
+  test.each(routers)('opens its page with an example of its own route: $name', ({ name, kinds }) => {
+    const [, example = ''] = /^# .+\n\n```yaml\n([^`]+)```/.exec(textOf(`docs/routers/${name}.md`)) ?? [];
+    const routes = kinds.length === 0 ? [`route: ${name}`] : kinds.map(({ aliases }) => ` ${aliases[0]}/`);
+
+    expect(routes.filter((route) => example.includes(route))).not.toEqual([]);
+  });
+
+  test.each(routers)('says in its first 20 lines what the e2e suite tests it on: $name', ({ name }) => {
+    const top = textOf(`docs/routers/${name}.md`).split('\n').slice(0, 20);
+    const line = top.find((one) => one.startsWith('**Tested on:**')) ?? '';
+    const rows = ROWS.filter(({ router }) => router === name);
+    const planes = rows.flatMap(({ plane }) => plane ?? []);
+    const schemas = rows.filter(({ plane }) => plane === null).map(({ schema }) => schema);
+
+    expect([...planes, ...rows.flatMap(({ proxy }) => proxy ?? [])].filter((one) => !line.includes(one))).toEqual([]);
+    expect({
+      traffic: line.includes('real traffic'),
+      neverRun: line.includes('Never run against the real controller'),
+      officialCrd: line.includes('official CRD'),
+      ownSchema: line.includes('our own schema'),
+      builtIn: line.includes('Ingress schema'),
+    }).toEqual({
+      traffic: planes.length > 0,
+      neverRun: planes.length === 0,
+      officialCrd: schemas.some((schema) => schema.startsWith('official')),
+      ownSchema: schemas.includes('own schema'),
+      builtIn: schemas.includes('built in'),
+    });
   });
 
   test('is tried with each of its kinds', () => {

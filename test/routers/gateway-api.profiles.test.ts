@@ -5,6 +5,7 @@ import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
 import { weightOnly } from '../../src/rollout/model/traffic.ts';
 import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
 import { GENERIC, PROFILES, type Profile, profileOf } from '../../src/routers/gateway-api/profiles.ts';
+import { formatDuration } from '../../src/util/format.ts';
 import { fieldsOf, listOf } from '../../src/util/shape.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World } from '../conformance/world.ts';
@@ -99,14 +100,11 @@ describe.each(ALL)('with $name', (profile) => {
     expect(gatewayApi.settleMs?.(read(start), target)).toBe(profile.settleMs);
   });
 
-  test('its row stands on the page', () => {
-    const { accepted: rung, acceptance, stickiness, metrics, allZero, preset, limits } = profile;
-    const shown = preset === null ? metrics : `\`preset: ${preset}\`: ${metrics}`;
-    const range = `0 to ${limits.relative.largest}, ${limits.maxBackends} backends`;
-    const cells = [profile.title, `${profile.settleMs / 1000} s`, `${rung}, ${acceptance}`, range, stickiness, shown];
+  test('is listed on the page with its verification level and settle time', () => {
+    const level = { V0: 'written', V1: 'accepted' }[profile.accepted];
     const page = readFileSync(new URL('../../docs/routers/gateway-api.md', import.meta.url), 'utf8');
 
-    expect(page).toContain(`| ${[...cells, allZero].join(' | ')} |`);
+    expect(page).toContain(`| ${profile.title} | ${level}, ${formatDuration(profile.settleMs)} |`);
   });
 });
 
@@ -130,7 +128,7 @@ describe('limits of one implementation', () => {
     const plan = (weight: number) => gatewayApi.plan(read(world), target, weightOnly(weight), guard, original);
 
     expect(weights(set(world, 500, original))).toEqual([95, 5, 200]);
-    expect(plan(550)).toEqual({ ok: false, problem: expect.stringContaining('by whole percents only') });
+    expect(plan(550)).toEqual({ ok: false, problem: expect.stringContaining('only whole percentages') });
     expect(check(worldOf('gateway.k8s.aws/alb', shared(1, 2))).map(lineOf)).toEqual([
       expect.stringMatching(/route-weights-scaled .* 100\b/),
       expect.stringMatching(/route-whole-percents .*999/),

@@ -30,14 +30,10 @@ export interface Profile {
   /** The preset that tells canary from stable; null: none does. */
   readonly preset: string | null;
   readonly metrics: string;
-  /** What it makes of a rule whose weights are all 0, as far as its source says; we write none. */
-  readonly allZero: string;
 }
 
 /** https://gateway-api.sigs.k8s.io/reference/spec/#backendref (weight: 0 to 1000000, relative; at most 16 backends) */
 export const API_LIMITS: RelativeLimits = { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: 16 };
-
-const PODS = 'application metrics, by pod';
 
 const BASE = {
   settleMs: 5000,
@@ -47,16 +43,18 @@ const BASE = {
   limits: API_LIMITS,
   stickiness: '`sessionPersistence`, if supported',
   preset: null,
-  metrics: PODS,
-  allZero: 'unknown',
+  metrics: 'use application metrics',
 } as const satisfies Partial<Profile>;
 
 /** Where nothing better is known. */
-export const GENERIC: Profile = { ...BASE, name: 'generic', title: 'any other', controllers: [] };
+export const GENERIC: Profile = { ...BASE, name: 'generic', title: 'Any other', controllers: [] };
 
 /**
  * Settle times of Traefik, Istio and Contour are measured on a local cluster (below 0.8 s); those of the clouds are what
  * their load balancers take. https://gateway-api.sigs.k8s.io/implementations/
+ *
+ * We never write a rule whose weights are all 0. According to their source, Istio and NGINX Gateway Fabric then return 500,
+ * Traefik returns 503, and Contour drops the rule.
  */
 export const PROFILES: readonly Profile[] = [
   {
@@ -68,7 +66,7 @@ export const PROFILES: readonly Profile[] = [
     settleMs: 1000,
     stickiness: '`sessionPersistence`, or a BackendTrafficPolicy',
     preset: 'envoy-gateway',
-    metrics: 'all backends of a rule are one cluster, unless EnvoyProxy has `mergeBackends` (1.9)',
+    metrics: 'needs `mergeBackends` in EnvoyProxy, from 1.9',
   },
   {
     ...BASE,
@@ -78,10 +76,9 @@ export const PROFILES: readonly Profile[] = [
     // OpenShift's own Gateway API is Istio: https://docs.openshift.com/container-platform/4.19/networking/
     controllers: ['istio.io', 'openshift.io'],
     settleMs: 1000,
-    stickiness: 'the hash of a DestinationRule; not `sessionPersistence`',
+    stickiness: 'DestinationRule hashing only',
     preset: 'istio',
-    metrics: 'by destination Service; in ambient mode from the waypoint',
-    allZero: 'answers 500',
+    metrics: 'by destination Service, from the waypoint in ambient mode',
   },
   {
     ...BASE,
@@ -105,7 +102,7 @@ export const PROFILES: readonly Profile[] = [
     settleMs: 15_000,
     accepted: 'V0',
     acceptance: "by the operator, before each node's Envoy is updated",
-    metrics: `${PODS}, or \`envoy_cluster_upstream_rq\` and Hubble with custom queries`,
+    metrics: 'metrics: `envoy_cluster_upstream_rq`, Hubble',
   },
   {
     ...BASE,
@@ -119,7 +116,7 @@ export const PROFILES: readonly Profile[] = [
     // https://cloud.google.com/load-balancing/docs/url-map-concepts (weights of backends: 0 to 1000)
     limits: { ...API_LIMITS, relative: { largest: 1000, parts: 1000, coarser: 100 } },
     stickiness: 'a GCPBackendPolicy or GCPSessionAffinityFilter',
-    metrics: `${PODS}, or Cloud Monitoring by backend service`,
+    metrics: 'metrics: Cloud Monitoring by backend service',
   },
   {
     ...BASE,
@@ -131,8 +128,8 @@ export const PROFILES: readonly Profile[] = [
     acceptance: 'before it calls AWS',
     // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html (0 to 999), quota: 5 an action
     limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 5 },
-    stickiness: 'the target groups: up to 7 days',
-    metrics: `${PODS}, or CloudWatch by target group`,
+    stickiness: 'target group stickiness (up to 7 days)',
+    metrics: 'metrics: CloudWatch by target group',
   },
   {
     ...BASE,
@@ -144,7 +141,7 @@ export const PROFILES: readonly Profile[] = [
     acceptance: 'before VPC Lattice has propagated it',
     // https://docs.aws.amazon.com/vpc-lattice/latest/APIReference/API_WeightedTargetGroup.html (0 to 999), API_ForwardAction (10)
     limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 10 },
-    metrics: `${PODS}, or CloudWatch by target group`,
+    metrics: 'metrics: CloudWatch by target group',
   },
   {
     ...BASE,
@@ -154,7 +151,6 @@ export const PROFILES: readonly Profile[] = [
     settleMs: 2000,
     preset: 'traefik',
     metrics: 'by backend',
-    allZero: 'answers 503',
   },
   {
     ...BASE,
@@ -163,7 +159,7 @@ export const PROFILES: readonly Profile[] = [
     controllers: ['konghq.com'],
     applied: ['Programmed'],
     stickiness: 'a KongUpstreamPolicy',
-    metrics: `${PODS}: Kong counts both backends as one service`,
+    metrics: 'its metrics count both backends as one service',
   },
   {
     ...BASE,
@@ -172,8 +168,7 @@ export const PROFILES: readonly Profile[] = [
     title: 'NGINX Gateway Fabric',
     controllers: ['gateway.nginx.org'],
     acceptance: 'for this generation; weights are rounded down to 0.01%',
-    metrics: `${PODS}: per-upstream metrics need NGINX Plus`,
-    allZero: 'answers 500',
+    metrics: 'per-upstream metrics need NGINX Plus',
   },
   {
     ...BASE,
@@ -183,8 +178,8 @@ export const PROFILES: readonly Profile[] = [
     settleMs: 60_000,
     applied: ['Programmed'],
     acceptance: 'for this generation, and `Programmed`',
-    stickiness: 'a RoutePolicy: up to a day',
-    metrics: `${PODS}, or Azure Monitor`,
+    stickiness: 'a RoutePolicy (up to a day)',
+    metrics: 'metrics: Azure Monitor',
   },
   {
     // github.com/haproxytech/haproxy-unified-gateway: k8s/gate/config (defaultSyncPeriod, 5 s), k8s/gate/handler/batch.go at
@@ -196,10 +191,10 @@ export const PROFILES: readonly Profile[] = [
     controllers: ['gate.haproxy.org'],
     settleMs: 10_000,
     accepted: 'V0',
-    acceptance: 'before HAProxy is updated (changes are batched for 5 s)',
+    acceptance: 'before HAProxy is updated (changes are batched for 5s)',
     stickiness: '`sessionPersistence` (pins a pod, not a version)',
     holdsPodOnly: true,
-    metrics: `${PODS}, or \`haproxy_backend_http_responses_total\` with custom queries: each Service is a backend`,
+    metrics: 'metrics: `haproxy_backend_http_responses_total`',
   },
   {
     ...BASE,
@@ -209,7 +204,6 @@ export const PROFILES: readonly Profile[] = [
     settleMs: 1000,
     preset: 'contour',
     metrics: 'by Service and port',
-    allZero: 'drops the rule',
   },
   {
     ...BASE,
@@ -227,7 +221,7 @@ export const PROFILES: readonly Profile[] = [
     title: 'kgateway',
     controllers: ['kgateway.dev'],
     settleMs: 1000,
-    metrics: `${PODS}, or \`envoy_cluster_upstream_rq\` with custom queries`,
+    metrics: 'metrics: `envoy_cluster_upstream_rq`',
   },
 ];
 
