@@ -62,7 +62,7 @@ const CASES: readonly Trouble[] = [
     metrics: counted(`http_request_total{${PODS}}`, `http_request_total{${PODS}, code=~"5.."}`),
     status: 'rejected',
     reasonCode: 'metric-not-found',
-    words: [/There is no metric "http_request_total"/],
+    words: [/"http_request_total" does not exist/],
   },
   {
     what: 'a label that the metric does not have',
@@ -70,7 +70,7 @@ const CASES: readonly Trouble[] = [
     metrics: measured(`sum(http_requests_total{${PODS}, region="eu"})`),
     status: 'rejected',
     reasonCode: 'metric-not-found',
-    words: [/Labels it does not have: region/, /It has, for example/],
+    words: [/Unknown labels: region/, /Example series/],
   },
   {
     what: 'a syntax error',
@@ -92,7 +92,7 @@ const CASES: readonly Trouble[] = [
     metrics: measured(`http_requests_total{${PODS}}`),
     status: 'rejected',
     reasonCode: 'metric-invalid',
-    words: [/gives \d+ series/, /sum\(/, /\bpod\b/],
+    words: [/returns \d+ series/, /sum\(/, /\bpod\b/],
   },
   {
     what: 'not a number',
@@ -107,7 +107,7 @@ const CASES: readonly Trouble[] = [
     prometheus: 'http://127.0.0.1:9',
     status: 'rejected',
     reasonCode: 'metrics-unreachable',
-    words: [/did not answer/, /127\.0\.0\.1:9/, /refused/i],
+    words: [/Could not query/, /127\.0\.0\.1:9/, /refused/i],
   },
   {
     what: 'an address that is no metrics store',

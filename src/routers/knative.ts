@@ -183,7 +183,7 @@ const servingIn = (object: KubeObject): readonly string[] =>
   listOf(fieldsOf(object['status'])['traffic'])
     .map(fieldsOf)
     .filter(({ percent }) => typeof percent === 'number' && percent > 0)
-    .map(({ revisionName, percent }) => `${textOf(revisionName) ?? ''} ${String(percent)} %`);
+    .map(({ revisionName, percent }) => `${textOf(revisionName) ?? ''} ${String(percent)}%`);
 
 const startFindings = (route: Route, target: Target): readonly Finding[] => {
   const { entries, object } = route;

@@ -138,9 +138,7 @@ describe.concurrent('somebody else', () => {
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(rulesOf(shop)[1]).toMatchObject(ADDED);
       expect(rulesOf(shop)[0]).toEqual(before[0]);
-      expect(release.result.warnings.join('\n')).toContain(
-        'was added during the rollout; its traffic stays with stable',
-      );
+      expect(release.result.warnings.join('\n')).toContain('was added during the rollout. Its traffic stays on stable');
       await expectClean(shop);
     }),
   );

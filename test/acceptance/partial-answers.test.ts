@@ -24,7 +24,7 @@ describe.concurrent('failures that the metrics store could not reach', () => {
         'reason-code': 'metric-no-data',
         'failed-metric': 'errors',
       });
-      expect(release.everything).toContain('it answered only in part');
+      expect(release.everything).toContain('partial response');
     }),
   );
 
@@ -35,7 +35,7 @@ describe.concurrent('failures that the metrics store could not reach', () => {
       const release = await shop.release({ metrics: ERRORS_METRIC });
 
       expectRejected(shop, release, 'metrics-unreachable');
-      expect(release.outputs['reason']).toContain('it answered only in part: receive series from');
+      expect(release.outputs['reason']).toContain('partial response: receive series from');
     }),
   );
 });

@@ -53,7 +53,7 @@ describe('pods that say where their metrics are', () => {
       const plan = { ...INPUTS, command: 'plan' };
       expect((await shop.release({ ...plan, scrape: 'off' })).summary).not.toContain('beside the store');
       expect((await shop.release({ ...plan, ...withoutRight(shop) })).summary).toContain(
-        'The pods are not read beside the store: that needs the right to `get` `pods/proxy`',
+        'The pods are not read beside the store: it needs `get` on `pods/proxy`',
       );
       expect(readsOf(shop)).toEqual([]);
       expect((await shop.release({ ...plan, metrics: '- preset: http' })).summary).toContain(

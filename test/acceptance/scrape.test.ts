@@ -62,7 +62,7 @@ describe.concurrent('the pods themselves', () => {
       expectRejected(shop, release, 'forbidden');
       expect(release.everything).toMatch(/cannot get resource .?"pods\/proxy/);
       expectFinding(release, 'scrape-forbidden', 'error');
-      expect(release.everything).toContain('`get` `pods/proxy`');
+      expect(release.everything).toContain('`get` on `pods/proxy`');
     }),
   );
 

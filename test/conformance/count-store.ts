@@ -153,12 +153,8 @@ export const SHAPES: readonly Shape[] = [
     'says that the credentials were refused, without them',
     /refused the credentials \(403\): not valid: \(\*{3}\)/,
   ),
-  troubled(
-    'invalid',
-    'gives the words of the store about a query',
-    /cannot answer the query \(400\): unexpected token/,
-  ),
-  troubled('broken', 'takes a page for no answer', /is not one of|did not come to its end/),
+  troubled('invalid', 'gives the words of the store about a query', /rejected the query \(400\): unexpected token/),
+  troubled('broken', 'takes a page for no answer', /is not from the|did not finish/),
   {
     name: 'limited',
     says: 'stays away for as long as the store asks',
@@ -166,7 +162,7 @@ export const SHAPES: readonly Shape[] = [
     run: async (store) => {
       const later = Math.ceil(RETRY_AFTER_MS / store.bucketMs);
       for (const buckets of [1, 2, later])
-        assert.match(messageOf((await store.counts(buckets))[0]), /asked too often \(429\)/);
+        assert.match(messageOf((await store.counts(buckets))[0]), /rate limiting requests \(429\)/);
       assert.equal(store.requests(), store.planned);
       await store.counts(1 + later);
       assert.equal(store.requests(), 2 * store.planned);

@@ -26,8 +26,8 @@ export const sampleRules = (name: string, { signal, subject, sampleOf, playable 
 
     test.each(
       playable([
-        ['401', { kind: 'status', status: 401 }, 'refused the credentials'],
-        ['403', { kind: 'status', status: 403 }, 'refused the credentials'],
+        ['401', { kind: 'status', status: 401 }, 'rejected the credentials'],
+        ['403', { kind: 'status', status: 403 }, 'rejected the credentials'],
         ['404', { kind: 'status', status: 404 }, '404'],
         ['500', { kind: 'status', status: 500 }, '500'],
         [
@@ -127,7 +127,7 @@ export const storedSampleRules = (name: string, { signal, subject, sampleOf }: A
       ['of a histogram', latencyOf, { kind: 'series', series: HISTOGRAM }],
     ])('%s is an error where the store says that it is not all', async (_name, query, answer) => {
       expect(await sampleOf({ kind: 'partial', answer }, query)).toMatchObject([
-        { kind: 'error', code: 'metrics-unreachable', message: expect.stringContaining('only in part') },
+        { kind: 'error', code: 'metrics-unreachable', message: expect.stringContaining('partial response') },
       ]);
     });
 

@@ -148,7 +148,7 @@ export const seriesRules = (name: string, { signal, subject, sampleOf, historyOf
 
     test('is an error where the store says that it is not all', async () => {
       expect(await historyOf({ kind: 'partial', answer: { kind: 'counter', points } })).toMatchObject([
-        { kind: 'error', code: 'metrics-unreachable', message: expect.stringContaining('only in part') },
+        { kind: 'error', code: 'metrics-unreachable', message: expect.stringContaining('partial response') },
       ]);
     });
 

@@ -130,7 +130,7 @@ export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject
 
       const [sample] = await sampleBoth(subject);
 
-      expect(sample).toMatchObject({ kind: 'error', message: expect.stringContaining('is no metrics') });
+      expect(sample).toMatchObject({ kind: 'error', message: expect.stringContaining('is not valid metrics') });
       expect(JSON.stringify(sample).length).toBeLessThan(500);
     });
 

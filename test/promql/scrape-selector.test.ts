@@ -51,7 +51,7 @@ describe('a selector', () => {
   test.each(['rate(r[1m])', 'r[5m]', 'r offset 5m', 'a or b', 'sum(r)', 'r{a="b"', '', '1'])('is not %s', (text) => {
     expect(readSelector(text)).toEqual({
       ok: false,
-      problem: 'it is no plain selector such as `http_requests_total{…}`',
+      problem: 'it is not a plain selector such as `http_requests_total{…}`',
     });
   });
 

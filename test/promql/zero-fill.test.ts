@@ -26,7 +26,7 @@ describe('the share of failures of a version that never failed', () => {
     expect(await sampled(series('code="200"'), query)).toMatchObject({
       kind: 'value',
       value,
-      assumed: expect.stringContaining('counted as no failures'),
+      assumed: expect.stringContaining('counts as zero failures'),
     });
   });
 

@@ -125,15 +125,20 @@ describe('what holds for one target group only, and the canary is the second', (
         severity: 'error',
         code: 'route-unsupported',
         where: 'Ingress shop/checkout',
-        message: expect.stringMatching(/actions\.checkout.*Service checkout.*nobody/),
+        message: expect.stringMatching(/actions\.checkout.*Service checkout.*disable authentication/),
         advice: expect.stringMatching(/Ingress.*replicas/),
       },
     ]);
   });
 
   test.each([
-    ['the Service has another than the Ingress', login(), login({ [`${PREFIX}auth-type`]: 'cognito' }), /otherwise/],
-    ['the Service is without that of the Ingress', login(), NONE, /everybody/],
+    [
+      'the Service has another than the Ingress',
+      login(),
+      login({ [`${PREFIX}auth-type`]: 'cognito' }),
+      /change how users authenticate/,
+    ],
+    ['the Service is without that of the Ingress', login(), NONE, /from everyone/],
   ])('so is one that the Ingress cannot have: %s', (_name, ofIngress, ofService, message) => {
     // On this Ingress, the annotations of the Service would change the login of all other paths.
     const advice = expect.stringMatching(/`route.*replicas`.*Ingress/);
@@ -151,7 +156,7 @@ describe('what holds for one target group only, and the canary is the second', (
 
     expect(alb.plan(driver.read(changed), target, weightOnly(0), guard, original)).toMatchObject({
       ok: false,
-      problem: expect.stringMatching(/Ingress shop\/checkout: a second target group would change the login/),
+      problem: expect.stringMatching(/Ingress shop\/checkout: a second target group would change the authentication/),
     });
   });
 

@@ -129,7 +129,7 @@ const broken: RouterFixture['broken'] = [
     'a member in two spellings',
     bare(withActions({ main: text(forward([{ ...group('checkout', 1), Weight: 2 }])) })),
     'route-unreadable',
-    /different/,
+    /duplicate key/,
   ),
   wrong(
     'an action whose stable Service has weight 0',

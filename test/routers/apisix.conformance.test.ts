@@ -107,9 +107,9 @@ const broken: RouterFixture['broken'] = [
     'a rule with one backend in the old form',
     valid([{ name: 'a', backend: entry('checkout') }]),
     'route-unreadable',
-    /spec\.http\[0\]\.backend.*write/,
+    /spec\.http\[0\]\.backend .*`backends`/,
   ),
-  wrong('a weight that is no whole number', valid([rule(0, [entry('checkout', 0.5)])]), 'route-unreadable', /whole/),
+  wrong('a weight that is no whole number', valid([rule(0, [entry('checkout', 0.5)])]), 'route-unreadable', /integer/),
   wrong('a backend with a subset', valid([rule(0, [{ ...entry('checkout'), subset: 'v1' }])]), 'apisix-subset'),
   wrong(
     'a route whose stable Service has weight 0',

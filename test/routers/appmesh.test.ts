@@ -29,7 +29,7 @@ describe('App Mesh', () => {
       ({ severity }) => severity === 'warning',
     );
 
-    expect(lineOf(warning)).toMatch(/AWS ended App Mesh on 2026-09-30/);
+    expect(lineOf(warning)).toMatch(/router-end-of-life .*2026-09-30/);
     expect(warning?.advice).toMatch(/Gateway API/);
   });
 

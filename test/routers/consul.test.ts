@@ -51,7 +51,7 @@ describe('what Consul says of a weight', () => {
   test('is waited for where it is asked again', () => {
     expect(verdict('Unknown', 'ConsulAgentError', 'no leader')).toEqual({
       kind: 'pending',
-      waitingFor: 'Consul to take ServiceSplitter shop/checkout (ConsulAgentError: no leader)',
+      waitingFor: 'Consul to accept ServiceSplitter shop/checkout (ConsulAgentError: no leader)',
     });
   });
 
@@ -60,7 +60,7 @@ describe('what Consul says of a weight', () => {
       kind: 'refused',
       code: 'route-not-accepted',
       reason:
-        'Consul does not take ServiceSplitter shop/checkout: ExternallyManagedConfigError: config entry already exists in Consul',
+        'Consul rejected ServiceSplitter shop/checkout: ExternallyManagedConfigError: config entry already exists in Consul',
     });
   });
 });

@@ -123,7 +123,7 @@ const broken: RouterFixture['broken'] = [
     'a weight that is no whole number',
     valid([{ services: [entry('checkout', 0.5)] }]),
     'route-unreadable',
-    /whole/,
+    /integer/,
   ),
   wrong(
     'a proxy whose stable Service has no weight beside one that has',

@@ -80,7 +80,7 @@ describe('weights as Contour counts them', () => {
 
 test("the canary's pods get the headers of stable's, the name of the Service in them too", () => {
   const headers = (name: string) => ({
-    requestHeadersPolicy: { set: [{ name: 'x-served-by', value: `${name}:80 %HOSTNAME%` }] },
+    requestHeadersPolicy: { set: [{ name: 'x-served-by', value: `${name}:80%HOSTNAME%` }] },
   });
   const validation = { caSecret: 'ca', subjectName: 'checkout.shop' };
   const stable = { ...service('checkout'), ...headers('%CONTOUR_SERVICE_NAME%'), protocol: 'tls', validation };

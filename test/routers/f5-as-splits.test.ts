@@ -25,7 +25,7 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
         code: 'route-unsupported',
         where: 'VirtualServer shop/checkout',
         message: expect.stringMatching(/spec\.routes\[0\].*rewritePath.*=.*500/),
-        advice: expect.stringMatching(/regular.*replicas/),
+        advice: expect.stringMatching(/~ \^\/pay\$.*replicas/),
       },
     ]);
   });
@@ -35,7 +35,7 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
   });
 
   test('is refused where an expression matches further on in a path, unless that is allowed', () => {
-    const message = expect.stringMatching(/beginning.*500/);
+    const message = expect.stringMatching(/start with \^.*500/);
     expect(errors([{ path: '~ /pay$', action: proxy('/v2') }])).toMatchObject([
       { rule: 'f5-rewrite-path', message, allow: 'rewritePath' },
     ]);
@@ -53,7 +53,7 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
     const found = f5.check(driver.read(worldWith([{ path: '~* ^/pay$', action: proxy('/v2') }])), target);
 
     expect(found).toMatchObject([
-      { severity: 'warning', rule: 'f5-rewrite-path', message: expect.stringMatching(/letters/) },
+      { severity: 'warning', rule: 'f5-rewrite-path', message: expect.stringMatching(/case-insensitive/) },
     ]);
   });
 

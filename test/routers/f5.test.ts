@@ -113,7 +113,7 @@ describe('a server that somebody edits during the rollout', () => {
 
     expect(f5.plan(driver.read(edited), target, weightOnly(2000), guard, original)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('gives others a weight too now'),
+      problem: expect.stringContaining('now has other weighted backends'),
     });
     for (const later of all(edited)) expect(faults(later)).toEqual([]);
     expect(route(driver.restore(edited, original))).toEqual({
@@ -203,7 +203,7 @@ describe('what the controller says', () => {
     expect(verify({ state: 'Invalid', reason: 'Rejected', message: 'x'.repeat(9000) })).toMatchObject({
       kind: 'refused',
       code: 'route-not-accepted',
-      reason: expect.stringMatching(/^the controller refuses VirtualServer shop\/checkout: Rejected: x{180,190}…$/),
+      reason: expect.stringMatching(/^the controller rejected VirtualServer shop\/checkout: Rejected: x{180,190}…$/),
     });
   });
 

@@ -173,7 +173,7 @@ const broken: RouterFixture['broken'] = [
     'a route without a status',
     worldOf([{ ref: httpRoute(), object: plain(httpRoute()) }]),
     'route-not-accepted',
-    /nothing.*HTTPRoute shop\/checkout/,
+    /not reported a status for HTTPRoute shop\/checkout/,
   ),
   wrong(
     'a route without parents',

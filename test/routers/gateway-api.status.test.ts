@@ -31,23 +31,23 @@ describe('what the gateways say', () => {
     [
       'a parent without a status',
       parents(() => []),
-      /a status of HTTPRoute shop\/checkout from Gateway infra\/gateway/,
+      /Gateway infra\/gateway to report a status for HTTPRoute shop\/checkout/,
     ],
     [
       'backends that are not resolved',
       (route: KubeObject) => accepted(route, { ResolvedRefs: 'False' }),
-      /to find the backends of .* \(ResolvedRefs: ResolvedRefs is False\)/,
+      /to resolve the backends of .* \(ResolvedRefs: ResolvedRefs is False\)/,
     ],
     [
       'rules that are left out',
       (route: KubeObject) => accepted(route, { PartiallyInvalid: 'True' }),
-      /to take all rules/,
+      /to accept all rules/,
     ],
     ['a verdict that is not made', (route: KubeObject) => accepted(route, { Accepted: 'Unknown' }), /to accept/],
     [
       'a status of another parent only',
       parents((list) => list.map((one) => ({ ...one, parentRef: { name: 'other' } }))),
-      /a status of/,
+      /to report a status/,
     ],
   ])('%s is waited for', (_name, edit, text) => {
     expect(verify(edit)).toMatchObject({ kind: 'pending', waitingFor: expect.stringMatching(text) });
@@ -91,7 +91,7 @@ describe('what the gateways say', () => {
     expect(verify(second)).toEqual({
       kind: 'refused',
       code: 'route-not-accepted',
-      reason: 'Gateway infra/gateway does not accept HTTPRoute shop/checkout: NotAllowed',
+      reason: 'Gateway infra/gateway rejected HTTPRoute shop/checkout: NotAllowed',
     });
   });
 

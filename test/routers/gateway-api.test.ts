@@ -131,7 +131,9 @@ describe('a route that somebody edits during the rollout', () => {
         message: expect.stringContaining('spec.rules[0]'),
       }),
     ]);
-    expect(lineOf(gatewayApi.check(read(again), target)[0])).toMatch(/route-changed .*lost/);
+    expect(lineOf(gatewayApi.check(read(again), target)[0])).toMatch(
+      /route-changed .*no backend for Service checkout-canary/,
+    );
   });
 
   test('our rule is found where its match has changed', () => {
@@ -150,7 +152,7 @@ describe('a route that somebody edits during the rollout', () => {
 
     expect(current(edited)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('spec.rules[0] at the start is gone'),
+      problem: expect.stringContaining('spec.rules[0] was removed'),
     });
     expect(planned(edited, 2000, original).ok).toBe(false);
     expect(gatewayApi.wayBack(read(edited), target, guard, original)).toEqual([]);
@@ -183,7 +185,7 @@ describe('a route that somebody edits during the rollout', () => {
     expect(gatewayApi.current(read(edited), target, record)).toMatchObject({
       ok: false,
       problem:
-        'HTTPRoute shop/checkout spec.rules[0] has 10 %, HTTPRoute shop/checkout spec.rules[1] has no entry of the canary',
+        'HTTPRoute shop/checkout spec.rules[0] has 10%, HTTPRoute shop/checkout spec.rules[1] has no canary backend',
     });
     expect(gatewayApi.current(read(set(edited, 1000, record)), target, record).ok).toBe(true);
   });
@@ -198,7 +200,7 @@ describe('a route that somebody edits during the rollout', () => {
 
     expect(current(edited)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('lost its entry of Service checkout'),
+      problem: expect.stringContaining('lost its backend for Service checkout'),
     });
     for (const world of [home, restored]) expect(entries(world)).toEqual([{ name: 'checkout', port: 80, weight: 10 }]);
   });
@@ -232,7 +234,7 @@ describe('a route that somebody edits during the rollout', () => {
 
     expect(planned(edited, 2000, original)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('spec.rules[0] was added with an entry'),
+      problem: expect.stringContaining('spec.rules[0] was added with a backend'),
     });
     expect(entries(home, 0).map(weightOf)).toEqual([100, 0]);
     expect(JSON.stringify(objectAt(restored, ref)['spec'])).not.toContain('checkout-canary');
@@ -252,7 +254,10 @@ describe('a route that somebody edits during the rollout', () => {
 
     const home = sendAll(edited, gatewayApi.wayBack(read(edited), target, guard, original));
 
-    expect(current(edited)).toMatchObject({ ok: false, problem: expect.stringContaining('copies none of stable') });
+    expect(current(edited)).toMatchObject({
+      ok: false,
+      problem: expect.stringContaining('without a matching stable backend'),
+    });
     expect(entries(home).map(weightOf)).toEqual([100, 0]);
   });
 
@@ -297,7 +302,7 @@ describe('a route that somebody edits during the rollout', () => {
 
     expect(gatewayApi.current(read(edited), target, record)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('weight of b to 500'),
+      problem: expect.stringContaining('weight of b was changed to 500'),
     });
     expect(planned(edited, 2000, record)).toMatchObject({
       ok: false,
@@ -317,7 +322,7 @@ describe('a route that somebody edits during the rollout', () => {
 
     expect(current(edited)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('spec.rules[0] lost its entry of Service checkout'),
+      problem: expect.stringContaining('spec.rules[0] lost its backend for Service checkout'),
     });
     expect(planned(edited, 2000, original).ok).toBe(false);
     expect(gatewayApi.restore(read(edited), target, original, guard)).toEqual([]);
@@ -338,7 +343,7 @@ describe('a route that somebody edits during the rollout', () => {
 
     expect(gatewayApi.current(read(edited), target, record)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('add up to 100 in place of 1000'),
+      problem: expect.stringContaining('add up to 100 instead of 1000'),
     });
     expect(entries(set(edited, 1000, record)).map(weightOf)).toEqual([900, 100, 1000]);
   });
@@ -358,7 +363,7 @@ describe('a route that somebody edits during the rollout', () => {
 
     expect(gatewayApi.current(read(edited), target, record)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('lost an entry of the canary'),
+      problem: expect.stringContaining('lost a canary backend'),
     });
     expect(entries(set(edited, 1000, record)).map(weightOf)).toEqual([90, 10, 90, 10]);
   });

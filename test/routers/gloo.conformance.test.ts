@@ -91,7 +91,7 @@ const broken: RouterFixture['broken'] = [
     'route-not-accepted',
     /RouteTable shop\/checkout.*matcher/,
   ),
-  wrong('a route that Gloo rejects, in numbers', one([single(kube('checkout'))], 2), 'route-not-accepted', /rejects/),
+  wrong('a route that Gloo rejects, in numbers', one([single(kube('checkout'))], 2), 'route-not-accepted', /rejected/),
   wrong(
     'a route that Gloo warns of',
     one([single(kube('checkout'))], 'Warning', 'no virtual service'),

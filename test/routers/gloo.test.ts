@@ -134,7 +134,7 @@ describe('which destinations lead to the Service', () => {
     const findings = check(routeOf([single(upstream(long))]), to).filter(({ severity }) => severity === 'error');
 
     expect(findings.map(({ message, advice }) => `${message} ${advice}`)).toEqual([
-      expect.stringMatching(/has a name too long to know Name the Service itself/),
+      expect.stringMatching(/Service c+-canary .*truncated.*`kube: /),
     ]);
   });
 });
@@ -189,7 +189,7 @@ describe('what Gloo says', () => {
   test('a warning is waited out: mostly discovery has not made the canary’s Upstream yet', () => {
     expect(verify('Warning', 'upstream not found')).toEqual({
       kind: 'pending',
-      waitingFor: 'Gloo to take RouteTable shop/checkout (upstream not found)',
+      waitingFor: 'Gloo to accept RouteTable shop/checkout (upstream not found)',
       taken: true,
     });
   });

@@ -102,7 +102,7 @@ const broken: RouterFixture['broken'] = [
     'a negative weight',
     routes(to('checkout', 101), to('search', -1)),
     'route-unreadable',
-    /spec\.http\[0\]\.route.*0/,
+    /spec\.http\[0\]\.route.*non-negative/,
   ),
   wrong('a destination without a host', routes({ destination: {} }), 'route-unreadable', /spec\.http\[0\]\.route/),
   wrong('weights of 0 only', routes(to('checkout', 0), to('search', 0)), 'istio-zero-weights', /0/),

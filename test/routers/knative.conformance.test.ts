@@ -64,7 +64,7 @@ const broken: RouterFixture['broken'] = [
     'traffic that is split already',
     worldWith([pin(STABLE, 90), pin('checkout-00006', 10)]),
     'route-already-split',
-    /checkout-00007.*90 %.*checkout-00006.*10 %/,
+    /checkout-00007.*90%.*checkout-00006.*10%/,
   ),
   wrong(
     'traffic that another revision has',
@@ -79,7 +79,7 @@ const broken: RouterFixture['broken'] = [
       status: { ...fieldsOf(object['status']), traffic: [pin('checkout-00006', 70), pin(STABLE, 30)] },
     })),
     'knative-traffic-moving',
-    /\(checkout-00006 70 %.*checkout-00007 30 %\)/,
+    /\(checkout-00006 70%.*checkout-00007 30%\)/,
   ),
   wrong('stable named twice without a tag', worldWith([pin(STABLE, 100), pin(STABLE, 0)]), 'knative-duplicate-target'),
   wrong(

@@ -105,7 +105,7 @@ describe('traffic of a Service of Knative', () => {
 
     expect(knative.current(seen(object), target, original)).toMatchObject({
       ok: false,
-      problem: /another revision has 10 %/,
+      problem: /another revision has 10%/,
     });
     expect(knative.plan(seen(object), target, weightOnly(500), guard, original)).toMatchObject({ ok: false });
   });
@@ -117,8 +117,7 @@ describe('traffic of a Service of Knative', () => {
 
     expect(knative.verify(seen(object), target, weightOnly(500), original)).toEqual({
       kind: 'pending',
-      waitingFor:
-        'Knative to route by Service shop/checkout (IngressNotConfigured: Ingress has not yet been reconciled.)',
+      waitingFor: 'Knative to apply Service shop/checkout (IngressNotConfigured: Ingress has not yet been reconciled.)',
     });
   });
 });

@@ -75,7 +75,7 @@ describe('whom the policy is for', () => {
 
   test('one of a consumer is for callers of its namespace, which is said', () => {
     expect(check(routeOf(plain, ref, { labels: { 'kuma.io/policy-role': 'consumer' } }))).toEqual([
-      expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*consumer's/),
+      expect.stringMatching(/warning route-partial-split .*MeshHTTPRoute shop\/checkout.*consumer policy/),
     ]);
   });
 
@@ -91,7 +91,7 @@ describe('rules without backends', () => {
     const world = worldOf([{ ref, object: routeOf([toOf([ruleOf([byName('checkout')]), empty])]) }]);
 
     expect(kuma.check(read(world), target).map(({ advice }) => advice)).toEqual([
-      'Write what it means: `backendRefs: [{ kind: MeshService, name: checkout, namespace: shop, port: PORT }]`.',
+      'Add `backendRefs: [{ kind: MeshService, name: checkout, namespace: shop, port: PORT }]`.',
     ]);
   });
 

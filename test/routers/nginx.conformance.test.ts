@@ -117,7 +117,7 @@ const broken: RouterFixture['broken'] = [
     "an Ingress of F5's controller",
     of(ours, { annotations: { 'nginx.org/mergeable-ingress-type': 'minion' } }),
     'nginx-other-controller',
-    /F5's/,
+    /F5 NGINX/,
   ),
   wrong(
     'an Ingress that Flagger owns',

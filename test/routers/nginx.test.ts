@@ -169,7 +169,7 @@ describe('what others do meanwhile', () => {
     const { world, original } = started(plain(), 500);
     const changed = annotate(world, changes);
 
-    expect(driver().share(changed, original)).toMatch(/canary-weight\] is no weight of ours any more/);
+    expect(driver().share(changed, original)).toMatch(/canary-weight\] no longer holds a weight/);
     expect(driver().share(driver().set(changed, 500, original), original)).toBe(500);
     expect(driver().share(driver().set(driver().back(changed, original), 0, original), original)).toBe(0);
   });
@@ -196,7 +196,7 @@ describe('what others do meanwhile', () => {
 
     expect(nginx.plan(driver().read(other), target, want, guard, original)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('so that another controller may read it'),
+      problem: expect.stringContaining('A different controller may serve it'),
     });
     for (const request of driver().planned(world, 2000, original)) expect(send(other, request)).toBeNull();
     expect(nginx.verify(driver().read(other), target, { ...want, canary: 0 })).toMatchObject({ kind: 'refused' });
@@ -210,7 +210,7 @@ describe('what others do meanwhile', () => {
     });
     const want = { canary: 2000, cohort: null, mirror: 0 };
 
-    expect(driver().share(moved, original)).toMatch(/shop\.example\/ does not lead to Service checkout any more/);
+    expect(driver().share(moved, original)).toMatch(/shop\.example\/ no longer routes to Service checkout/);
     expect(nginx.plan(driver().read(moved), target, want, guard, original)).toMatchObject({ ok: false });
     expect(annotationsOf(objectAt(driver().back(moved, original), made))[`${NGINX}canary-weight`]).toBe('0');
   });
@@ -256,7 +256,7 @@ describe('an Ingress that does not show whose it is', () => {
   test('is told by the class, with the way on where its controller is known', () => {
     expect(told('tailscale')).toMatchObject({ wayOut: expect.stringContaining('route: replicas') });
     expect(told('public')).toMatchObject({
-      whose: 'is of class public, which does not tell its controller',
+      whose: 'has class public, which does not identify its controller',
       wayOut: expect.stringContaining('nginx/checkout'),
     });
   });
@@ -279,7 +279,7 @@ describe('an Ingress whose class says nothing', () => {
 
   test('is refused where that is Traefik, which would take the canary’s for a second rule', () => {
     expect(found(servedBy('traefik'))).toEqual([]);
-    expect(nginx.others?.(servedBy('traefik'))?.whose).toMatch(/^is served by Traefik, which does not split it/);
+    expect(nginx.others?.(servedBy('traefik'))?.whose).toMatch(/^is served by Traefik, which does not support/);
     expect(messages(ingressWorld(servedBy('traefik')), 'error')).toEqual([
       expect.stringMatching(/nginx-other-controller .*Traefik/),
     ]);
@@ -295,7 +295,7 @@ describe('the check', () => {
 
   test.each([
     ['a class that says nothing', { spec: { ingressClassName: 'public' } }, /nginx-unknown-class .*public/],
-    ['no class', { spec: { ingressClassName: undefined } }, /nginx-unknown-class .*names/],
+    ['no class', { spec: { ingressClassName: undefined } }, /nginx-unknown-class .*no ingress class/],
     ['cookie affinity', { annotations: { [`${NGINX}affinity`]: 'cookie' } }, /route-version-affinity/],
   ])('warns of %s', (_name, more, message) => {
     expect(messages(ingressWorld(plain(more)), 'error')).toEqual([]);

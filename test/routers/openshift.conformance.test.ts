@@ -200,7 +200,7 @@ const oneBackendOf = (object: KubeObject): OneBackend => ({
   },
   'health checks': {
     how: 'not touched',
-    source: `${TEMPLATE}: pods are checked from the second on (ActiveEndpoints), by a connection each 5 s, whichever Service they are of`,
+    source: `${TEMPLATE}: pods are checked from the second on (ActiveEndpoints), by a connection each 5s, whichever Service they are of`,
   },
   'TLS to the pods': {
     how: 'refused',

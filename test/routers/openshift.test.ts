@@ -70,19 +70,19 @@ describe('what keeps clients where they are', () => {
       'a passthrough route that balances by address itself, and goes on so',
       'passthrough',
       { 'haproxy.router.openshift.io/balance': 'source' },
-      /^warning route-splits-connections .*\nwarning openshift-source-balance .*balance: source(?!.*another pod)/,
+      /^warning route-splits-connections .*\nwarning openshift-source-balance .*balance: source(?!.*different pod)/,
     ],
     [
       'a route that balances by address, with the cookie of the router',
       'edge',
       { 'haproxy.router.openshift.io/balance': 'source' },
-      /openshift-source-balance .*balance: source(?!.*another pod)/,
+      /openshift-source-balance .*balance: source(?!.*different pod)/,
     ],
     [
       'a route that balances by address alone, whose clients change pods with each weight',
       'edge',
       { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'source' },
-      /^warning openshift-source-balance .*balance: source.*another pod/,
+      /^warning openshift-source-balance .*balance: source.*different pod/,
     ],
   ])('%s', (_name, termination, annotations, expected) => {
     expect(messages(route(termination, annotations))).toMatch(expected);
@@ -131,7 +131,7 @@ describe('what a second Service would break is refused before the start', () => 
       {
         code: 'route-unsupported',
         rule: 'openshift-leastconn',
-        message: expect.stringMatching(/leastconn.*25 %/),
+        message: expect.stringMatching(/leastconn.*25%/),
         allow: 'leastconn',
       },
     ]);

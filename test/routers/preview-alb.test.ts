@@ -58,7 +58,7 @@ describe('paths within an Ingress of the AWS Load Balancer Controller', () => {
   });
 
   test.each([
-    ['asks for that header already', [asks('X-Canary', '1')], /preview-route-unsupported .*x-canary already/],
+    ['asks for that header already', [asks('X-Canary', '1')], /preview-route-unsupported .*already .*x-canary/],
     [
       'has as many conditions as AWS takes',
       [

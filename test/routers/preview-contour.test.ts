@@ -92,7 +92,7 @@ describe('routes within an HTTPProxy', () => {
     const object = proxy([{ conditions: [{ header: { name: 'X-Canary', exact: '1' } }], services: [checkout] }]);
 
     expect(refusalOf({ router: contour, ref, object, cohort: HEADER })).toMatch(
-      /preview-route-unsupported .*x-canary already/,
+      /preview-route-unsupported .*already .*x-canary/,
     );
   });
 });

@@ -88,7 +88,7 @@ describe('matches within a VirtualServer', () => {
       { ...COOKIE, name: 'my-canary' },
       [],
       [],
-      /preview-route-unsupported .*cookies.*`_`/,
+      /preview-route-unsupported .*`_` in cookie names/,
     ],
     ['a header that NGINX ignores', { ...HEADER, name: 'x_canary' }, [], [], /preview-route-unsupported .*NGINX.*`_`/],
     [
@@ -96,7 +96,7 @@ describe('matches within a VirtualServer', () => {
       HEADER,
       [{ conditions: [{ header: 'X-Canary', value: '1' }], action: { pass: 'pay' } }],
       [],
-      /preview-route-unsupported .*x-canary already/,
+      /preview-route-unsupported .*already .*x-canary/,
     ],
     [
       'an upstream of the name',

@@ -98,8 +98,8 @@ describe('a route beside an HTTPRoute', () => {
 
     const text = refusal(gatewayApi, ref, { parentRefs, rules }, HEADER);
 
-    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*elsewhere/);
-    else expect(text).not.toContain('cannot lead requests');
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*another backend/);
+    else expect(text).not.toContain('preview-route-unsupported');
   });
 
   test('is refused where the rules ask for that header already', () => {

@@ -72,7 +72,7 @@ describe('the share of pods', () => {
     expect(podsFor(10_000, 4)).toBeNull();
     expect(expressibleSteps([1000, 10_000], 20)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('100 % is out of reach'),
+      problem: expect.stringContaining('100% is out of reach'),
     });
   });
 });
@@ -98,7 +98,7 @@ describe('the steps that pods can express', () => {
 
   test('a first step of more than twice what was asked names the pods that it needs', () => {
     expect(tooCoarse(500, 4)).toBe(
-      '5 % was asked for first, but one canary pod beside 4 stable pods gets 20 %: that needs at least 9 stable pods',
+      '5% was asked for first, but one canary pod beside 4 stable pods gets 20%: that needs at least 9 stable pods',
     );
     expect(tooCoarse(500, 8)).not.toBeNull();
     expect(tooCoarse(500, 9)).toBeNull();
@@ -201,19 +201,19 @@ describe('the router', () => {
       'the controller has not seen the change',
       deployment('checkout-canary', 1, { observedGeneration: 1 }, 2),
       [slice(['checkout-canary-6f-aaaaa'])],
-      /the controller to see/,
+      /the Deployment controller to observe/,
     ],
     [
       'a pod is not ready',
       deployment('checkout-canary', 1, { readyReplicas: 0 }),
       [],
-      /1 ready pods of the canary \(0 are\)/,
+      /1 ready canary pods \(currently 0\)/,
     ],
     [
       'the endpoint is missing',
       deployment('checkout-canary', 1),
       [slice(['checkout-5c-aaaaa'])],
-      /1 endpoints of the canary in Service checkout \(0 are\)/,
+      /1 canary endpoints in Service checkout \(currently 0\)/,
     ],
   ])('waits while %s', (_name, canary, slices, text) => {
     expect(

@@ -116,7 +116,7 @@ describe('several objects', () => {
     const apart = write(world, second, { ...object, metadata: { ...object.metadata, annotations } });
 
     expect(driver.share(apart, original)).toBe(
-      'Ingress shop/checkout-canary gives the canary 5 %, Ingress shop/shop-checkout-canary 10 %',
+      'Ingress shop/checkout-canary gives the canary 5%, Ingress shop/shop-checkout-canary 10%',
     );
     expect(driver.planned(apart, 500, original).map(({ ref }) => ref.name)).toEqual([second.name]);
     expect(driver.share(driver.set(apart, 500, original), original)).toBe(500);
@@ -170,11 +170,11 @@ describe('a copy that another controller may read', () => {
     });
     const seen = driver.read(other);
 
-    expect(driver.share(other, original)).toContain(`spec.${field} is "other", and `);
+    expect(driver.share(other, original)).toContain(`spec.${field} is "other", but `);
     expect(router.verify(seen, target, weightOnly(500), original)).toMatchObject({
       kind: 'refused',
       code: 'route-changed',
-      reason: expect.stringContaining('another controller may read it'),
+      reason: expect.stringContaining('A different controller may serve it'),
     });
     expect(router.plan(seen, target, weightOnly(2000), guard, original)).toMatchObject({ ok: false });
     for (const request of driver.planned(moved, 2000, original)) expect(send(other, request)).toBeNull();

@@ -133,7 +133,7 @@ describe('an Ingress', () => {
       withSpec(now(moved), { rules: [{ ...fieldsOf(first), http: { paths } }, second] }),
     );
 
-    expect(driver.share(lost, original)).toMatch(/has no entry of the canary/);
+    expect(driver.share(lost, original)).toMatch(/has no canary backend/);
     expect(services(driver.set(lost, 500, original))).toEqual(services(moved));
     expect(now(driver.restore(lost, original))['spec']).toEqual(several['spec']);
   });

@@ -216,7 +216,7 @@ const broken: RouterFixture['broken'] = [
     'route-unreadable',
     /spec\.failover/,
   ),
-  wrong('no service at all', worldFor(objectFor(HTTP, null)), 'route-unreadable', /spec\.weighted.*there/),
+  wrong('no service at all', worldFor(objectFor(HTTP, null)), 'route-unreadable', /spec\.weighted is missing/),
   wrong(
     'a service whose stable Service has weight 0',
     worldFor(weighted([entry('checkout', 0), entry('b', 1)])),

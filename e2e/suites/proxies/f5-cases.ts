@@ -111,7 +111,7 @@ export const F5_ROUTE_CASES: readonly ProxyCase[] = [
   }),
   one({
     name: 'a route that ends in /',
-    told: /to which NGINX redirects/,
+    told: /NGINX no longer redirects/,
     objects: server({ path: '/pay/', action: PASS }),
     questions: [{ path: '/pay' }, { path: '/pay/now' }],
   }),

@@ -58,7 +58,7 @@ const SETTINGS: readonly Setting[] = [
     tls: { termination: 'passthrough' },
     questions: Array.from({ length: 4 }, () => ({ path: '/' })),
     keepsPod: true,
-    told: /clients of stable change pods too/,
+    told: /Stable's clients change pods too/,
   },
 ];
 

@@ -19,7 +19,7 @@ const OTHERS: readonly (readonly [
   inputs: Readonly<Record<string, string>>,
   stable: RegExp,
 ])[] = [
-  ['opensearch', 'refuses a field of text', both('workload:{{deployment}}'), /cannot answer.*keyword field/],
+  ['opensearch', 'refuses a field of text', both('workload:{{deployment}}'), /rejected the query.*keyword field/],
   [
     'opensearch',
     'matches a keyword whole',
@@ -27,15 +27,20 @@ const OTHERS: readonly (readonly [
     /,90\]\]\}\],"fail/,
   ],
   ['opensearch', 'answers a GET', PROXIED, /,90\]\]/],
-  ['opensearch', 'names a wrong query', both('kubernetes.pod.name:/{{pods}}/ AND ('), /cannot answer.*Failed to parse/],
-  ['opensearch', 'names a missing index', { 'store-settings': 'index: none-*' }, /no index has the name/],
+  [
+    'opensearch',
+    'names a wrong query',
+    both('kubernetes.pod.name:/{{pods}}/ AND ('),
+    /rejected the query.*Failed to parse/,
+  ],
+  ['opensearch', 'names a missing index', { 'store-settings': 'index: none-*' }, /no index matches/],
   [
     'influxdb',
     'takes the differences of counters',
     both(`SELECT non_negative_difference(max(total)) ${WHERE}`),
     /,48\]\]/,
   ],
-  ['influxdb', 'names a wrong query', both(`SELECT sum( ${WHERE}`), /cannot answer.*error parsing/],
+  ['influxdb', 'names a wrong query', both(`SELECT sum( ${WHERE}`), /rejected the query.*error parsing/],
   ['influxdb', 'names a missing database', { 'store-settings': 'database: none' }, /check `database`/],
   [
     'cloudwatch',
@@ -44,7 +49,7 @@ const OTHERS: readonly (readonly [
     /,90\]\]\}\],"failures":\[\]/,
   ],
   ['graphite', 'counts without pods', { 'store-settings': '' }, /"pod":null.*,90\]\]/],
-  ['graphite', 'names a wrong query', both('nothing(stats_counts.{{pods}})'), /cannot answer.*nothing/],
+  ['graphite', 'names a wrong query', both('nothing(stats_counts.{{pods}})'), /rejected the query.*nothing/],
   ['graphite', 'refuses buckets finer than its points', { 'store-settings': 'bucket: 5s' }, /10 s apart/],
 ];
 

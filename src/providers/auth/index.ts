@@ -98,7 +98,7 @@ const awaited = (login: () => Promise<Obtained>, { signal, timeoutMs }: HttpOpti
     };
     const giveUp = (): void => end(problem('the request was cancelled'));
     const timer = setTimeout(
-      () => end(problem(`timed out after ${timeoutMs / 1000} s waiting for credentials`)),
+      () => end(problem(`timed out after ${timeoutMs / 1000}s waiting for credentials`)),
       timeoutMs,
     );
     signal.addEventListener('abort', giveUp);

@@ -255,7 +255,7 @@ const shortRange = (query: Measured, raw: readonly LabelledSeries[]): Finding | 
   return finding(
     'query-range-too-short',
     whereOf(query),
-    `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000} s, and a rate needs two samples.`,
+    `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
     'Use [{{window}}], which covers at least four scrapes.',
   );
 };

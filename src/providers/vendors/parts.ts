@@ -9,7 +9,7 @@ export const invalid = (words: string): Result<never, Refusal> => problem({ kind
 
 /** A point that spans several buckets would count for one of them, before it is whole. */
 export const tooCoarse = (seconds: number): Result<never, Refusal> =>
-  invalid(`its data points are ${seconds} s apart. Set \`bucket\` in \`store-settings\` to a multiple of that`);
+  invalid(`its data points are ${seconds}s apart. Set \`bucket\` in \`store-settings\` to a multiple of that`);
 
 export const json = (value: unknown, type = 'application/json'): NonNullable<ProviderRequest['body']> => ({
   type,

@@ -89,7 +89,7 @@ const stickinessFindings = (route: Route, rule: Rule): readonly Finding[] => {
     routeFinding(
       'route-version-affinity',
       route,
-      `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds} s`}. Clients stay on the version that served their first request, even at weight 0`,
+      `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds}s`}. Clients stay on the version that served their first request, even at weight 0`,
       'If the target groups are not sticky themselves, disable it or set `"durationSeconds":1`. If they are, a short duration moves users to a different stable pod. After a rollback, users return to stable when the canary target group is removed.',
     ),
   ];

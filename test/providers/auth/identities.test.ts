@@ -108,11 +108,11 @@ describe('after google-github-actions/auth', () => {
   });
 
   test.each([
-    [{ credential_source: { url: 'https://machine.test/token' } }, 'never asked'],
-    [{ credential_source: { executable: { command: 'a' } } }, 'never asked'],
-    [{ credential_source: { file: '/f' } }, 'holds no OIDC token'],
-    [{ type: 'authorized_user' }, 'is no `external_account`'],
-    [{ type: 'service_account', private_key: 'cut' }, 'is no key'],
+    [{ credential_source: { url: 'https://machine.test/token' } }, 'not supported'],
+    [{ credential_source: { executable: { command: 'a' } } }, 'not supported'],
+    [{ credential_source: { file: '/f' } }, 'does not contain an OIDC token'],
+    [{ type: 'authorized_user' }, 'is not of type `external_account`'],
+    [{ type: 'service_account', private_key: 'cut' }, 'is not a valid key'],
   ])('a file with %j is refused before any request', async (change, words) => {
     const { ask, requests } = withFile({ ...FEDERATED, ...change });
 

@@ -26,7 +26,7 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     faults.answer = ({ url }) => (url.origin === STORE ? null : [503, '']);
 
     expect(await askFor(27)).toEqual(['data']);
-    expect(await askFor(1)).toEqual([expect.stringContaining('failed: runner.test answered 503')]);
+    expect(await askFor(1)).toEqual([expect.stringContaining('failed: runner.test returned HTTP 503')]);
     faults.answer = () => null;
     expect(await askFor(1)).toEqual(['data']);
   });
@@ -61,7 +61,7 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     const { ask, faults } = jobWith(text);
     faults.answer = ({ body }) => (body === '' ? null : [200, '<html>Sign in</html>']);
 
-    expect(await ask()).toContain('answered without');
+    expect(await ask()).toContain('returned no');
   });
 
   test('asks nobody without an OIDC token, without an identity, or for another origin', async () => {
@@ -72,7 +72,7 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     ] as const;
 
     expect(await jobs[0].ask()).toContain('`permissions: id-token: write`');
-    expect(await jobs[1].ask()).toContain('never asked for');
+    expect(await jobs[1].ask()).toContain('never used');
     expect(await jobs[2].ask(`${STORE}.other.test/`)).toContain(`go to ${STORE} only`);
     expect(jobs.flatMap(({ requests }) => requests)).toEqual([]);
   });
@@ -84,7 +84,7 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     const asked = ask(STORE, { ...OPTIONS, signal: cancel.signal });
     cancel.abort();
 
-    expect(await asked).toContain('given up');
-    expect(await ask(STORE, { ...OPTIONS, timeoutMs: 1 })).toContain('no credentials came');
+    expect(await asked).toContain('cancelled');
+    expect(await ask(STORE, { ...OPTIONS, timeoutMs: 1 })).toContain('waiting for credentials');
   });
 });

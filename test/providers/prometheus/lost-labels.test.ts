@@ -18,7 +18,7 @@ describe('a canary that counts under other labels than stable', () => {
     expect(await canaryOf('r{code="200"} 90\n', 'r{status_code="200"} 4\nr{status_code="500"} 5\n')).toMatchObject({
       kind: 'error',
       code: 'metric-invalid',
-      message: "the canary's series have no label `code`, by which `failures` are counted",
+      message: "the canary's series are missing the label `code`, which `failures` filters on",
     });
   });
 

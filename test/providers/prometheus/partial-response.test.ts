@@ -32,12 +32,12 @@ describe('an answer that is not all', () => {
       'PromQL warning: bucket label "le" is missing or has a malformed value of "" for metric name "latency" (1:25)',
     ],
   ])('is an error in the words of %s', (_who, warning) => {
-    expect(messageOf({ warnings: [warning] })).toBe(`metrics-unreachable: it answered only in part: ${warning}`);
+    expect(messageOf({ warnings: [warning] })).toBe(`metrics-unreachable: partial response: ${warning}`);
   });
 
   test('is an error where VictoriaMetrics marks it', () => {
     expect(messageOf({ isPartial: true })).toBe(
-      'metrics-unreachable: it answered only in part: not all of its storage nodes answered',
+      'metrics-unreachable: partial response: some storage nodes did not respond',
     );
   });
 
@@ -56,7 +56,7 @@ describe('an answer that is not all', () => {
   });
 
   test('is an error also where the reason has a form that nobody knows', () => {
-    expect(messageOf({ warnings: [{ code: 1 }] })).toContain('only in part');
+    expect(messageOf({ warnings: [{ code: 1 }] })).toContain('partial response');
   });
 });
 

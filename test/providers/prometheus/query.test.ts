@@ -64,19 +64,19 @@ describe('VictoriaMetrics', () => {
 
 describe('a refusal', () => {
   test.each([
-    [401, 'no org id\n', 'it refused the credentials (401): no org id'],
+    [401, 'no org id\n', 'the credentials were rejected (HTTP 401): no org id'],
     [
       403,
       '{"message":"Missing Authentication Token"}',
-      'it refused the credentials (403): Missing Authentication Token',
+      'the credentials were rejected (HTTP 403): Missing Authentication Token',
     ],
     [
       401,
       '{"status":"error","error":"invalid\\n::error::token"}',
-      'it refused the credentials (401): invalid ::error::token',
+      'the credentials were rejected (HTTP 401): invalid ::error::token',
     ],
-    [403, '<html><title>403 Forbidden</title>…', 'it refused the credentials (403): 403 Forbidden'],
-    [401, '', 'it refused the credentials (401)'],
+    [403, '<html><title>403 Forbidden</title>…', 'the credentials were rejected (HTTP 403): 403 Forbidden'],
+    [401, '', 'the credentials were rejected (HTTP 401)'],
   ])('%i says why in the words of the store: %s', async (status, body, message) => {
     const { ask } = await asking(status, body);
 
@@ -89,7 +89,7 @@ describe('a refusal', () => {
     });
 
     expect(await ask('up', null, signal)).toMatchObject({
-      problem: { message: 'it refused the credentials (401): wrong password ***' },
+      problem: { message: 'the credentials were rejected (HTTP 401): wrong password ***' },
     });
   });
 });
@@ -116,7 +116,7 @@ test('nothing behind localhost says whose machine that is', async () => {
   });
 
   expect(await ask('up', null, signal)).toMatchObject({
-    problem: { message: expect.stringContaining('this is the runner itself') },
+    problem: { message: expect.stringContaining('is the runner itself') },
   });
 });
 

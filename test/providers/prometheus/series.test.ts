@@ -227,6 +227,6 @@ describe('a check of a histogram that is not found', () => {
       'topk(3, {__name__="d_bucket"})': vector({ metric: { __name__: 'd_bucket', job: 'shop' }, value: [1, '1'] }),
     });
 
-    expect(found).toMatchObject([{ message: expect.stringContaining('Labels it does not have: a.') }]);
+    expect(found).toMatchObject([{ message: expect.stringContaining('Unknown labels: a.') }]);
   });
 });

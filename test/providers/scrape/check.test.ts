@@ -94,7 +94,7 @@ describe('a check', () => {
         code: 'forbidden',
         message: naming('s-1', 'User "ci" cannot get "pods/proxy"'),
         where: 'scrape',
-        advice: naming('`get` `pods/proxy`'),
+        advice: naming('`get` on `pods/proxy`'),
         rule: 'scrape-forbidden',
       },
     ]);
@@ -105,7 +105,7 @@ describe('a check', () => {
     world.cluster.interfere(() => ({ kind: 'forbidden', message: 'pods: no' }));
 
     expect((await createScrape({ ...world, spec: SPEC }).check([counted()], signal)).findings).toMatchObject([
-      { rule: 'scrape-forbidden', message: naming('pods: no'), advice: naming('`list` `pods`') },
+      { rule: 'scrape-forbidden', message: naming('pods: no'), advice: naming('`list` on `pods`') },
     ]);
   });
 
@@ -120,7 +120,7 @@ describe('a check', () => {
   test('warns of pods that do not answer while others do', async () => {
     const { findings } = await checkOf({ 's-1': requestsTotal(1), 's-2': { status: 404, body: '' } });
 
-    expect(findings).toMatchObject([{ rule: 'scrape-partial', message: naming('2', '1', 's-2', '404') }]);
+    expect(findings).toMatchObject([{ rule: 'scrape-partial', message: naming('1 of 2', 's-2', '404') }]);
   });
 
   test('warns of pods that send so much that they are read in turn', async () => {

@@ -60,7 +60,7 @@ describe('pods behind an API server', () => {
         severity: 'error',
         code: 'forbidden',
         message: expect.stringMatching(/User "ci" cannot get resource "pods\/proxy"/),
-        advice: expect.stringContaining('`get` `pods/proxy`'),
+        advice: expect.stringContaining('`get` on `pods/proxy`'),
       },
     ]);
   });

@@ -58,11 +58,11 @@ describe('where pods have their metrics', () => {
       [service, monitor('ServiceMonitor', { team: 'a' }, { endpoints: [{ port: 'web' }] })],
     ],
     [
-      'http:9102/metrics the name of the port',
+      'http:9102/metrics the port name',
       [service, monitor('ServiceMonitor', { team: 'b' }, { endpoints: [{ port: 'web' }] })],
     ],
     [
-      'http:9102/metrics the name of the port',
+      'http:9102/metrics the port name',
       [monitor('PodMonitor', {}, { podMetricsEndpoints: [{ port: 'http', path: '/../x' }] })],
     ],
   ])('is found: %s', async (place, objects) => expect(await first(objects)).toBe(place));

@@ -73,19 +73,19 @@ describe('where a pod is read', () => {
     expect(endpointOf(podNamed('s-1'), AUTO)).toEqual({
       ok: false,
       problem:
-        'Pod s-1 does not say where its metrics are: looked for the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.',
+        'Pod s-1 does not declare a metrics endpoint in the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.',
     });
   });
 
   test.each<[string, Readonly<Record<string, string>>, string]>([
-    ['does not want it', { scrape: 'false', port: '80' }, 'Pod s-1 says prometheus.io/scrape: "false".'],
+    ['does not want it', { scrape: 'false', port: '80' }, 'Pod s-1 has the annotation prometheus.io/scrape: "false".'],
     [
       'names a strange scheme',
       { port: '80', scheme: 'file' },
-      'Pod s-1: "file" is no scheme; http and https are known.',
+      'Pod s-1: the scheme "file" is not supported. Use http or https.',
     ],
-    ['has a port that is too high', { port: '70000' }, 'Pod s-1: 70000 is no port.'],
-    ['has no port', { port: '0' }, 'Pod s-1: 0 is no port.'],
+    ['has a port that is too high', { port: '70000' }, 'Pod s-1: 70000 is not a valid port.'],
+    ['has no port', { port: '0' }, 'Pod s-1: 0 is not a valid port.'],
   ])('of a pod that %s is a problem', (_name, said, problem) => {
     const annotations = Object.fromEntries(
       Object.entries(said).map(([name, value]) => [`prometheus.io/${name}`, value]),
@@ -112,7 +112,7 @@ describe('where a pod is read', () => {
 
     expect(endpointOf(podNamed('s-1', { annotations }), AUTO)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('is no path to read metrics from'),
+      problem: expect.stringContaining('is not a valid metrics path'),
     });
   });
 

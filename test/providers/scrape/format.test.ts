@@ -100,7 +100,7 @@ something_weird{problem="division by zero"} +Inf -3982045
     `a{b="${'x'.repeat(20_000)}"} 1`,
     `a{${Array.from({ length: 65 }, (_, index) => `l${index}="1"`).join(',')}} 1`,
   ])('takes nothing where a line is %s', (line) => {
-    expect(parsed(`good 1\n${line}\n`)).toBe('line 2 is no sample of the Prometheus text format');
+    expect(parsed(`good 1\n${line}\n`)).toBe('line 2 is not a valid sample in the Prometheus text format');
   });
 
   test('ends at # EOF', () => {

@@ -200,12 +200,12 @@ describe('missing data', () => {
 
   test.each<[string, Page, string]>([
     ['refuse', { kind: 'unreachable', message: 'connection refused' }, 's-1: connection refused'],
-    ['answer with an error', { status: 500, body: '' }, 's-1: it answered 500'],
-    ['lead elsewhere', { status: 302, body: '' }, 's-1: it answered 302: redirects are not followed'],
+    ['answer with an error', { status: 500, body: '' }, 's-1: HTTP 500'],
+    ['lead elsewhere', { status: 302, body: '' }, 's-1: HTTP 302: redirects are not followed'],
     [
       'send something else',
       '<html>',
-      's-1: its answer is no metrics: line 1 is no sample of the Prometheus text format',
+      's-1: the response is not valid metrics: line 1 is not a valid sample in the Prometheus text format',
     ],
     ['must not be asked', { kind: 'forbidden', message: 'pods/proxy: no' }, 's-1: pods/proxy: no'],
   ])('of all pods, which %s, is an error and not zero', async (_name, page, words) => {
@@ -217,7 +217,7 @@ describe('missing data', () => {
         arm: 'stable',
         kind: 'error',
         code: 'metrics-unreachable',
-        message: `no metrics from all 2 pods that were asked: ${words}`,
+        message: `no metrics from any of the 2 pods scraped: ${words}`,
         retryAfterMs: null,
       },
     ]);

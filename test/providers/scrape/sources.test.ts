@@ -266,7 +266,7 @@ describe('sources by their inputs', () => {
       { resource: 'pods/proxy', verbs: [], optional: ['get'], namespace: 'ingress' },
       { resource: 'services', verbs: ['get'], optional: undefined, namespace: 'ingress' },
     ]);
-    expect(rights.find(({ resource }) => resource === 'pods/proxy')?.why).toContain('every GET on every port');
+    expect(rights.find(({ resource }) => resource === 'pods/proxy')?.why).toContain('any GET on any port');
   });
 
   test('that read pods have the plan say how far their right reaches', () => {

@@ -33,14 +33,14 @@ describe('the inputs of a store', () => {
     ['datadog', counting('sum:a{service:checkout}'), 'no release could fail'],
     ['datadog', counting('sum:a{a:{{target-group}}}'), 'unknown placeholder'],
     ['cloudwatch', { 'store-settings': '' }, 'needs `region`'],
-    ['cloudwatch', counting('Average A B C={{target-group}}'), 'must count'],
+    ['cloudwatch', counting('Average A B C={{target-group}}'), 'must be a count'],
     ['graphite', { 'store-url': '' }, '`store-url` is missing'],
-    ['newrelic', counting("SELECT count(*) FROM Log WHERE a = '{{deployment}}' SINCE 1 hour ago"), 'leave `SINCE` out'],
+    ['newrelic', counting("SELECT count(*) FROM Log WHERE a = '{{deployment}}' SINCE 1 hour ago"), 'remove `SINCE`'],
     ['newrelic', counting('SELECT count(*) FROM Log WHERE a = {{deployment}}'), 'must stand in quotes'],
-    ['opensearch', counting('pod:/{{pods}}/ and status >= 500'), "Kibana's language"],
+    ['opensearch', counting('pod:/{{pods}}/ and status >= 500'), 'KQL'],
     ['influxdb', counting('SELECT sum(a) FROM b WHERE pod =~ /{{pods}}/; DROP DATABASE c'), 'without `;` or `INTO`'],
-    ['splunk', counting('a={{deployment}} | delete'), 'must select events'],
-    ['splunk', counting('a={{deployment}} `macro`'), 'no macro'],
+    ['splunk', counting('a={{deployment}} | delete'), 'must return raw events'],
+    ['splunk', counting('a={{deployment}} `macro`'), 'without macros'],
   ])('of %s with %j have one mistake: %s', (name, inputs, words) => {
     expect(mistakes(given(name, inputs))).toEqual([expect.stringContaining(words)]);
   });

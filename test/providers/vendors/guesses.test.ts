@@ -47,7 +47,7 @@ describe('`failures` of a metrics provider', () => {
     ['loki', '{a="b"} |~ "{{pods}}"', 'is a regular expression'],
     ['influxdb', 'SELECT sum(a) FROM {{namespace}} WHERE pod =~ /{{pods}}/', 'not in quotes'],
     ['graphite', 'a{b="{{deployment}}"}', 'language: promql'],
-    ['splunk-observability', `${FLOW}, rollup='max').delta()`, 'may give a rate'],
+    ['splunk-observability', `${FLOW}, rollup='max').delta()`, 'may return a rate'],
     [
       'newrelic',
       "SELECT count(apm.service.error.count) FROM Metric WHERE service.name = 'a' AND k8s.pod.name RLIKE '{{pods}}'",
@@ -63,11 +63,11 @@ describe('`failures` of a metrics provider', () => {
     ['loki', '{pod=~"{{pods}}"} | line_format "{{.path}}" | a="{{nmespace}}"', 'did you mean `namespace`'],
     ['loki', '{pod="{{pods}}"}', 'is a regular expression'],
     ['opensearch', 'pod:/{{pods}}/ AND status >= 500', 'status:>=500'],
-    ['azure', 'AppRequests | where AppRoleName == "{{deployment}}" | summarize count()', 'the rows themselves'],
+    ['azure', 'AppRequests | where AppRoleName == "{{deployment}}" | summarize count()', 'raw rows'],
     ['splunk-observability', `${FLOW}, rollup='count')`, 'counts data points'],
-    ['splunk-observability', `${FLOW})`, 'must count'],
+    ['splunk-observability', `${FLOW})`, 'must be a count'],
     ['cloudwatch', ALB_UNANSWERED.failures.replaceAll(' - ', '-'), 'put spaces around'],
-    ['cloudwatch', ALB_UNANSWERED.failures.replace(' - ', '+'), 'without `+`'],
+    ['cloudwatch', ALB_UNANSWERED.failures.replace(' - ', '+'), 'cannot contain `+`'],
   ])('%s refuses %s: %s', (name, text, words) => {
     expect(withFailures(name, text).errors).toEqual([expect.stringContaining(words)]);
   });

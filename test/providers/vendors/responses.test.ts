@@ -112,11 +112,11 @@ describe('a response with status 200', () => {
   });
 
   test.each([
-    [{ errorClass: 'FORBIDDEN' }, UNREACHABLE, 'refused the credentials'],
-    [{ error_code: 'BAD_API_KEY' }, UNREACHABLE, 'refused the credentials'],
-    [{ errorClass: 'TOO_MANY_REQUESTS' }, UNREACHABLE, 'asked too often'],
-    [{ errorClass: 'BAD_USER_INPUT' }, INVALID, 'cannot answer the query'],
-    [{ errorClass: 'NEW' }, UNREACHABLE, 'only in part'],
+    [{ errorClass: 'FORBIDDEN' }, UNREACHABLE, 'rejected the credentials'],
+    [{ error_code: 'BAD_API_KEY' }, UNREACHABLE, 'rejected the credentials'],
+    [{ errorClass: 'TOO_MANY_REQUESTS' }, UNREACHABLE, 'rate limiting requests'],
+    [{ errorClass: 'BAD_USER_INPUT' }, INVALID, 'rejected the query'],
+    [{ errorClass: 'NEW' }, UNREACHABLE, 'partial response'],
   ])('of New Relic with the error %j is %s: %s', async (extensions, code, words) => {
     const store = await changed('newrelic', plus({ errors: [{ message: 'No.', extensions }] }));
 

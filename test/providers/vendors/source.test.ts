@@ -36,7 +36,7 @@ describe('a store of buckets', () => {
     ['counter-no-failures', [30, 30], 2],
     ['counter-running-total', [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 10],
     ['counter-fractions', [2.5, 1.3], 2],
-    ['metrics-provider-delay 2 min', [30, 30], 4],
+    ['metrics-provider-delay 2m', [30, 30], 4],
     ['query-rejected', [30, -1], 2],
   ])('is doubted before the start: %s', async (words, counts, buckets) => {
     const found = (await telling(counts).check(buckets)).map(({ rule, message }) => `${rule} ${message}`);

@@ -5,7 +5,7 @@ users: virtualservice/web
 ends: rejected route-unsupported
 rules: [route-canary-backend-exists]
 shows: [web-canary, weight 0]
-hides: [already split]
+hides: [route-already-split]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

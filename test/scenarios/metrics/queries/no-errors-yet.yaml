@@ -11,4 +11,4 @@ with:
       every: 1s
 users: httproute/web
 ends: promoted completed
-shows: [that is counted as no failures]
+shows: [counts as zero failures]

@@ -11,4 +11,4 @@ with:
       min: 99
 users: httproute/web
 ends: rolled-back metric-failed
-shows: [counted as no successes]
+shows: [counts as zero successes]

@@ -8,7 +8,7 @@ users: ingress/main
 ends: rejected route-not-found
 rules: [route-none-found]
 shows: [Ingress switch, nginx.ingress.kubernetes.io/canary]
-hides: [does not tell its controller]
+hides: [does not identify its controller]
 ---
 apiVersion: apps/v1
 kind: Deployment
