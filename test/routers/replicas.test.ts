@@ -72,7 +72,7 @@ describe('the share of pods', () => {
     expect(podsFor(10_000, 4)).toBeNull();
     expect(expressibleSteps([1000, 10_000], 20)).toMatchObject({
       ok: false,
-      problem: expect.stringContaining('100% is out of reach'),
+      problem: expect.stringContaining('100% is not possible'),
     });
   });
 });
@@ -98,7 +98,7 @@ describe('the steps that pods can express', () => {
 
   test('a first step of more than twice what was asked names the pods that it needs', () => {
     expect(tooCoarse(500, 4)).toBe(
-      '5% was asked for first, but one canary pod beside 4 stable pods gets 20%: that needs at least 9 stable pods',
+      'The first weight is 5%, but one canary pod next to 4 stable pods gets 20%. That weight needs at least 9 stable pods',
     );
     expect(tooCoarse(500, 8)).not.toBeNull();
     expect(tooCoarse(500, 9)).toBeNull();

@@ -73,7 +73,7 @@ describe.each(LOGINS)('the login `%s`', (text) => {
 
     expect(await jobs[0].ask()).toContain('`permissions: id-token: write`');
     expect(await jobs[1].ask()).toContain('never used');
-    expect(await jobs[2].ask(`${STORE}.other.test/`)).toContain(`go to ${STORE} only`);
+    expect(await jobs[2].ask(`${STORE}.other.test/`)).toContain(`sent only to ${STORE}`);
     expect(jobs.flatMap(({ requests }) => requests)).toEqual([]);
   });
 

@@ -57,6 +57,8 @@ describe('a placeholder', () => {
 
   test.each(VENDORS)('takes no value that could end a text of $name', ({ name }) => {
     for (const deployment of ['a"', "a'", 'a\\', 'a\nb', 'a}', 'a b'])
-      expect(bound(name, 'a:"{{deployment}}"', { ...VALUES, deployment })).toContain('would change the query');
+      expect(bound(name, 'a:"{{deployment}}"', { ...VALUES, deployment })).toContain(
+        'would change the structure of the query',
+      );
   });
 });

@@ -179,7 +179,7 @@ describe('an external metric', () => {
 
   test('whose answer is broken is an error', async () => {
     expect(await (await answering(200)).sample([query])).toMatchObject([
-      { code: 'metrics-unreachable', message: expect.stringContaining('no JSON object') },
+      { code: 'metrics-unreachable', message: expect.stringContaining('not a JSON object') },
     ]);
   });
 
