@@ -14,6 +14,7 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import { isRerun, isSameRun, type RunAttempt, repeats } from '../rollout/model/run-order.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Dependencies } from '../rollout/reconciler/context.ts';
+import { HEARTBEAT_MS } from '../rollout/reconciler/progress-log.ts';
 import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
 import { type Held, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
@@ -78,11 +79,16 @@ const WAIT_PAUSE_MS = 2_000;
  */
 export const recoverOpenRollout = async (input: Recovery, subject: Subject): Promise<Settled> => {
   const until = input.clock.now() + input.spec.lockWaitMs;
+  let logged = { holder: '', at: 0 };
   for (;;) {
     const settled = await settleOnce(input, subject);
     if (settled.kind !== 'held') return settled;
     if (input.clock.now() >= until || input.cancelled.aborted) return ended(lockHeld(settled.held, subject));
-    sayWaiting(input, settled.held, until);
+    const next = { holder: `${settled.held.by} ${settled.held.step}`, at: input.clock.now() };
+    if (next.holder !== logged.holder || next.at - logged.at >= HEARTBEAT_MS) {
+      sayWaiting(input, settled.held, until);
+      logged = next;
+    }
     await input.clock.sleepUntil(input.clock.now() + WAIT_PAUSE_MS, input.cancelled).catch(() => undefined);
   }
 };
@@ -138,7 +144,7 @@ const refusalBy = (input: Recovery, saved: SavedRollout, subject: Subject): Outc
 /** The same release goes on, unless `on-expired` says otherwise; any other is ended for the one that is to come. */
 const openingFor = (input: Recovery, saved: Rollout): Opening => {
   if (!isSame(input.spec, saved)) {
-    const text = `Superseded by a release of ${requestedImages(input.spec).join(', ') || 'an earlier version'}`;
+    const text = `Replaced by a release of ${requestedImages(input.spec).join(', ') || 'an earlier version'}`;
     return { why: { code: 'superseded', text, metric: null } };
   }
   const { until } = input.spec.conduct;

@@ -64,7 +64,7 @@ describe.concurrent('the checks of the user', () => {
       const route = specOf(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release({ checks: CHECKS });
 
-      await expectRolledBack(shop, release, /\/healthz: status 500 instead of 200 to 399/);
+      await expectRolledBack(shop, release, /\/healthz: got status 500, expected 200 to 399/);
       expect(shifted(shop)).toBe(0);
       expect(shop.traffic.report().versions['2.0.0']).toBeUndefined();
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
@@ -118,7 +118,7 @@ describe.concurrent('the checks of the user', () => {
       answering(shop, (pod, path) => (isCanary(pod) ? 500 : wellAnswered(path)));
       const release = await shop.release({ checks: '/healthz', route: 'replicas', weights: '20' });
 
-      await expectRolledBack(shop, release, /\/healthz: status 500/);
+      await expectRolledBack(shop, release, /\/healthz: got status 500/);
     }),
   );
 

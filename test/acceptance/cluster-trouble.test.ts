@@ -71,7 +71,7 @@ describe.concurrent('the stable Deployment', () => {
       const release = await shop.release();
 
       expect(release.outputs['status']).toBe('promoted');
-      expect(release.shown.join('\n')).toMatch(/has 3 of 4 pods ready.*; waiting for that, at most 120 s/);
+      expect(release.shown.join('\n')).toMatch(/has 3 of 4 pods ready.*Waiting up to 120s/);
     }),
   );
 

@@ -132,7 +132,7 @@ describe.concurrent('the config file', () => {
         const release = await shop.release(inputs, { workspace });
 
         expect(release.outputs['status']).toBe('planned');
-        expect(release.summary).toMatch(/\| 2 \| 30\s% \|/);
+        expect(release.summary).toMatch(/\| 2 \| 30% \|/);
       }),
     ),
   );
@@ -153,7 +153,7 @@ describe.concurrent('the config file', () => {
   );
 
   test(
-    'that a link leads out of the workspace is not read',
+    'that a link is outside the workspace is not read',
     inShop({}, (shop) =>
       inWorkspace({ 'outside/canary.yml': 'deployment: stolen-name\n' }, async (workspace) => {
         // A link to a folder needs no rights on Windows, where it is a junction.
@@ -161,7 +161,7 @@ describe.concurrent('the config file', () => {
         const release = await shop.release({ config: 'linked/canary.yml', deployment: '' }, { workspace });
 
         expectInvalid(shop, release);
-        expect(messages(release).join('\n')).toContain('leads out of the workspace');
+        expect(messages(release).join('\n')).toContain('is outside the workspace');
         expect(release.everything).not.toContain('stolen-name');
       }),
     ),

@@ -39,7 +39,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
       expectStatus(await shop.give('resume'), 'rejected', 'command-refused', 1);
       expectStatus(await shop.give('pause'), 'accepted', 'handed-over', 0);
       await pass(45_000);
-      expect(shop.comment()).toMatch(/holds 20.%, paused by mona/);
+      expect(shop.comment()).toMatch(/is at 20%, paused by mona/);
       expect(entriesOf(await shop.give('status'))).toMatchObject([{ weight: 20, waits: ['paused'], until: null }]);
       expectStatus(await shop.give('resume'), 'accepted', 'handed-over', 0);
       expectStatus(await shop.give('promote'), 'accepted', 'handed-over', 0);
@@ -83,7 +83,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
       await shop.users();
       const release = await shop.start({ image: 'registry.example/checkout:2-bad25', metrics: ERRORS_METRIC }).ended;
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(release.result.reason).toMatch(/^errors: .*times likelier/);
+      expect(release.result.reason).toMatch(/^errors: .*Evidence score/);
       expect(release.result.harm.canaryFailures).toBeGreaterThan(2);
       expectOver(shop, STABLE);
     }),
@@ -108,7 +108,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
       await (await shop.underWay()).die();
       await shop.give('pause');
       expectStatus(await shop.start({ image: NEXT }, ON_NEXT).ended, 'promoted', 'completed', 0);
-      expect(shop.comment(7)).toMatch(/superseded: a release of .*1\.4\.3/);
+      expect(shop.comment(7)).toMatch(/superseded: Replaced by a release of .*1\.4\.3/);
       expectOver(shop, NEXT);
     }),
   );

@@ -23,7 +23,7 @@ const ANSWERS: readonly (readonly [what: string, answer: GitHubFault['answer'], 
   ['422', { kind: 'status', code: 422 }, /422/],
   ['429', { kind: 'status', code: 429, retryAfterSeconds: 3_600 }, /rate limit/],
   ['500', { kind: 'status', code: 500 }, /500/],
-  ['nothing', { kind: 'reset' }, /not reached/],
+  ['nothing', { kind: 'reset' }, /is unreachable/],
 ];
 
 describe.concurrent('a release whose reports GitHub answers with', () => {
@@ -52,7 +52,7 @@ describe.concurrent('GitHub', () => {
       const release = await shop.release(REPORTS, { event: EVENT });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(warnings(release, /not reached \(ECONNREFUSED\)/)).toHaveLength(2);
+      expect(warnings(release, /is unreachable \(ECONNREFUSED\)/)).toHaveLength(2);
     }),
   );
 
@@ -126,7 +126,7 @@ describe.concurrent('GitHub', () => {
       const awaited = asked.filter(([sent]) => sent < from || sent > until);
       const told = Number(/^Waited (\S+)s for GitHub without a response$/m.exec(release.stdout)?.[1]);
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(warnings(release, /not reached \(no answer within/)).toHaveLength(2);
+      expect(warnings(release, /is unreachable \(no response within/)).toHaveLength(2);
       expect(told).toBeGreaterThan(3);
       expect(told).toBeLessThanOrEqual(5);
       // From outside, where a machine at work on much else is late in closing what it has given up.

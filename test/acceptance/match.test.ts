@@ -56,7 +56,7 @@ describe.concurrent('a cohort', () => {
       expect(cohort?.metrics[0]).toMatchObject({ verdict: 'ignored', canary: expect.closeTo(0.15, 1), stable: 0 });
       expect(first).toMatchObject({ observedShare: expect.closeTo(20, -1), metrics: [{ verdict: 'pass', canary: 0 }] });
       expect(release.result.harm.canaryFailures).toBe(onNew(shop).filter(({ code }) => code === 500).length);
-      expect(release.report).toMatch(/the cohort.*not judged/);
+      expect(release.report).toMatch(/not analysed, because a cohort/);
       expect(imageOfStable(shop)).toBe(GOOD);
     }),
   );
@@ -147,7 +147,7 @@ describe.concurrent('a cohort', () => {
     [{ preview: 'header x-canary' }, 'invalid-config', /`match` and `preview` are both given/],
     [{ match: '' }, 'invalid-config', /`match-for` is the time of `match`/],
     [{ 'match-for': '6h' }, 'invalid-config', /the `timeout` is/],
-    [{ route: 'replicas' }, 'route-unsupported', /cannot tell requests by header x-plan.*these can: /s],
+    [{ route: 'replicas' }, 'route-unsupported', /cannot match requests by header x-plan.*Supported routers: /s],
   ])('is refused with %j', (inputs, code, message) =>
     inShop({ rps: 50 }, async (shop) => {
       const release = await shop.release({ ...MATCH, ...inputs });

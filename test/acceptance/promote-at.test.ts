@@ -83,7 +83,7 @@ describe.concurrent('promote-at: last-step', () => {
 
       expectStatus(release, 'planned', 'planned', 0);
       expect(release.report).toContain('After the last step stable is updated in place');
-      expect(release.report).toContain('up to 6 pods of stable and canary at a time');
+      expect(release.report).toContain('up to 6 canary and stable pods at a time');
       expectUntouched(shop);
     }),
   );

@@ -58,7 +58,7 @@ describe.concurrent('a rollback by the number of pods', () => {
       const release = await abortAtFirstStep(shop);
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted' });
-      expect(release.summary).toMatch(/returned at .*, 3[01](\.\d)? s after it was asked for, and confirmed/);
+      expect(release.summary).toMatch(/returned at .* \(3[01](\.\d)?s after the abort\), applied by the data plane/);
       expect(shop.cluster.list('v1', 'Pod', 'shop')).toHaveLength(3);
     }),
   );
@@ -70,7 +70,7 @@ describe.concurrent('a rollback by the number of pods', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted' });
       expect(release.stdout).not.toContain('Canary drained');
-      expect(release.summary).toContain('1 canary pod is still terminating after 5 min');
+      expect(release.summary).toContain('1 canary pod is still terminating after 5m');
       expect(release.summary).toContain('not confirmed yet');
       expect(release.summary).not.toContain('All traffic is on');
       expect(shop.cluster.list('apps/v1', 'Deployment', 'shop')).toHaveLength(1);

@@ -47,7 +47,7 @@ describe.concurrent('several routes to one Service', () => {
       expect(release.outputs['reason']).toBe('The new version serves all traffic on the route');
       expectFinding(release, 'bypass-route', 'warning', 'HTTPRoute admin');
       expect(release.report).toContain('serves all traffic on the route');
-      expect(release.everything).not.toMatch(/serves all traffic(?! of)/);
+      expect(release.everything).not.toMatch(/serves all traffic(?! on)/);
       expect(weightsOf(shop, 'admin')).toEqual([]);
     }),
   );

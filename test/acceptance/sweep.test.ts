@@ -214,7 +214,7 @@ describe.concurrent('a sweep of what a dead runner left', () => {
 
       expectStatus(none, 'accepted', 'swept', 0);
       expect(entriesOf(none)).toEqual([]);
-      expectSwept(swept, { phase: 'progressing', weight: 50, lock: 'held', note: 'a run drives it', failed: false });
+      expectSwept(swept, { phase: 'progressing', weight: 50, lock: 'held', note: 'A run controls it', failed: false });
       expectStatus(ended, 'aborted', 'aborted-by-user', 1);
     }),
   );

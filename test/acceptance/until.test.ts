@@ -31,7 +31,7 @@ describe.concurrent('a release until a weight', () => {
       const release = await shop.release({ ...AT_20, metrics: ERRORS_METRIC, interval: '2s' });
       expectLeft(shop, release, 20);
       expect(release.outputs['steps-completed']).toBe('1');
-      expect(release.summary).toMatch(/nobody judges the canary/);
+      expect(release.summary).toMatch(/canary is not being analysed/);
       const resume = await give(shop, 'resume');
 
       expectStatus(resume, 'promoted', 'completed', 0);

@@ -98,7 +98,7 @@ describe.concurrent('a workflow that tests the canary', () => {
       const checks = `${CHECKS}\n  within: 2m`;
       const release = await shop.release({ checks }, { event: MAIN, timeoutMs: 600_000 });
 
-      await expectRolledBack(shop, release, /did not finish within 2m, it waits for an approval/);
+      await expectRolledBack(shop, release, /did not finish within 2m, it is waiting for an approval/);
       expect(shop.github.runs[0]?.cancelledAt).not.toBeNull();
     }),
   );
@@ -158,7 +158,7 @@ describe.concurrent('GitHub', () => {
       await expectRolledBack(
         shop,
         release,
-        /workflow smoke-test\.yml did not report its status within 3m, GitHub was not reached/,
+        /workflow smoke-test\.yml did not report its status within 3m, GitHub is unreachable/,
       );
       expect(Date.now() - from).toBeLessThan(240_000);
     }),
@@ -237,7 +237,7 @@ describe.concurrent('before anything is written', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
       expect(release.summary).toMatch(
-        /`smoke-test\.yml` is started on `main` before its first user, and again at each weight/,
+        /`smoke-test\.yml` is started on `main` before the canary gets traffic, and again at each weight/,
       );
       expect(shop.github.runs).toEqual([]);
     }),
@@ -263,8 +263,8 @@ describe.concurrent('before anything is written', () => {
 
         for (const words of [
           /actions: write/,
-          /did you mean `smoke-test\.yml`/,
-          /no trigger `workflow_dispatch`/,
+          /Did you mean `smoke-test\.yml`/,
+          /no `workflow_dispatch` trigger/,
           /region/,
           /chekout/,
         ])

@@ -112,7 +112,7 @@ describe.concurrent('what is deleted while a weight is held is noticed at the ne
         DEPLOYMENT_DELETED,
       );
 
-      expectRolledBack(release, 'canary-not-ready', 'the Deployment checkout-canary was deleted');
+      expectRolledBack(release, 'canary-not-ready', 'Deployment checkout-canary was deleted');
       expect(looks).toBeLessThanOrEqual(LOOKS);
       expectStable(shop);
       await expectClean(shop);
@@ -128,7 +128,7 @@ describe.concurrent('what is deleted while a weight is held is noticed at the ne
         /has no endpoints/,
       );
 
-      expectRolledBack(release, 'canary-not-ready', 'the Service checkout-canary has no endpoints any more');
+      expectRolledBack(release, 'canary-not-ready', 'Service checkout-canary has no endpoints');
       expect(looks).toBeLessThanOrEqual(LOOKS);
       expectStable(shop);
       await expectClean(shop);
@@ -156,7 +156,7 @@ describe.concurrent('what is deleted while a weight is held is noticed at the ne
       );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
-      expect(release.outputs['reason']).toContain('the Deployment checkout was deleted');
+      expect(release.outputs['reason']).toContain('Deployment checkout was deleted');
       expect(looks).toBeLessThanOrEqual(LOOKS);
       expect(backendsOf(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
     }),

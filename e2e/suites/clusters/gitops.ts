@@ -180,7 +180,7 @@ const GITOPS: readonly Omit<CheckCase, 'check'>[] = [
         version: NEW,
         expect: 'promoted',
         does: 'warns, with what to paste',
-        text: ['the Argo CD Application shop-prod owns the entries', 'RespectIgnoreDifferences=true'],
+        text: ['backends are managed by the Argo CD Application shop-prod', 'RespectIgnoreDifferences=true'],
       }),
   },
   {
@@ -192,7 +192,7 @@ const GITOPS: readonly Omit<CheckCase, 'check'>[] = [
         version: '3.0-bad50',
         expect: 'rolled-back',
         does: 'warns, with what to paste',
-        text: ['the Flux Kustomization flux-system/apps owns the entries', "- '/spec/rules/0/backendRefs'"],
+        text: ['backends are managed by the Flux Kustomization flux-system/apps', "- '/spec/rules/0/backendRefs'"],
       }),
   },
   {
@@ -204,7 +204,7 @@ const GITOPS: readonly Omit<CheckCase, 'check'>[] = [
         version: NEW,
         expect: 'promoted',
         does: 'tells what the next upgrade does',
-        text: `the next \`helm upgrade\` brings the old version back`,
+        text: `the next \`helm upgrade\` restores the old version`,
       }),
   },
 ];

@@ -73,7 +73,7 @@ const bad = (context: CheckContext): Promise<Outcome> =>
 const missing = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
     reasonCode: 'invalid-config',
-    text: [`ConfigMap ${context.namespace}/${CONFIG} does not exist`, 'did you mean checkout-config-9x4m?'],
+    text: [`ConfigMap ${context.namespace}/${CONFIG} does not exist`, 'Did you mean checkout-config-9x4m?'],
     foreign: [configMap(context.namespace, 'checkout-config-9x4m')],
     files: { [FILE]: yamlOf(written(context.namespace, '2.0')) },
     inputs: { image: '', manifest: FILE },
@@ -84,7 +84,7 @@ const selector = (context: CheckContext): Promise<Outcome> => {
   const labels = { app: 'checkout', tier: 'web' };
   return refused(context, {
     reasonCode: 'invalid-config',
-    text: 'it can never be changed',
+    text: 'selectors are immutable',
     files: { [FILE]: yamlOf(deployment({ namespace, name: 'checkout', version: '2.0', labels })) },
     inputs: { image: '', manifest: FILE },
   });

@@ -72,7 +72,7 @@ const withoutRoom = (context: CheckContext): Promise<Outcome> => {
     version: '2.0',
     expect: 'promoted',
     does: 'warns that the canary is not scraped',
-    text: ['ResourceQuota team has no room', "finds stable's pods through Service checkout-metrics"],
+    text: ['ResourceQuota team does not allow', "discovers stable's pods through Service checkout-metrics"],
   });
 };
 

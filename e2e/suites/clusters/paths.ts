@@ -42,7 +42,7 @@ const unnamed = (context: CheckContext): Promise<Outcome> =>
     does: 'warns with the block to paste, measures what comes that way, says "all traffic on the route"',
     inputs: { route: 'httproute/checkout', interval: '6s' },
     text: [
-      "HTTPRoute admin leads to stable's pods too",
+      "HTTPRoute admin also sends traffic to stable's pods",
       'requests/s bypassed the route and reached stable',
       'The new version serves all traffic on the route',
     ],
@@ -100,7 +100,7 @@ const otherKind = (context: CheckContext): Promise<Outcome> =>
     expect: 'promoted',
     does: 'warns, and says "all traffic on the route"',
     inputs: { route: 'httproute/checkout' },
-    text: ["IngressRoute admin leads to stable's pods too", 'The new version serves all traffic on the route'],
+    text: ["IngressRoute admin also sends traffic to stable's pods", 'The new version serves all traffic on the route'],
     meanwhile: async (_, action) => {
       const sender = httpSender(adminHost(context.namespace));
       await untilServed(sender);
@@ -159,8 +159,8 @@ const otherWays = (context: CheckContext): Promise<Outcome> =>
     does: 'warns; "all traffic" is not said',
     inputs: { service: 'checkout' },
     text: [
-      "Service checkout-internal selects stable's pods beside Service checkout",
-      "Ingress checkout leads to stable's pods past the route",
+      "Service checkout-internal selects stable's pods in addition to Service checkout",
+      "Ingress checkout sends traffic to stable's pods, bypassing the route",
       'The new version serves all traffic on the route',
     ],
   });

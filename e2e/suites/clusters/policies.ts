@@ -123,7 +123,7 @@ const fromHelm = (namespace: string): readonly KubeObject[] => {
   ];
 };
 
-const SELECTS = 'selects the pods of Deployment checkout and not the canary';
+const SELECTS = 'selects the pods of Deployment checkout but not the canary';
 
 const refusal =
   (make: Make, text: string, more: Partial<Refusal> = {}) =>
@@ -226,7 +226,7 @@ export const cases: readonly CheckCase[] = [
     'gateway-policies',
     'hashed-weights',
     'a BackendTrafficPolicy that hashes clients',
-    refusal(hashed, 'does not read weights'),
+    refusal(hashed, 'ignore weights'),
   ),
   of(
     'mesh-policies',
@@ -258,7 +258,7 @@ export const cases: readonly CheckCase[] = [
     'preview-policies',
     'login-of-the-route',
     'a SecurityPolicy for the route, and `preview`',
-    refusal(login, 'would get past it', { inputs: { preview: 'header x-canary=always' } }),
+    refusal(login, 'would bypass it', { inputs: { preview: 'header x-canary=always' } }),
   ),
   of('network-plugins', 'cilium-policy', "a CiliumNetworkPolicy for stable's pods", plannedCopy(cilium)),
   of('network-policies', 'policies-copied-good', COPIES, copied('2.0', 'promoted')),

@@ -44,7 +44,7 @@ export const superseded = (
   const isBack = images.length > 0 && carries(stable, { images, mark: null });
   const text = isBack
     ? `The pod template was reverted to ${named}, which stable runs`
-    : `Superseded by a release of ${named}`;
+    : `Replaced by a release of ${named}`;
   return { ...UNNOTICED, phase: 'superseded', weight: null, reason: reasonOf('superseded', text) };
 };
 

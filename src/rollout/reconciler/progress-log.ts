@@ -16,7 +16,7 @@ export const progressLog = (
   log: (entry: Entry) => void,
   startedAt: Ms,
 ): ((before: Rollout, event: Event, after: Rollout) => void) => {
-  let shownAt = startedAt;
+  let shown = { at: startedAt, text: '' };
   const warnedAt = new Map<string, Ms>();
   const isRepeated = ({ level, text, at }: Entry): boolean => {
     if (level !== 'warning') return false;
@@ -26,14 +26,18 @@ export const progressLog = (
     return false;
   };
   const write = (entry: Entry): void => {
-    if (entry.level !== 'debug') shownAt = entry.at;
+    if (entry.level !== 'debug') shown = entry;
     log(entry);
   };
   return (before, event, after) => {
     // Every command gets its reply.
-    for (const entry of describe(before, event, after))
+    for (const entry of describe(before, event, after)) {
+      // A command that was pending at a takeover has already logged the stage that the run starts in.
+      if (event.kind === 'started' && entry.text === shown.text) continue;
+      // Every command gets its reply.
       write(event.kind !== 'commanded' && isRepeated(entry) ? { ...entry, level: 'debug' } : entry);
+    }
     const isStepEnding = after.stage.name === 'bake' && endUnseen(after) && after.waits.length === 0;
-    if (event.now - shownAt >= HEARTBEAT_MS + (isStepEnding ? STEP_END_MS : 0)) write(heartbeat(after, event.now));
+    if (event.now - shown.at >= HEARTBEAT_MS + (isStepEnding ? STEP_END_MS : 0)) write(heartbeat(after, event.now));
   };
 };

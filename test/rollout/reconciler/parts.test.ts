@@ -349,7 +349,7 @@ test.each(['https://127.0.0.1:6443', 'https://localhost:6443', 'https://0.0.0.0:
   (server) => {
     const finding = problemFinding({ kind: 'unreachable', message: 'connect ECONNREFUSED' }, 'x', server);
 
-    expect(finding.advice).toContain('the machine that this job runs on');
+    expect(finding.advice).toContain('a local address of this runner');
   },
 );
 
