@@ -62,7 +62,7 @@ export const filtered = (expression: Expression): Expression | null => {
 /** Removes the noise of binary fractions: 99.9 / 100 is 0.999. */
 export const rounded = (value: number): number => Number(value.toPrecision(12));
 
-/** What a query multiplies a `histogram_quantile` by; null: it is something else than that and numbers. */
+/** The constant factor applied to a `histogram_quantile`; null if the query is not a scaled quantile. */
 export const quantileFactor = (query: string): number | null => {
   const expression = parseQuery(query);
   if (expression === null) return null;

@@ -9,7 +9,7 @@ import { nodesNamed, nodesOf, readable, textOf, treeOf } from './tree.ts';
 /** Functions of counters. Pods that are terminating still export their gauges, but count nothing any more. */
 export const COUNTER_FUNCTIONS: readonly string[] = ['rate', 'irate', 'increase'];
 
-/** Of the selectors of one version. */
+/** The ranges of one version's selectors. */
 const durationsOf = (expression: Expression): string => {
   const durations = partsOf(expression).flatMap((part) =>
     part.kind === 'range' && selectorsOf(part).some(({ matchers }) => matchers.some(selectsVersion))
@@ -39,10 +39,10 @@ export const isAmount = (expression: Expression | null | undefined): boolean => 
   return isAmount(filtered(of));
 };
 
-/** What a query reads besides the newest points: nothing, the window that it is given, or a range of its own. */
+/** A query's lookback: none, the `{{window}}` placeholder, or a fixed range. */
 type Reach = 'nothing' | 'window' | 'range';
 
-/** By the syntax tree, which has these nodes even where MetricsQL makes the query invalid as PromQL. */
+/** Uses the syntax tree, which has these nodes even for MetricsQL that is invalid PromQL. */
 export const reachOf = (query: string): Reach => {
   const windows = placeholdersIn(query).filter(({ name }) => name === 'window');
   const reaches = nodesOf(readable(query).top).flatMap((node): readonly Reach[] => {

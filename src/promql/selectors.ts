@@ -15,7 +15,7 @@ export interface SelectorText {
 
 /** A selector that can be run on series. */
 export interface Selector extends SelectorText {
-  /** Those on labels, not on the name. */
+  /** Label matchers, excluding the metric name. */
   readonly matchers: readonly Matcher[];
   readonly matchesName: (name: string) => boolean;
   /** A label that is not there has the value ''. */

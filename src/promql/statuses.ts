@@ -137,7 +137,7 @@ const ONE_PATTERN = String.raw`(?:[1-5]|\[[1-5-]+\])(?:\.\.|\d\.|\.[*+]|(?:\\d){
 /** `5..`, `5.*`, `[45]..`, `5\d\d`, `4..|5..`; not `1.2.3`. */
 const PATTERN_OF_CODES = new RegExp(`^${ONE_PATTERN}(?:\\|${ONE_PATTERN})*$`);
 
-/** What a matcher that nothing satisfies yet has to expect of a label with these values. */
+/** Whether a matcher that selects nothing yet can match later, given the label's current values. */
 export type Prospect =
   /** The label holds words of a list that is known, and the matcher takes some of them. */
   | { readonly kind: 'will' }
@@ -164,7 +164,7 @@ const isOfOther = (list: readonly string[], values: readonly string[]): boolean 
   return values.some((value) => other.includes(value) && !list.includes(value));
 };
 
-/** What else a failure may be called: a matcher that takes one of these does not ask for an HTTP status alone. */
+/** Other names for a failure. A matcher that accepts one of them is not only about HTTP statuses. */
 const WORDS: readonly string[] = ['error', 'ERROR', 'Error', 'err', 'failure', 'failed', 'fail', 'timeout', 'other'];
 
 /** `values`: all that the label has so far, none of which the matcher takes. */
@@ -190,7 +190,7 @@ export const prospectOf = (matcher: Matcher, values: readonly string[]): Prospec
   return isForStatuses && isOfLists ? { kind: 'never', instead: null } : { kind: 'open' };
 };
 
-/** Where there was no answer there is no status, and apps write why instead: `timeout`. The letters of `5xx` are no word. */
+/** Without a response there is no status, and apps write a reason such as `timeout` instead. `5xx` is not a word. */
 const isWord = ({ value }: Matcher): boolean => /[a-wyz]{2}/i.test(value);
 
 /** `5xx` is what people say; in a label of codes it is `5..`. */

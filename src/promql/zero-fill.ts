@@ -11,17 +11,17 @@ export interface Filled {
   readonly shown: readonly string[];
 }
 
-/** What gives 0 where there is nothing but zeros. */
+/** Functions that return 0 when all inputs are 0. */
 const KEEP_ZERO = ['Sum', 'Avg', 'Max', 'Min', 'Rate', 'Irate', 'Increase', 'Round', 'Ceil', 'Floor'];
 const TRANSPARENT = ['ParenExpr', 'MatrixSelector', 'OffsetExpr', 'StepInvariantExpr', 'FunctionCallBody'];
 const ARITHMETIC = ['Add', 'Sub', 'Mul', 'Div'];
 
 /**
- * A series of failures begins with the first one, so `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` gives nothing for a
- * version that never failed, and nothing for one that is not scraped. What tells them apart is the same expression without
- * the failing codes: where it has data, with that label, there were requests and none of them failed. So each part that
- * counts failures becomes `(PART or 0 * PART of all codes)`, which is empty as before where there is no data at all. Labels
- * are matched as PromQL does. null: no part counts failures only, or something fills it in already.
+ * A series of failures begins with the first one, so `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` is empty both
+ * for a version that never failed and for one that is not scraped. The same expression without the failing codes
+ * distinguishes them. If it has data, with that label, there were requests and none of them failed. So each part that
+ * counts failures becomes `(PART or 0 * PART of all codes)`, which is empty as before where there is no data at all.
+ * Labels are matched as PromQL does. null: no part counts failures only, or something fills it in already.
  */
 export const withoutFailures = (query: string): Filled | null => {
   const top = treeOf(query);

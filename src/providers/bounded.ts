@@ -11,7 +11,7 @@ export const bounded = <Arguments extends readonly unknown[], Value>(
     try {
       return await act(...args);
     } finally {
-      // A slot is handed on, so that nobody who comes in between takes it.
+      // The slot is handed over directly, so that a new caller cannot jump the queue.
       const next = waiting.shift();
       if (next === undefined) running -= 1;
       else next();

@@ -10,13 +10,13 @@ import { isOfCounters, needsPrometheus, type PodSource } from './scrape/index.ts
 
 // One provider over scraped pods and Prometheus.
 
-/** Which source answers a metric, by its name. */
+/** The provider for each metric name. */
 type Chosen = Map<string, MetricsProvider>;
 
 /**
- * Counters come from the pods themselves where those have them: the app's, else the router's, else the store. That is
- * decided at the check, or at the first sample where a rollout goes on without one, and stays so: points of two sources
- * do not belong together. Expressions and history are the store's.
+ * Prefers counters from the app's pods, then the router's pods, then Prometheus. The choice is made in pre-flight, or
+ * at the first sample of a resumed rollout, and is final because points from two providers cannot be mixed. Expressions
+ * and history always come from Prometheus.
  */
 export const sourceOfSeveral = (
   pods: readonly PodSource[],
@@ -72,7 +72,7 @@ const decide = async (
       asked.flatMap((query, index) => (query.metric === name ? [{ query, sample: samples[index] }] : []));
     for (const name of new Set(asked.map(({ metric }) => metric))) {
       const answers = ofMetric(name);
-      // Only where stable is not asked for at all does the canary tell.
+      // The canary's answers decide only if there is no query for stable.
       const telling = answers.filter(({ query }) => query.arm === 'stable');
       const has = (telling.length === 0 ? answers : telling).some(({ sample }) => hasData(sample));
       if (has) chosen.set(name, source);
@@ -85,10 +85,10 @@ const decide = async (
 interface Discovered {
   readonly findings: readonly Finding[];
   readonly notices: readonly Finding[];
-  /** What no source had so far, and why, by metric. */
+  /** Queries that no provider has answered so far. */
   readonly open: readonly BoundQuery[];
   readonly missing: ReadonlyMap<string, readonly Finding[]>;
-  /** Of the metrics that are open, those that pods have all the same: only `allow` accepts them, and then they answer. */
+  /** Open metrics that the pods do expose, but that are usable only with `allow`. */
   readonly allowable: ReadonlyMap<string, Answering>;
   readonly intervalMs: Ms | null;
 }
@@ -98,7 +98,7 @@ interface Answering {
   readonly intervalMs: Ms;
 }
 
-/** Pods are asked in turn for what no earlier ones have; the store for the rest, and for expressions. */
+/** Tries each pod source for the remaining counters, then Prometheus for the rest and for expressions. */
 const checkAll = async (
   pods: readonly PodSource[],
   prometheus: MetricsProvider | null,
@@ -106,7 +106,7 @@ const checkAll = async (
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<SourceCheck> => {
-  // What an earlier check chose says nothing about these: a preset tries one metric after the other under one name.
+  // Forget earlier choices, because a preset tries several metrics under one name.
   for (const { metric } of queries) chosen.delete(metric);
   const asked = await discoverAll(pods, chosen, queries, signal);
   const { open, missing, allowable } = asked;
@@ -152,7 +152,7 @@ const discoverAll = async (
     const discovery = await source.discover(asked, signal);
     const intervalMs = discovery.scrapeIntervalMs ?? ROUND_EVERY_MS;
     findings.push(...discovery.about);
-    // Where failures could never be seen, a later source may have the label that these pods do not write.
+    // If these pods lack the label that identifies failures, a later source may have it.
     const isUsable = ({ has, findings: its }: MetricDiscovery): boolean =>
       has && !its.some(({ severity }) => severity === 'error');
     for (const one of discovery.metrics) {
@@ -184,14 +184,14 @@ const slower = ({ metric }: BoundQuery): Finding =>
     'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
   );
 
-/** As Prometheus is asked when it is alone. */
+/** The same poll interval as Prometheus on its own. */
 const EVERY_MS: Ms = 5_000;
 /** Timers may come early. */
 const SLACK_MS: Ms = 250;
 
 /**
- * A store beside sources that are asked every second: what it said about counters is its answer until it may be asked
- * again. Points that were counted already are not counted twice. Expressions have their own pace.
+ * Caches Prometheus counter results while other sources are polled every second. Repeated points are not counted twice.
+ * Expressions have their own interval.
  */
 export const throttle = (source: MetricsProvider, clock: Pick<Clock, 'now'>): MetricsProvider => {
   const known = new Map<

@@ -57,7 +57,7 @@ function* linesOf(text: string): Generator<string> {
 }
 
 const NAME = /[ \t]*([a-zA-Z_:][\w:]*)?[ \t]*(\{)?/y;
-/** A label, or a name in quotes that stands alone: the metric's, as Prometheus 3 writes names in UTF-8. */
+/** A label, or a lone quoted name, which is how Prometheus 3 writes UTF-8 metric names. */
 const LABEL = /[ \t]*(?:([a-zA-Z_]\w*)|"((?:[^"\\]|\\.)*)")[ \t]*(?:=[ \t]*"((?:[^"\\]|\\.)*)"[ \t]*)?(,|(?=\}))/y;
 const CLOSE = /[ \t]*\}/y;
 const VALUE = /[ \t]*(\S+)(?:[ \t]+([-+]?[\d.][\d.eE+-]*))?[ \t]*(?:#[ \t].*)?$/y;

@@ -16,7 +16,7 @@ import { VENDORS } from './vendors/index.ts';
 import { createVendorProvider, withVendor } from './vendors/source.ts';
 import { LIST_BINDINGS } from './vendors/target-groups.ts';
 
-/** Where metrics may come from, for tables and error texts; by the input that names it. */
+/** Metrics providers by input name, for tables and error messages. */
 export const METRICS_PROVIDERS = [
   { name: 'prometheus', title: 'Prometheus and compatible APIs: Thanos, Mimir, VictoriaMetrics' },
   { name: 'scrape', title: "scrapes the application's pods every second: sees new pods immediately, has no history" },
@@ -51,7 +51,7 @@ const readService = (): Permission => ({
   why: "find the router's pods",
 });
 
-/** Not needed where the runner reaches the pods' own addresses, which only the check can tell. */
+/** Not needed if the runner can reach pod IPs, which only pre-flight can find out. */
 const proxyPods = (): Permission => ({
   group: '',
   resource: 'pods/proxy',
@@ -60,7 +60,7 @@ const proxyPods = (): Permission => ({
   why: "scrape pods through the API server; this allows any GET on any port of the namespace's pods",
 });
 
-/** What a plan says about sources whose rights reach further than their use. */
+/** Plan notices for providers whose RBAC permissions are broader than their use. */
 export const sourceNotices = (sources: SourcesSpec, namespace: string): readonly Finding[] => [
   ...(sources.scrape === null ? [] : [proxyPermissionWarning('scrape', namespace)]),
   ...(sources.scrapeRouter === null ? [] : [proxyPermissionWarning('scrape-router', sources.scrapeRouter.namespace)]),
@@ -81,7 +81,7 @@ export interface SourcesOptions {
   readonly clock: Pick<Clock, 'now'>;
 }
 
-/** Where the metrics of a rollout come from; null: no source is named. */
+/** Creates the rollout's metrics provider; null if none is configured. */
 export const createSources = (sources: SourcesSpec, options: SourcesOptions): MetricsProvider | null =>
   withVendor(ofPromql(sources, options), ofStore(sources, options));
 

@@ -74,7 +74,7 @@ const ruleFor = (rule: Fields, service: string, cohort: Cohort): Fields => {
 const textsOf = (match: Fields, member: string): readonly string[] =>
   listOf(match[member]).flatMap((one) => textOf(one) ?? []);
 
-/** By what a path is found: all behind a first `*` is looked at only then. */
+/** The part of a path used for lookup. Everything after the first `*` is matched later. */
 const nodeOf = (path: string): string => path.replace(/\*.*$/s, '*');
 
 const mayMeet = (one: readonly string[], other: readonly string[]): boolean =>
@@ -147,7 +147,7 @@ const GROUP = 'apisix.apache.org';
 const API_VERSION = `${GROUP}/v2`;
 
 const APISIX_ROUTE = routeKind(API_VERSION, 'ApisixRoute', 'apisixroutes');
-/** What the controller applies to a Service of its name: scheme, timeouts, retries, health checks, subsets. */
+/** Settings for the Service of the same name: scheme, timeouts, retries, health checks, subsets. */
 const APISIX_UPSTREAM: ResourceKind = { apiVersion: API_VERSION, kind: 'ApisixUpstream', plural: 'apisixupstreams' };
 
 /** `DefaultWeight` (api/v2/shared_types.go). */
@@ -287,7 +287,7 @@ const upstreamRef = ({ namespace }: Target, service: string | null | undefined):
 
 const specOf = (object: KubeObject): Fields => fieldsOf(object['spec']);
 
-/** What one of them has otherwise than the other, by the names of its fields. */
+/** The names of the fields that differ. */
 const differences = (one: KubeObject, other: KubeObject): readonly string[] =>
   [...new Set([...Object.keys(specOf(one)), ...Object.keys(specOf(other))])].filter(
     (key) => canonical(specOf(one)[key] ?? null) !== canonical(specOf(other)[key] ?? null),

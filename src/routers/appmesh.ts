@@ -84,7 +84,7 @@ const isTaken = ({ object }: Route): boolean => {
 const status: NonNullable<Dialect['status']> = (route) =>
   isTaken(route) ? null : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${refText(route.ref)}` };
 
-/** Where it has not taken what is there already, it would take no weight either. */
+/** A controller that has not synced the current spec would not sync a weight either. */
 const activity = (route: Route): readonly Finding[] =>
   isTaken(route)
     ? []
@@ -126,7 +126,7 @@ const dialect: Dialect = {
 const nodeRef = ({ namespace }: Target, service: string | null): ObjectRef | null =>
   service === null ? null : objectRef(VIRTUAL_NODE, namespace, service);
 
-/** How the pods of a node are spoken to, and speak to others: TLS, health checks, timeouts, pools. Hosts and selectors differ. */
+/** Connection settings to compare: TLS, health checks, timeouts, pools. Hosts and selectors are expected to differ. */
 const SETTINGS = ['listeners', 'backends', 'backendDefaults'] as const;
 
 const settingFindings = (stable: KubeObject | null, canary: KubeObject, ref: ObjectRef): readonly Finding[] => {

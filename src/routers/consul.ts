@@ -12,8 +12,8 @@ import type { Dialect, Route, Sides } from './base/weighted/dialect.ts';
 import { type Described, type Listing, namedEntries, readEntries, roleOf } from './base/weighted/entries.ts';
 import { weightedRouter } from './base/weighted/router.ts';
 
-// Where a file is cited alone, it is of github.com/hashicorp/consul-k8s at a507b1d (2.1.0-dev), below control-plane/;
-// where it begins with agent/, of github.com/hashicorp/consul 1.22.0.
+// File paths refer to control-plane/ in github.com/hashicorp/consul-k8s at a507b1d (2.1.0-dev). Paths under agent/
+// refer to github.com/hashicorp/consul 1.22.0.
 
 const GROUP = 'consul.hashicorp.com';
 const KIND: RouteKind = {
@@ -64,7 +64,7 @@ const rules: Dialect['rules'] = (object, sides) => {
     : ok([{ index: 0, text: 'spec.splits', signature: 'splits', backends, form: null }]);
 };
 
-/** Reasons that time does not mend: controllers/configentries/configentry_controller.go (ReconcileEntry). */
+/** Reasons that a retry does not fix: controllers/configentries/configentry_controller.go (ReconcileEntry). */
 const FINAL = ['ExternallyManagedConfigError', 'MigrationFailedError'];
 
 /**
@@ -96,7 +96,7 @@ const acceptance = (route: Route): readonly Finding[] => {
 
 const MIGRATE = `${GROUP}/migrate-entry`;
 
-/** As long as it is there, nothing but what Consul has already is taken: the same file (ReconcileEntry). */
+/** With this annotation, Consul accepts only the config that it already has: the same file (ReconcileEntry). */
 const migration = (route: Route): readonly Finding[] =>
   route.object.metadata.annotations?.[MIGRATE] === 'true'
     ? [
@@ -141,7 +141,7 @@ const entryFindings = (route: Route, sides: Sides): readonly Finding[] => {
     });
 };
 
-/** Callers who ask for stable's service itself are split by the splitter of that name alone: agent/consul/discoverychain/compile.go. */
+/** Calls to stable's service are split only by the splitter of that name: agent/consul/discoverychain/compile.go. */
 const callerFindings = (route: Route, { service }: Sides): readonly Finding[] =>
   route.ref.name === service
     ? []
@@ -160,8 +160,8 @@ const check: NonNullable<Dialect['check']> = (route, sides, claimed) =>
     : [...acceptance(route), ...migration(route), ...entryFindings(route, sides), ...callerFindings(route, sides)];
 
 /**
- * The sum of the weights is 100, each has two decimals at most, and 0 may stand: api/v1alpha1/servicesplitter_types.go
- * (validate). A service without pods may stand too: agent/consul/discoverychain/compile.go (getResolverNode).
+ * Weights add up to 100, have at most two decimals, and can be 0: api/v1alpha1/servicesplitter_types.go (validate). A
+ * service without pods is allowed: agent/consul/discoverychain/compile.go (getResolverNode).
  */
 const serviceSplitter: Dialect = {
   kind: KIND,
@@ -189,9 +189,9 @@ export const consul: TrafficRouter = weightedRouter({
   title: 'Consul: ServiceSplitter',
   dialects: [serviceSplitter],
   unsplit: [serviceRouter],
-  // `Synced` names no generation, and nothing tells of the proxies.
+  // `Synced` has no generation, and there is no status for the proxies.
   rung: 'V0',
-  // The controller, the servers and the proxies are told of changes, and poll for nothing; no figure is published.
+  // Changes are pushed to the controller, servers and proxies. No propagation time is published.
   settleMs: 10_000,
   writes: ['`spec.splits[].weight`', 'an entry of `spec.splits` for the canary'],
 });

@@ -47,8 +47,8 @@ const conditionsFor = (cohort: Cohort): readonly Fields[] => {
 };
 
 /**
- * A route has no name, so that ours are told by their condition, and by an entry of the Service that they lead to, which stays
- * in them with weight 0.
+ * Routes have no name, so ours are identified by their condition and by an entry for their target Service, which stays
+ * at weight 0.
  */
 const isPreviewRoute = (route: unknown, to: string | null, cohort: Cohort | undefined): boolean => {
   const has = (wanted: Fields): boolean =>
@@ -208,7 +208,7 @@ const rules: Dialect['rules'] = (object, sides) => {
 
 const validOf = ({ object }: Pick<Route, 'object'>): Fields | null => conditionOf(object['status'], 'Valid');
 
-/** What Contour finds wrong is in a list beside the message. */
+/** Contour's error details are in a list next to the message. */
 const errorsOf = (valid: Fields): string => {
   const errors = listOf(valid['errors']).map((error) => textOf(fieldsOf(error)['message']));
   return shortened([textOf(valid['message']), ...errors].filter((part) => part).join(': '));

@@ -151,7 +151,7 @@ const MAPPING: RouteKind = {
   versions: ['v3alpha1', 'v2'],
 };
 
-/** What a Mapping matches, as it writes it. */
+/** A Mapping's match fields, as written. */
 const MATCH = [
   'hostname',
   'host',
@@ -171,8 +171,8 @@ const MATCH = [
 const matchOf = (spec: Fields): readonly unknown[] => MATCH.map((key) => spec[key] ?? null);
 
 /**
- * What Emissary groups Mappings by, whatever way it is written (irhttpmapping.py, _group_id). Whether host and prefix are
- * expressions is not in it. Mappings without a host of their own belong to the Hosts that select their labels.
+ * Emissary's normalised grouping key (irhttpmapping.py, _group_id). It ignores whether host and prefix are regexes.
+ * Mappings without a host belong to the Hosts that select their labels.
  */
 const groupKey = (object: KubeObject): string => {
   const spec = specOf(object);

@@ -25,7 +25,7 @@ import {
 } from './base/weighted/entries.ts';
 import { weightedRouter } from './base/weighted/router.ts';
 
-/** What a kind of object is told apart by. */
+/** The differences between the two kinds. */
 interface Shape {
   readonly kind: RouteKind;
   /** Members of `spec` that lead to the list of routes. */
@@ -94,7 +94,7 @@ const describeIn =
     };
   };
 
-/** Where an entry of `multi` has what `single` is. */
+/** The path, within a `multi` entry, of the equivalent of `single`. */
 const UNDER = '/destination';
 
 /** The only destination of a route: it gets everything, and has no place for a weight. */
@@ -105,7 +105,7 @@ const singleBackend = (single: Fields, at: string, sides: Sides): Backend => {
   return { role, name, pair, key, at, weightAt: `${at}/weight`, weight: 1, written: 1, identity, fields };
 };
 
-/** Of one route; [] where it leads to none by itself. null: of a form that is not known. */
+/** One route's backends; [] if it has none of its own. null: unknown format. */
 const backendsIn = (action: Fields, at: string, sides: Sides): readonly Backend[] | null => {
   const { single, multi } = action;
   if (isFields(single)) return [singleBackend(single, `${at}/single`, sides)];
@@ -136,7 +136,7 @@ const reportsOf = ({ object }: Pick<Route, 'object'>): readonly Reported[] =>
 const refusal = (route: Route, { state, text }: Reported): string =>
   `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${refText(route.ref)}: ${text}`;
 
-/** A warning from before could not be told from one of the canary. */
+/** An existing warning would be indistinguishable from one caused by the canary. */
 const complaintFinding = (route: Route, reported: Reported): Finding =>
   finding(
     'route-not-accepted',
@@ -198,7 +198,7 @@ const nameFindings = (route: Route, sides: Sides): readonly Finding[] =>
 const optionsOf = (shape: Shape, { object }: Route, index: number): Fields =>
   fieldsOf(fieldsOf(listOf(routesIn(shape, object))[index])['options']);
 
-/** What a second destination means for users, and for the canary. */
+/** Side effects of adding a second destination. */
 const servingFindings = (shape: Shape, route: Route): readonly Finding[] =>
   route.rules.flatMap(({ index, text, backends }) => {
     const stables = backends.filter(({ role }) => role === 'stable');
@@ -239,12 +239,12 @@ const checkOf =
     ];
   };
 
-/** Of the names of our routes: the Service follows, for objects that several rollouts share. */
+/** The name prefix of our rules. The Service name follows, because rollouts can share a route. */
 const NAME = 'canary-rollout-preview-';
 
 const isPreviewRoute = (route: unknown): boolean => textOf(fieldsOf(route)['name'])?.startsWith(NAME) === true;
 
-/** Where the one destination of our routes is. */
+/** The pointer to the only destination of our routes. */
 const DESTINATION = `/routeAction/multi/destinations/0${UNDER}`;
 
 const conditionOf = (cohort: Cohort): Fields =>
@@ -279,7 +279,7 @@ const stableIn = (route: Fields, { namespace, service }: Omit<Names, 'to'>): Fie
 const hasKnownName = (destination: unknown): boolean =>
   (textOf(fieldsOf(fieldsOf(destination)['upstream'])['name']) ?? '').length <= LONGEST_NAME;
 
-/** How one of our routes names its Service, whichever that is. */
+/** The Service that one of our routes currently references. */
 const nowIn = (route: Fields, namespace: string): ReturnType<typeof namedBy> => {
   const [entry] = listOf(fieldsOf(fieldsOf(route['routeAction'])['multi'])['destinations']);
   const destination = fieldsOf(fieldsOf(entry)['destination']);
@@ -309,8 +309,8 @@ const alreadyMatches = (route: Fields, name: unknown): boolean =>
     .some((header) => textOf(fieldsOf(header)['name'])?.toLowerCase() === String(name).toLowerCase());
 
 /**
- * The first route that matches is used, and where Gloo orders those of several RouteTables, it does by paths and methods
- * alone: each of ours stands before the one that it is a copy of. https://github.com/solo-io/gloo at v1.22.1
+ * The first route that matches is used, and where Gloo orders those of several RouteTables, it does by paths and
+ * methods alone: each of ours goes before the one that it copies. https://github.com/solo-io/gloo at v1.22.1
  * (projects/gateway/pkg/translator/converter.go, visit; projects/gloo/pkg/utils/sort_routes.go)
  */
 const previewRulesOf = (shapes: readonly Shape[]): PreviewRules => {

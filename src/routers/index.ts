@@ -40,7 +40,7 @@ export const routers: readonly TrafficRouter[] = [
   appmesh,
 ];
 
-/** What a user may write before the slash of `route`, with the router that it leads to: data for config and messages. */
+/** The kinds that `route` accepts, with their routers, for config parsing and messages. */
 export const routeKinds: readonly { readonly router: string; readonly kind: RouteKind }[] = routers.flatMap(
   ({ name, kinds }) => kinds.map((kind) => ({ router: name, kind })),
 );

@@ -43,7 +43,7 @@ interface Route extends Places {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
   readonly entries: readonly Entry[];
-  /** What stable and canary share: all that nobody else has. */
+  /** The combined percentage of stable and canary. */
   readonly total: number;
   /** Stable's entry follows the latest revision, and that is the canary. */
   readonly isOverrun: boolean;
@@ -124,7 +124,7 @@ const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
 
 const nameTest = (index: number, name: string): Operation => testOf(`${LIST}/${index}/revisionName`, name);
 
-/** What gives stable all that both have, whatever each has when it arrives. */
+/** Gives stable the combined percentage, whatever the weights are when the patch arrives. */
 const backward = (route: Route, target: Target, canary: number): readonly Operation[] => {
   const { stable, total } = route;
   const { stable: name = '' } = target.succeeds ?? {};
@@ -208,7 +208,8 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
         'Retry the rollout.',
       ),
     ];
-  // Of `serving.knative.dev/rollout-duration`: each revision of an entry is told (GetRevisionTrafficTargets).
+  // With `serving.knative.dev/rollout-duration`, the status lists each revision of a target
+  // (GetRevisionTrafficTargets).
   const moving = servingIn(object);
   if (moving.length > 1)
     return [
@@ -219,7 +220,7 @@ const startFindings = (route: Route, target: Target): readonly Finding[] => {
         'Retry when it has finished.',
       ),
     ];
-  // Knative makes one of two entries that differ in nothing but their percent, and never reports such a list as in force.
+  // Knative merges targets that differ only in their percent, so the status never matches such a list.
   if (entries.some((entry) => entry !== first && entry.revision === name && entry.tag === first.tag))
     return [
       routeFinding(

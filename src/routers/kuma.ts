@@ -30,7 +30,7 @@ const NAMESPACE = 'k8s.kuma.io/namespace';
 
 /** How an entry names a Service. */
 export interface Named extends ServiceHost {
-  /** What the entry has to say to name another Service of the namespace. */
+  /** The fields to set to reference another Service in the namespace. */
   readonly renamed: (service: string) => readonly (readonly [member: string, value: Json])[];
   readonly identity: Described['identity'];
 }
@@ -38,7 +38,7 @@ export interface Named extends ServiceHost {
 /** `checkout_shop_svc_80`: the tag `kuma.io/service`, for meshes without MeshServices. https://kuma.io/docs/latest/production/dp-config/dpp-on-kubernetes/ */
 const TAG = /^([a-z0-9-]+)_([a-z0-9-]+)_svc_([0-9]+)$/;
 
-/** By name and namespace, by the tag, or by labels (the one way from Kuma 3.0 on). null: something else than one Service. */
+/** Resolves by name and namespace, tag, or labels (the only form from Kuma 3.0). null: not a single Service. */
 const namedBy = (entry: Fields, ownNamespace: string): Named | null => {
   const name = textOf(entry['name']);
   const labels = entry['labels'];
@@ -88,7 +88,7 @@ const ruleFor = (rule: Fields, backendRefs: readonly Fields[], condition: Fields
   default: { ...fieldsOf(rule['default']), backendRefs: backendRefs.map(({ weight: _weight, ...entry }) => entry) },
 });
 
-/** What Kuma writes about an object; the mesh is the user's choice. */
+/** Labels that Kuma computes. The mesh label is set by the user. */
 const isComputed = (key: string): boolean => /^(k8s\.)?kuma\.io\//.test(key) && key !== 'kuma.io/mesh';
 
 /**
@@ -217,7 +217,7 @@ const implicitFindings = ({ object, ref }: Route, sides: Sides): readonly Findin
     ),
   );
 
-/** Tags tell versions of one Service apart: stable's pods are then known by less than the Service. */
+/** Tags select versions within one Service, so the Service alone does not identify stable's pods. */
 const subsetFindings = ({ object, ref }: Route, sides: Sides): readonly Finding[] =>
   (placesOf(fieldsOf(object['spec'])) ?? []).flatMap(({ text, rule }) => {
     const isSubset = listOf(fieldsOf(rule['default'])['backendRefs'])
@@ -302,7 +302,7 @@ const router = weightedRouter({
   name: 'kuma',
   title: 'Kuma and Kong Mesh: MeshHTTPRoute and MeshTCPRoute',
   dialects: [kindOf('MeshHTTPRoute', 'meshhttproutes'), kindOf('MeshTCPRoute', 'meshtcproutes')].map(dialectOf),
-  // The policy has no status that tells of the proxies: DataplaneInsights of all callers would.
+  // The policy has no status for the proxies. That would need the DataplaneInsights of all callers.
   rung: 'V0',
   settleMs: 15_000,
   writes: [

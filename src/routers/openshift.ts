@@ -16,7 +16,7 @@ const COOKIES_OFF = 'haproxy.router.openshift.io/disable_cookies';
 const BALANCE = 'haproxy.router.openshift.io/balance';
 const BALANCES = ['roundrobin', 'leastconn', 'source', 'random'];
 
-/** What each router that has seen the route says of it. Its conditions name no generation. */
+/** Each router's admission status. The conditions have no generation. */
 const admissions = (route: Route): readonly { readonly router: string; readonly admitted: Fields | null }[] =>
   listOf(fieldsOf(route.object['status'])['ingress']).map((entry) => {
     const router = shortened(textOf(fieldsOf(entry)['routerName']) ?? '?');
@@ -230,9 +230,9 @@ const insert: Dialect['insert'] = (_rule, stable, { canary }, { canaryService },
 const isOnly = (object: KubeObject): boolean => listOf(fieldsOf(object['spec'])['alternateBackends']).length === 1;
 
 /**
- * With the last alternate the list goes too: the API server keeps no empty one. A way back may be sent much later: it is
- * refused where somebody has added an alternate since, which would go with the list. Where somebody made the canary's entry
- * the first, which cannot go, stable's takes its place with the weight of both.
+ * Removing the last alternate removes the list, because the API server keeps no empty one. A delayed rollback patch is
+ * rejected if an alternate was added since. If the canary was moved to `spec.to`, which cannot be removed, stable
+ * replaces it with the combined weight.
  */
 const remove: Dialect['remove'] = ({ backends }, backend, object) => {
   const stable = backends.find(({ role }) => role === 'stable');

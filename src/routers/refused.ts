@@ -78,7 +78,7 @@ export const WORDS_INSTEAD: readonly { readonly words: readonly string[]; readon
   },
   {
     words: ['knative', 'route.serving.knative.dev', 'routes.serving.knative.dev'],
-    // What somebody else writes into a Route is overwritten (knative/serving, pkg/reconciler/service/service.go).
+    // Knative overwrites outside changes to a Route (knative/serving, pkg/reconciler/service/service.go).
     advice: 'Knative generates Routes from its Services. Set `deployment: ksvc/NAME`',
   },
   {

@@ -103,7 +103,7 @@ const plan: TrafficRouter['plan'] = (cache, target, want, guard, original) => {
     : ok([jsonPatch(canaryRef(target), scale(canary, target, replicas, guard.holder))]);
 };
 
-/** How the API server begins the names of a Deployment's pods: it cuts what it generates from at 58 characters. */
+/** The name prefix of a Deployment's pods. The API server truncates `generateName` to 58 characters. */
 const podPrefix = (deployment: string): string => `${deployment}-`.slice(0, 58);
 
 /** Ready canary pods in the Service's slices; a pod with two address families is in two of them. */
@@ -149,7 +149,7 @@ const verify: TrafficRouter['verify'] = (cache, target, want, original) => {
     : readiness(cache, target, canary, wanted);
 };
 
-/** What makes a share of pods another one than the share of requests. */
+/** Service settings that make the traffic share differ from the pod share. */
 const serviceWarnings = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const ref = serviceRef(target);
   const service = ref === null ? null : objectIn(cache, ref);

@@ -100,7 +100,7 @@ export const awsAuth = (spec: AwsAuth, deps: AuthDependencies): (() => Promise<O
   const region = spec.region ?? variable(deps, 'AWS_REGION') ?? variable(deps, 'AWS_DEFAULT_REGION') ?? '';
   const auth = { ...spec, region };
   const startedAt = deps.clock.now();
-  // Kept, because the keys that told it end.
+  // Cached, because the credentials that revealed it expire.
   let { role } = spec;
   return async () => {
     if (!/^[a-z0-9-]+$/.test(region)) return problem('the region cannot be inferred from the URL. Add `region=REGION`');
@@ -132,5 +132,8 @@ const ofProfile = (deps: AuthDependencies): AwsKeys | null => {
   return keysBy((name) => new RegExp(`^[ \\t]*${name}[ \\t]*=[ \\t]*(\\S+)`, 'im').exec(section)?.[1] ?? null);
 };
 
-/** What aws-actions/configure-aws-credentials leaves (at bcd4089: src/helpers.ts, and src/index.ts for a profile). */
+/**
+ * The credentials that aws-actions/configure-aws-credentials exports (at bcd4089: src/helpers.ts, and src/index.ts for
+ * a profile).
+ */
 const keysOfJob = (deps: AuthDependencies): AwsKeys | null => keysBy((name) => variable(deps, name)) ?? ofProfile(deps);

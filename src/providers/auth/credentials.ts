@@ -28,14 +28,14 @@ export interface Credentials {
   readonly authorize: (request: Request, now: Ms) => Request;
   /** From when they were asked for; Infinity: asking again gives the same. */
   readonly lastsMs: Ms;
-  /** Where they end, and no others can be had. */
+  /** Set if the credentials expire and cannot be refreshed. */
   readonly end?: Omit<CredentialEnd, 'where' | 'from'>;
 }
 
 /** The problem is a clause that says what to do. */
 export type Obtained = Result<Credentials, string>;
 
-/** What the three clouds hand out unless told otherwise. */
+/** The default credential lifetime in all three clouds. */
 export const HOUR_MS: Ms = 3_600_000;
 
 /** Login actions clear a variable by making it empty. */
@@ -106,7 +106,7 @@ export const fetchToken = async (
   return ok({ token, lastsMs: seconds > 0 ? seconds * 1000 : HOUR_MS });
 };
 
-/** Where the job gets its OIDC token; null: it may have none. */
+/** The job's OIDC token URL; null if the job lacks the permission. */
 export const jobTokenUrl = (deps: AuthDependencies): URL | null =>
   URL.parse(variable(deps, 'ACTIONS_ID_TOKEN_REQUEST_URL') ?? '');
 
@@ -124,7 +124,7 @@ export const jobToken = async (deps: AuthDependencies, audience: string): Promis
   return answer.ok ? ok(answer.value.token) : answer;
 };
 
-/** Of a runner that is a pod. It is read each time, because the kubelet replaces it. */
+/** The projected token of a runner pod. It is read each time, because the kubelet rotates it. */
 export const fileToken = (deps: AuthDependencies, path: string, namedBy: string): Result<string, string> => {
   const token = deps.readFile(path)?.trim() ?? '';
   if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token))

@@ -12,9 +12,9 @@ import { type Renewing, renewing } from './renewing.ts';
 
 export interface Authenticators {
   readonly logIn: Authenticate;
-  /** For requests without a login. */
+  /** For unauthenticated requests. */
   readonly http: Http;
-  /** Of all credentials that were used so far. */
+  /** The expiry of every credential used so far. */
   readonly credentialEnds: () => readonly CredentialEnd[];
 }
 
@@ -68,7 +68,7 @@ const noticingEnds = ({ http, clock }: AuthDependencies, tell: (end: CredentialE
     const token = options.headers.find(([name]) => name.toLowerCase() === 'authorization')?.[1] ?? '';
     const told = tokenExpiresAt(token);
     const at = told ?? (/^bearer ya29\./i.test(token) ? startedAt + HOUR_MS : 0);
-    // One that has ended is refused by the store, or the store does not mind.
+    // An expired token is either rejected by the provider or irrelevant to it.
     if (at > startedAt)
       tell({ where: URL.parse(url)?.host ?? '', at, isKnown: told !== null, from: 'header', advice: ADVICE });
     return options;
@@ -88,7 +88,7 @@ interface Call {
   readonly options: HttpOptions;
 }
 
-/** The login goes on for whoever asks next. */
+/** On a timeout the login continues, so that the next caller can use it. */
 const awaited = (login: () => Promise<Obtained>, { signal, timeoutMs }: HttpOptions): Promise<Obtained> =>
   new Promise((resolve) => {
     const end = (got: Obtained): void => {

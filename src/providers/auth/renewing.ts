@@ -4,9 +4,9 @@ import type { Credentials, Obtained } from './credentials.ts';
 
 /** After a login that failed. */
 const PAUSE_MS: Ms = 5_000;
-/** A store that refuses credentials as young as this would refuse the next too. */
+/** If a provider rejects credentials this fresh, it would reject new ones too. */
 const YOUNG_MS: Ms = 60_000;
-/** Of their life: the other half is for a token service that is down. */
+/** Refresh at half the lifetime, which leaves the other half for a token service outage. */
 const RENEWED_AT = 0.5;
 /** They must still hold when the request arrives. */
 const USED_UNTIL = 0.95;
@@ -14,11 +14,11 @@ const USED_UNTIL = 0.95;
 export interface Renewing {
   /** Waits for a login only while there are none that hold. */
   readonly current: () => Promise<Obtained>;
-  /** In place of those that a store refused; the same where others would not help. */
+  /** Replaces rejected credentials. Returns the same ones if a refresh would not help. */
   readonly instead: (refused: Credentials) => Promise<Obtained>;
 }
 
-/** One login at a time, for all who ask. */
+/** Concurrent callers share one login. */
 export const renewing = (obtain: () => Promise<Obtained>, clock: Pick<Clock, 'now'>): Renewing => {
   let held: { readonly credentials: Credentials; readonly since: Ms } | null = null;
   let last: Promise<Obtained> | null = null;

@@ -1,7 +1,7 @@
 import type { PresetVariant } from '../../ports/preset.ts';
 import { HTTP_ERRORS } from '../../promql/statuses.ts';
 
-/** Of an Envoy that names its clusters by Service: what it counts of one, selected by that name. */
+/** For an Envoy that names its clusters by Service. */
 export const envoyCluster = (cluster: string): PresetVariant => ({
   calls: 'http',
   requests: `envoy_cluster_upstream_rq{${cluster}}`,

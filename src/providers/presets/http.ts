@@ -24,7 +24,7 @@ export const http: Preset = {
     ...STATUSES.map((status) => variant(`${DURATION}_count`, DURATION, status)),
     // Micrometer's, of Spring Boot.
     variant('http_server_requests_seconds_count', 'http_server_requests_seconds', 'status'),
-    // What Node's apps call it by the name of the field in the response.
+    // Node.js apps name the label after the response field.
     variant('http_requests_total', DURATION, 'statusCode'),
     variant(`${DURATION}_count`, DURATION, 'statusCode'),
     {

@@ -10,8 +10,8 @@ import { otel } from './otel.ts';
 import { traefik } from './traefik.ts';
 
 /**
- * Every preset there is, in the order in which `auto` looks for them: routers first, for they see failures that no pod saw.
- * Those that were added later are last: whoever had another found keeps it.
+ * All presets, in the order that `auto` tries them. Routers come first because they see failures that never reach a
+ * pod. New presets go last, so that existing workflows keep the one they detected.
  */
 export const PRESETS: readonly Preset[] = [
   traefik,
@@ -26,5 +26,5 @@ export const PRESETS: readonly Preset[] = [
   frameworks,
 ];
 
-/** What may stand behind `preset:`, beside `auto`. */
+/** Valid values of `preset:`, other than `auto`. */
 export const PRESET_NAMES: readonly string[] = PRESETS.map(({ name }) => name);

@@ -1,7 +1,7 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
 import { GRPC_ERRORS, HTTP_ERRORS } from '../../promql/statuses.ts';
 
-/** By Service, requests that found no pod count too; they have no workload (istio.io, standard metrics). */
+/** Selecting by Service includes requests that found no pod, which have no workload label (istio.io, standard metrics). */
 const BY_SERVICE = 'destination_service_namespace="{{namespace}}", destination_service_name="{{service}}"';
 const BY_WORKLOAD = 'destination_workload_namespace="{{namespace}}", destination_workload="{{deployment}}"';
 

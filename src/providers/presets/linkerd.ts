@@ -1,7 +1,7 @@
 import type { Preset } from '../../ports/preset.ts';
 import { GRPC_ERRORS } from '../../promql/statuses.ts';
 
-/** Of this route only: what clients send past it, to stable's Service alone, is no traffic that is split. */
+/** Only this route, because requests that bypass it are not split. */
 const BACKEND =
   'backend_namespace="{{namespace}}", backend_name="{{service}}", route_namespace="{{namespace}}", route_name=~"({{route}})"';
 const INBOUND = 'direction="inbound", namespace="{{namespace}}", deployment="{{deployment}}"';

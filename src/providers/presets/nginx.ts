@@ -2,9 +2,10 @@ import type { Preset, PresetVariant, Selected } from '../../ports/preset.ts';
 import { HTTP_ERRORS } from '../../promql/statuses.ts';
 
 /**
- * What is answered before a version is chosen is counted as stable's: redirects to HTTPS and preflights of CORS
- * (rootfs/etc/nginx/template/nginx.tmpl, lua/lua_ingress.lua, v1.15.1). The requests have a `method` from 1.1.2 on, and a
- * label `canary` from 1.0.2 on (internal/ingress/metric/collectors/socket.go): without the first, the second may be missing.
+ * Responses sent before a version is chosen count as stable's: redirects to HTTPS and CORS preflights
+ * (rootfs/etc/nginx/template/nginx.tmpl, lua/lua_ingress.lua, v1.15.1). The requests have a `method` from 1.1.2 on, and
+ * a label `canary` from 1.0.2 on (internal/ingress/metric/collectors/socket.go): without the first, the second may be
+ * missing.
  */
 const ROUTED = 'method!="", method!="OPTIONS", status!~"3.."';
 
@@ -43,7 +44,7 @@ export const nginx: Preset = {
     variant('exported_namespace', 'exported_service'),
     variant('exported_namespace', 'service'),
   ],
-  // Of whichever Service: its labels have several spellings, and the controller is the same.
+  // Matches any Service, because the Service labels vary and the controller version is the same.
   blended: {
     requests: 'nginx_ingress_controller_requests{method=""}',
     why: 'these series have no `method` label, which indicates ingress-nginx before 1.1.2. It may count both versions as stable',

@@ -6,7 +6,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
 
 /**
- * Of HTTP only: a gRPC call's `code` is read where servers seldom put it, before the trailers (pkg/middlewares/metrics).
+ * HTTP only: a gRPC call's `code` is read where servers seldom put it, before the trailers (pkg/middlewares/metrics).
  * Measured on 3.7.10: 2, unknown, for every call of a server that does not announce its trailers, good or bad.
  */
 const variant = (name: string): PresetVariant => {

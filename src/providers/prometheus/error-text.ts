@@ -7,8 +7,8 @@ const oneLine = (text: string): string => text.replace(CONTROL, ' ').trim();
 const cut = (text: string): string => (text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text);
 
 /**
- * What a store says beside a refusal, on one line and cut: others wrote it. Prometheus and its kin say it in `error`, the
- * gateways before them in `message`, or in plain words. null: nothing, or a whole page.
+ * The error text of a response, untrusted, so on one line and truncated. Prometheus uses `error`; gateways use
+ * `message` or plain text. null: empty, or an HTML page.
  */
 export const wordsOf = (body: string): string | null => {
   const reason =
@@ -44,11 +44,11 @@ export const missingIn = (answer: Readonly<Record<string, unknown>>): string | n
   return answer['isPartial'] === true ? 'some storage nodes did not respond' : null;
 };
 
-/** What Thanos puts before a remark that a remote engine made (pkg/query/remote_engine.go). */
+/** The prefix that Thanos adds to a remote engine's warning (pkg/query/remote_engine.go). */
 const RELAYED = /^(?:remote query warning \([^)]*\): )+/;
-/** About the query, never about the stores (util/annotations/annotations.go). */
+/** Annotations about the query, never about storage (util/annotations/annotations.go). */
 const REMARK = /^PromQL (?:info|warning): /;
-/** Of these remarks, those with which series are dropped from the result (promql/functions.go, promql/engine.go). */
+/** The annotations that mean series were dropped from the result (promql/functions.go, promql/engine.go). */
 const DROPPED = /^PromQL warning: .*(?:\ba mix of\b|\bincompatible\b|\bis missing or has a malformed value\b)/;
 /** About a parameter that the user put into the address. */
 const DEPRECATED = /^value .* for parameter .* is deprecated\b/;

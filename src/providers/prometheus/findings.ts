@@ -38,7 +38,7 @@ export const failed = (query: BoundQuery, problem: QueryProblem): Checked => ({
 export interface Missing {
   readonly text: string;
   readonly advice: string;
-  /** Series that come later will not mend it. */
+  /** New series will not fix it. */
   readonly isLasting?: boolean;
 }
 
@@ -51,7 +51,7 @@ export const notFound = (query: BoundQuery, message: string, missing: readonly M
     missing.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' },
   );
 
-/** Why a selector matches nothing: no such metric, one without such a label, or other values of it; and what there is. */
+/** Explains why a selector is empty (unknown metric, label or value) and lists what exists. */
 export const explain = async (
   run: RunQuery,
   query: BoundQuery,
@@ -140,7 +140,7 @@ const otherBound = async (run: RunQuery, text: string, signal: AbortSignal): Pro
   };
 };
 
-/** What `{{arm}}` gives. Filled in with 0, a selector that no pod ever matches would let every version pass. */
+/** The value of `{{arm}}`. Zero-filling a selector that never matches a pod would pass every version. */
 const BY_ARM = /=~?\s*"stable"/;
 
 const adviceOnValues = (query: BoundQuery, selector: string): string => {
@@ -157,7 +157,7 @@ const MOST_VALUES = 100;
 
 interface WrongMatcher {
   readonly text: string;
-  /** What can only have been meant; null: the value may still come. */
+  /** The obviously intended matcher; null if the value may still appear. */
   readonly instead: string | null;
 }
 

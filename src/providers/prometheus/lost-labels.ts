@@ -6,8 +6,8 @@ import { createSelectors, type Selectors } from '../scrape/counters.ts';
 type Counted = BoundQuery & { readonly kind: 'counted' };
 
 /**
- * A new version may count under other labels than stable: then `failures` finds none of it, however many there are. Where
- * all of stable's series have the label that tells failures and none of the canary's has it, the canary's answer is none.
+ * If a new version renames the label that identifies failures, `failures` matches nothing. When all stable series have
+ * that label and no canary series does, the canary's sample is invalid.
  */
 export const checkingLabels = (source: MetricsProvider): MetricsProvider => {
   const selectors = createSelectors();
@@ -39,7 +39,7 @@ const lostLabel = (
   if (canary.kind !== 'counters' || stable?.kind !== 'counters' || canary.failures.length > 0) return null;
   const [all, failed] = [selectors(requests), selectors(failures)];
   if (!all.ok || !failed.ok || all.value.metric === null || all.value.metric !== failed.value.metric) return null;
-  // Those that `requests` has too are there, or there would be none.
+  // Labels that `requests` also filters on must exist, or there would be no series.
   const asked = failed.value.matchers.filter(
     ({ text, matches }) => !matches('') && !all.value.matchers.some((one) => one.text === text),
   );

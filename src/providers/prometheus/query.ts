@@ -14,7 +14,7 @@ export interface QueryOptions {
   readonly http: Pick<Http, 'get'>;
   readonly logIn?: Authenticate;
   readonly cluster: Pick<Cluster, 'proxy'>;
-  /** Of one query; 10 s when left out. */
+  /** Per query. Defaults to 10s. */
   readonly timeoutMs?: number;
 }
 
@@ -110,11 +110,11 @@ const wayThroughCluster = ({ url }: Url, message: string): string => {
   return `. The runner cannot resolve cluster DNS names. For an in-cluster Service, use \`${meant}\``;
 };
 
-/** Of a Service only path and query count. */
+/** For a Service, only the path and query are used. */
 export const baseOf = (address: Address): URL =>
   address.kind === 'url' ? new URL(address.url) : new URL(address.path ?? '/', 'http://service');
 
-/** A path and a query in the address stay: many stores live below one, and some are told how to answer. */
+/** Keeps the URL's path and query, because providers use path prefixes and query options. */
 const queryUrl = (address: Address, parameters: Readonly<Record<string, string>>): URL => {
   const url = baseOf(address);
   url.pathname = `${url.pathname.replace(/\/+$/, '')}/api/v1/query`;
@@ -133,7 +133,7 @@ const secretsOf = (address: Address): readonly string[] => {
   return values.flatMap((value) => [value, encodeURIComponent(value)]);
 };
 
-/** The password of a Basic header, which a store may quote; otherwise nothing. */
+/** The password of a Basic header, which a provider may echo; otherwise empty. */
 const decoded = (value: string): string => {
   const pair = /^basic\s+(\S+)$/i.exec(value)?.[1];
   const text = pair === undefined ? '' : Buffer.from(pair, 'base64').toString('utf8');

@@ -12,13 +12,13 @@ export interface QueryProblem {
   readonly isUnauthorised?: true;
 }
 
-/** What a query gives: a scalar counts as one series without labels. A point's value may be NaN or infinite. */
+/** A query result. A scalar is one series without labels. Values may be NaN or infinite. */
 export type QueryAnswer = Result<
   { readonly type: 'matrix' | 'vector' | 'scalar'; readonly series: readonly LabelledSeries[] },
   QueryProblem
 >;
 
-/** Asks one instant query. `at` null: the store's own now. Never rejects. */
+/** Runs one instant query. `at` null: the provider's current time. Never rejects. */
 export type RunQuery = (query: string, at: Ms | null, signal: AbortSignal) => Promise<QueryAnswer>;
 
 export const RANGE_MESSAGE = 'the query returns a range vector instead of a single value';
@@ -58,7 +58,7 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
   }
 };
 
-/** The words of Go's server (net/http/server.go) to who speaks plainly to a port with TLS. */
+/** Recognises the reply of Go's server (net/http/server.go) to plain HTTP on a TLS port. */
 const wayOut = (body: string): string =>
   body.includes('HTTP request to an HTTPS server') ? '. Use `https://…` or `service://NAMESPACE/https:NAME:PORT`' : '';
 

@@ -13,18 +13,15 @@ import type { Ms } from '../../util/units.ts';
 import { errorSample, invalidSample, noData } from '../samples.ts';
 import { type QueryAnswer, RANGE_MESSAGE, type RunQuery, toNumber } from './response.ts';
 
-/**
- * How far before `from` raw points are asked for, so that each series' last point before it is there. As long as
- * Prometheus itself takes a series without new points to be alive.
- */
+/** How far before `from` to read, so that each series has a previous point. Equals Prometheus's lookback delta. */
 export const LOOKBACK_MS = 5 * 60_000;
 
 /** A histogram has a dozen series for each of a counter's, and `from` lies four scrapes back already. */
 const HISTOGRAM_LOOKBACK_MS = 60_000;
 
-/** History comes in such pieces: one answer of hours of raw points is more than a store gives. */
+/** History is read in chunks, because hours of raw points exceed providers' response limits. */
 const PIECE_MS = 10 * 60_000;
-/** Of one selector. Beyond it the older pieces are left out. */
+/** Per selector. Older chunks beyond it are skipped. */
 const MOST_POINTS = 500_000;
 
 type Counters = BoundQuery & { readonly kind: 'counted' | 'latency' };
@@ -67,7 +64,7 @@ const withSums = async (
     : { ...sample, sums: toSeries(sums.value.series, query.replicaLabels) };
 };
 
-/** Raw points from `from` to `to`, as far back as the store has them and they are not too many; nothing for a measured query. */
+/** Raw points from `from` to `to`, limited by retention and `MOST_POINTS`; nothing for a measured query. */
 export const historyOf = async (
   run: RunQuery,
   query: BoundQuery,
@@ -148,7 +145,7 @@ const missing = (
   return isFresh ? null : noData(query, 'stale');
 };
 
-/** Only where the store has something to leave out: a shorter range also changes a rate, which is taken over all of it. */
+/** Shortens the range only if there are points to exclude, because a shorter range also changes a rate. */
 const sampleWithCut = async (run: RunQuery, query: Measured, to: Ms, signal: AbortSignal): Promise<Sample> => {
   const { cut } = query;
   if (query.needsTarget === true && (await isUnscraped(run, query.targets ?? [], to, signal)))
@@ -248,7 +245,7 @@ export const sampleArrivals = async (
   const counters = selectorsIn(query).filter(isWanted);
   const range = `${Math.max(1_000, Math.round(to - from))}ms`;
   const answers = await Promise.all(counters.map(({ text }) => run(rangeOf(text, range), to, signal)));
-  // What is not told may be where the requests are.
+  // A missing answer could hide requests.
   if (answers.length === 0 || answers.some((answer) => !answer.ok)) return noData({ metric, arm }, 'empty');
   const requests = answers.flatMap((answer) => (answer.ok ? toSeries(answer.value.series, replicaLabels) : []));
   // A query for errors has no series of a version that never failed.
@@ -298,7 +295,7 @@ export const boundOf = (labels: Labels): number | null => {
   return Number.isNaN(bound) || bound === Number.NEGATIVE_INFINITY ? null : bound;
 };
 
-/** Counters as they are judged: series that differ in nothing but `replicaLabels`, or in time, are one. */
+/** Merges series that differ only in `replicaLabels` or in time. */
 const toSeries = (
   answer: readonly LabelledSeries[],
   replicaLabels: readonly string[],
@@ -384,7 +381,7 @@ const grouped = (found: readonly LabelledSeries[], keyOf: (series: LabelledSerie
     .map(([, group]) => group.sort((a, b) => compare(textOf(a.labels, NOTHING), textOf(b.labels, NOTHING))));
 };
 
-/** By time, each time once: what the first replica read. */
+/** Sorted by time. On equal timestamps the first replica wins. */
 const merged = ([first, ...rest]: Group): Points => {
   if (rest.length === 0) return first.points;
   const byTime = new Map<Ms, number>();

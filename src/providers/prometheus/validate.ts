@@ -37,10 +37,10 @@ import { boundOf, firstSeries, NO_BOUNDS_MESSAGE, toBuckets, withoutReplicas, wi
 
 type Measured = BoundQuery & { readonly kind: 'measured' };
 
-/** Raw points are read whole each time: more often than this they would weigh more on the store than they tell. */
+/** Each poll reads all raw points, so polling faster would add load but little information. */
 const PACE_MS = 5_000;
 
-/** Asks every query once at the store's own now. An unreachable store is one finding, however many queries there are. */
+/** Runs every query once at the provider's current time. An unreachable provider is a single finding. */
 export const checkQueries = async (
   run: RunQuery,
   queries: readonly BoundQuery[],
@@ -268,7 +268,7 @@ const nothingJoined = (query: BoundQuery, message: string): Finding =>
     'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
   );
 
-/** As many gaps make a median of them trustworthy. */
+/** Enough gaps for a reliable median. */
 const ENOUGH_GAPS = 3;
 
 /**
@@ -340,7 +340,7 @@ const boundsOf = (query: Latency, series: readonly LabelledSeries[]): readonly R
   return [...found.values()];
 };
 
-/** Those that all have: the next below and the next above. */
+/** Suggests the nearest bucket boundaries that all series share. */
 const nearestTo = (bound: number, bounds: readonly ReadonlySet<number>[]): string => {
   // Milliseconds for seconds, or the other way round.
   const meant = [bound / 1000, bound * 1000].find((one) => bounds.every((all) => all.has(one)));
@@ -375,7 +375,7 @@ const explainHistogram = async (
   const named = (name: string): string => `{__name__=${JSON.stringify(name)}}`;
   if (metric?.endsWith(BUCKET) === true) {
     const base = metric.slice(0, -BUCKET.length);
-    // The function gives nothing for numbers, and is an error where the store knows no native histograms.
+    // The function returns nothing for floats, and fails on providers without native histograms.
     if (!(await isAny(named(metric))) && (await isAny(`histogram_count(${named(base)})`))) {
       return {
         text: `${text} matches no series. ${base} is a native histogram, which has no \`${BUCKET}\` series.`,
@@ -393,7 +393,7 @@ const read = (text: string): Selector | null => {
   return selector.ok ? selector.value : null;
 };
 
-/** Why stable has no series of `failures` while it has some of `requests`, if that is more than that nothing failed. */
+/** Explains why stable has `requests` but no `failures` series, unless simply nothing failed. */
 const checkEmptyFailures = async (
   run: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },
@@ -468,19 +468,19 @@ const onlyFailures = (
   );
 };
 
-/** For all questions about one selector together: who answers slowly is not waited for. */
+/** Total for all queries about one selector. */
 const TIMEOUT_MS: Ms = 8_000;
 /** Long enough for a service that seldom fails to have failed. */
 const PAST = '1d';
 const MOST_VALUES = 100;
 const EXAMPLES = 3;
 
-/** What the store has of a metric, whosever it is. Asks for counts and a few examples, never for all series. */
+/** Describes a metric across all workloads. Queries counts and a few examples, never all series. */
 const seriesIndexOf = (run: RunQuery, signal: AbortSignal): SeriesIndex => {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
   const seriesOf = async (query: string): Promise<readonly LabelledSeries[] | null> => {
     const answer = await run(query, null, deadline);
-    // A query that a store refuses may be one that finds too much, or looks back too far: that is not nothing.
+    // A rejected query may have matched too much or looked back too far, so it does not mean empty.
     return answer.ok ? answer.value.series : null;
   };
   return {
@@ -509,5 +509,5 @@ const seriesIndexOf = (run: RunQuery, signal: AbortSignal): SeriesIndex => {
 const selectorOf = (metric: string, matchers: readonly { readonly text: string }[]): string =>
   `{${[`__name__=${JSON.stringify(metric)}`, ...matchers.map(({ text }) => text)].join(', ')}}`;
 
-/** In quotes a label may have any name, in stores that know such names. */
+/** Quoting allows any label name, on providers that support it. */
 const quoted = (label: string): string => (/^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label));

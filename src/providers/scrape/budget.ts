@@ -1,18 +1,18 @@
 import type { Clock } from '../../ports/clock.ts';
 import type { Ms } from '../../util/units.ts';
 
-/** How much may be read from a set of pods in a second. */
+/** A per-second byte budget for scraping a set of pods. */
 export interface Budget {
   /** Sets bytes aside; false: there are not so many left now. */
   take(bytes: number): boolean;
-  /** What an answer had, once it is known: less gives bytes back, more is owed. */
+  /** Corrects the estimate once the response size is known. */
   settle(taken: number, bytes: number): void;
 }
 
-/** Of all sources together: each set of pods has its own part, so that a large one does not starve the others. */
+/** Total for all sources. Each set of pods has its own share, so that a large one cannot starve the others. */
 export const BYTES_PER_SECOND = 2 * 1024 * 1024;
 
-/** As much as a second brings can be saved up. One answer that is larger is let through then, and owed. */
+/** A token bucket that holds one second's bytes. A larger response is let through and leaves a debt. */
 export const createBudget = (clock: Pick<Clock, 'now'>, bytesPerSecond: number): Budget => {
   let left = bytesPerSecond;
   let asOf: Ms = clock.now();

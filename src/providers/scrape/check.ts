@@ -18,7 +18,7 @@ import { PODS_PER_ROUND, type Reading, type Round } from './rounds.ts';
 
 const MOST_NAMES = 2_000;
 
-/** What Prometheus adds to the series of every target, and a pod itself does not have. */
+/** Target labels that Prometheus adds and pods do not expose. */
 const OF_PROMETHEUS: readonly string[] = ['job', 'instance'];
 
 /** The selectors of a query that must have series for stable. Failures may have none: there may have been none yet. */
@@ -29,11 +29,11 @@ export interface MetricDiscovery {
   readonly metric: string;
   readonly has: boolean;
   readonly findings: readonly Finding[];
-  /** For who reads a plan. */
+  /** Shown in the plan. */
   readonly notices?: readonly Finding[];
 }
 
-/** What is to be said about one query after the pods were read, and whether they have it. */
+/** Whether the scraped pods expose a query's metric, with any findings. */
 export const discoverMetric = async (
   query: CounterQuery,
   round: Round | null,
@@ -43,7 +43,7 @@ export const discoverMetric = async (
   const all = query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures];
   const wrong = all.map(selectors).flatMap((selector) => (selector.ok ? [] : [selector.problem]));
   if (wrong[0] !== undefined) return { metric, has: false, findings: [invalid(query, wrong[0])] };
-  // Why there are no readings is said about the pods, once.
+  // A failed scrape is reported once for the pods, not per metric.
   if (round?.kind !== 'read' || round.readings.length === 0) return { metric, has: false, findings: [] };
   const selector = selectors(neededBy(query).text);
   if (!selector.ok) return { metric, has: false, findings: [] };
@@ -77,7 +77,7 @@ const checkEmptyFailures = async (
 const invalid = (query: CounterQuery, why: string): Finding =>
   finding('query-rejected', whereOf(query), `Invalid query: ${why}.`);
 
-/** Why a selector has no series on the pods that answered: no such metric, one without such a label, or other values of it. */
+/** Explains why a selector is empty on the scraped pods: unknown metric, label or value. */
 const notFound = (query: CounterQuery, selector: Selector, readings: readonly Reading[]): Finding => {
   const { key, text } = neededBy(query);
   const missing = explain(text, selector, readings);
@@ -119,7 +119,7 @@ const MOST_VALUES = 100;
 const isOf = (labels: ReadonlyMap<string, string>, matchers: readonly LabelTest[]): boolean =>
   matchers.every(({ label, matches }) => matches(labels.get(label) ?? ''));
 
-/** What the pods that answered show of a metric. They have no memory: what failed before they began is not there. */
+/** Describes a metric from the scraped pods. They have no history from before they started. */
 export const seriesIndexOf = (readings: readonly Reading[]): SeriesIndex => {
   const seriesOf = (metric: string): readonly Found[] => {
     const all = { metric, matchers: [], matchesName: (name: string) => name === metric, matchesLabels: () => true };
@@ -149,7 +149,7 @@ export const ROUND_EVERY_MS: Ms = 1_000;
 
 type Read = Round & { readonly kind: 'read' };
 
-/** How long it takes until each pod was read; null: none was. */
+/** The time to scrape every pod once; null if none was scraped. */
 export const intervalOf = (rounds: readonly Round[]): Ms | null => {
   const intervals = rounds.flatMap((round) =>
     round.kind === 'read' && round.readings.length > 0 ? [ROUND_EVERY_MS * Math.ceil(round.pods / PODS_PER_ROUND)] : [],
@@ -170,7 +170,7 @@ interface About {
   readonly bytesPerSecond: number;
 }
 
-/** What is to be said about the pods themselves, whatever was asked for. */
+/** Findings about the pods, independent of any query. */
 export const findingsOf = (about: About, round: Round): readonly Finding[] => {
   if (round.kind === 'unlisted') return [unlisted(about, round)];
   if (round.pods === 0) {

@@ -75,7 +75,7 @@ export const createCounters = (selectors: Selectors): Counters => {
   };
 };
 
-/** What a selector matches in a reading, each series once. */
+/** The distinct series that a selector matches in a reading. */
 export const matchesIn = (
   selector: Omit<Selector, 'text' | 'labels'>,
   { endpoint, series }: Pick<Reading, 'endpoint' | 'series'>,
@@ -86,7 +86,7 @@ export const matchesIn = (
     return selector.matchesLabels(labels) ? [{ name: one.name, labels, value: one.value }] : [];
   });
 
-/** What Prometheus does without `honor_labels`: the target's labels win, and what they displace is renamed. */
+/** Like Prometheus without `honor_labels`: target labels win, and conflicting labels are renamed. */
 const withTarget = (own: Exposed['labels'], { namespace, pod, container }: Endpoint): ReadonlyMap<string, string> => {
   const target = Object.entries({ namespace, pod, container }).filter(([, value]) => value !== '');
   const labels = new Map([...own].filter(([, value]) => value !== ''));
@@ -152,8 +152,8 @@ const toBucket: Side<BucketSeries>['toSeries'] = (labels, name, rest) => {
 };
 
 /**
- * The metric's name is a part only where the selector leaves it open. Labels that tell replicas of a store apart stay:
- * there is no store here, so they are the pod's own and tell counters apart.
+ * Includes the metric name only if the selector does not fix it. Replica labels are kept, because here they are the
+ * pod's own and distinguish counters.
  */
 const idOf = (labels: Found['labels'], name: string | null): string => {
   const entries = [...labels, ...(name === null ? [] : [['__name__', name] as const])];

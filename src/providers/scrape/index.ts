@@ -35,8 +35,8 @@ export const createScrape = (options: ScrapeOptions & { readonly spec: Where }):
 };
 
 /**
- * The pods behind a router's Service. Both arms' counters are on each of them: the selectors of a query tell the arms
- * apart, by the labels that the router itself writes. Those called `namespace` or `pod` are `exported_…` here.
+ * Scrapes the pods behind a router's Service. Each has both arms' counters, distinguished by the router's labels. Its
+ * `namespace` and `pod` labels become `exported_…`.
  */
 export const createRouterScrape = (options: ScrapeOptions & { readonly spec: RouterScrapeSpec }): PodSource => {
   const { cluster, bytesPerSecond = BYTES_PER_SECOND, spec } = options;
@@ -82,7 +82,7 @@ interface PodSourceOptions {
   readonly spec: Where;
   /** Sets of pods: a query's own. Queries with the same key share one list and one round. */
   readonly podsOf: (query: BoundQuery) => PodSet;
-  /** Of each set of pods. */
+  /** Per set of pods. */
   readonly bytesPerSecond: number;
   /** As in `RoundsOptions`. */
   readonly roundMs?: Ms;
@@ -96,9 +96,9 @@ interface PodSet {
   readonly list: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
 }
 
-/** A source that reads pods, and can tell which metrics they have. */
+/** A provider that scrapes pods and can discover their metrics. */
 export interface PodSource extends MetricsProvider {
-  /** As `check`, told apart: what stable's pods have, and what is to be said of them. */
+  /** Like `check`, but also returns which metrics the stable pods expose. */
   discover(queries: readonly BoundQuery[], signal: AbortSignal): Promise<Discovery>;
 }
 
@@ -110,8 +110,8 @@ interface Discovery extends Pick<SourceCheck, 'scrapeIntervalMs'> {
 }
 
 /**
- * Reads pods themselves: what a metrics store would see seconds later. It has no memory before its first reading. Each
- * reading has the time at which it came in; timestamps that pods write are left out.
+ * Scrapes pods directly, seconds ahead of Prometheus. There is no history before the first scrape. Readings use the
+ * time of receipt, and exposed timestamps are ignored.
  */
 const createPodSource = (options: PodSourceOptions): PodSource => {
   const { clock, bytesPerSecond } = options;

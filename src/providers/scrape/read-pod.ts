@@ -12,7 +12,7 @@ import { type Exposed, parseExposition } from '../exposition.ts';
 export const LARGEST_BODY_BYTES = 2 * 1024 * 1024;
 /** Together a little more than a tick: nobody waits longer for a pod that does not answer. */
 const TIMEOUT_MS = { direct: 500, proxied: 900 } as const;
-/** Of the first read of all, which may have to connect and decides about the way. */
+/** For the very first scrape, which may have to connect and chooses between direct and proxied access. */
 const FIRST_TIMEOUT_MS = { direct: 300, proxied: 5_000 } as const;
 const LONGEST_MESSAGE = 300;
 const ACCEPT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
@@ -69,7 +69,7 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
     read: async (endpoint, signal) => {
       if (way === null) return both(endpoint, signal);
       const near = way === 'direct' ? await scrapeDirectly(http, endpoint, TIMEOUT_MS.direct, signal) : null;
-      // What is too large at one place is so at the other.
+      // A response that is too large directly is too large through the proxy too.
       if (near?.kind === 'answer' || near?.bytes === LARGEST_BODY_BYTES) return near;
       return scrapeByProxy(cluster, endpoint, TIMEOUT_MS.proxied, signal);
     },
@@ -78,7 +78,7 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
 
 type Answer = PodAnswer & { readonly kind: 'answer' };
 
-/** By when the process started, where both say it, and by the metrics they have. */
+/** Compares the process start time, if both expose it, and the metric names. */
 const areOfOnePod = (one: Answer, other: Answer): boolean => {
   const started = (answer: Answer): number | undefined =>
     answer.series.find(({ name }) => name === 'process_start_time_seconds')?.value;
@@ -144,16 +144,16 @@ const trouble = (kind: PodProblem['kind'], message: string, retryAfterMs: Ms | n
   problem: { kind, message: message.replace(/\s+/g, ' ').slice(0, LONGEST_MESSAGE), retryAfterMs },
 });
 
-/** What was thrown away was sent all the same. */
+/** Discarded bytes still count against the budget. */
 const tooLarge = (message: string): PodAnswer => ({ ...trouble('unreachable', message), bytes: LARGEST_BODY_BYTES });
 
-/** Where a pod shows its metrics. */
+/** A pod's metrics endpoint. */
 export interface Endpoint {
   /** The pod's uid: a pod of the same name may follow it. */
   readonly id: string;
   readonly namespace: string;
   readonly pod: string;
-  /** The container that has the port, or the first one; '' where it cannot be told. */
+  /** The container that has the port, or the first one; '' if unknown. */
   readonly container: string;
   /** null: none yet, or one that is never asked directly. */
   readonly ip: string | null;
@@ -163,14 +163,17 @@ export interface Endpoint {
   readonly path: string;
 }
 
-/** As `scrape` says it, or a monitor, which knows the scheme too. */
+/** From the `scrape` input, or from a monitor, which also has a scheme. */
 export type Where = ScrapeSpec & { readonly scheme?: string };
 
 /** Its processes have ended: nobody answers any more. */
 export const hasEnded = (pod: KubeObject): boolean =>
   ['Succeeded', 'Failed'].includes(asKind('Pod', pod).status?.phase ?? '');
 
-/** Where to read a pod, by its own annotations or by a port that the user named. The problem is a sentence that names the pod. */
+/**
+ * Resolves a pod's metrics endpoint from its annotations or the configured port. The problem is a sentence that names
+ * the pod.
+ */
 export const endpointOf = (pod: KubeObject, spec: Where): Result<Endpoint, string> => {
   const { metadata } = pod;
   const ports = podPorts(pod);
@@ -216,7 +219,7 @@ const portText = (ports: readonly PodPort[]): string => {
 
 const firstContainer = (pod: KubeObject): string => asKind('Pod', pod).spec?.containers[0]?.name ?? '';
 
-/** What no pod has, and what must not be asked; link-local and metadata addresses are refused where requests are made. */
+/** Addresses that no pod has and that must not be requested. The HTTP client blocks link-local and metadata addresses. */
 const unusual = (): BlockList => {
   const addresses = new BlockList();
   for (const [network, bits] of [

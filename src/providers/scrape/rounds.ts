@@ -13,10 +13,10 @@ const ROUND_MS = 900;
 const LIST_MS = 5_000;
 /** A new list is not waited for longer, where there is an old one. */
 const RELIST_MS = 1_000;
-/** Of a pod that was not read yet. */
+/** The estimate for a pod that has not been scraped yet. */
 const USUAL_BYTES = 64 * 1024;
 
-/** What a pod showed at one moment, by our clock. */
+/** One scrape of a pod, timed by the runner's clock. */
 export interface Reading {
   readonly endpoint: Endpoint;
   readonly at: Ms;
@@ -83,7 +83,7 @@ export const createRounds = (options: RoundsOptions): Rounds => {
     next: (signal) => {
       const now = options.clock.now();
       const isDue = startedAt === null || now - startedAt >= (options.roundMs ?? ROUND_MS) || now < startedAt;
-      // Two rounds at once could tell a pod's counters in the wrong order.
+      // Concurrent rounds could report a pod's counters out of order.
       if (current === null || (isDue && !isRunning)) {
         startedAt = now;
         isRunning = true;
@@ -116,7 +116,7 @@ const forgetOthers = (turns: Map<string, Turn>, endpoints: readonly Endpoint[]):
   for (const id of turns.keys()) if (!ids.has(id)) turns.delete(id);
 };
 
-/** Those that have waited longest, as many as a round and the budget allow. */
+/** Scrapes the pods that have waited longest, within the round limit and the budget. */
 const readSome = async (
   { reader, budget, clock }: RoundsOptions,
   turns: Map<string, Turn>,

@@ -26,7 +26,7 @@ const outermost = (text: string): string => {
   return rest === text ? text : outermost(rest);
 };
 
-/** A row of Application Insights stands for `ItemCount` requests where it samples. */
+/** With sampling, an Application Insights row represents `ItemCount` requests. */
 const asked = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string => {
   const by = `by Bucket_ = bin(TimeGenerated, ${seconds}s)`;
   if (use === 'count')

@@ -31,8 +31,9 @@ const mostInFlight = (buckets: readonly Exchange[], bucketMs: Ms): number => {
 };
 
 /**
- * Of consecutive buckets. A missing response is a failure once the backlog exceeds what can be in flight, and the next bucket
- * has not made up for it. The allowance applies to the backlog, not to each bucket, so a small steady loss is counted too.
+ * Takes consecutive buckets. A missing response is a failure once the backlog exceeds what can be in flight, and the
+ * next bucket has not made up for it. The allowance applies to the backlog, not to each bucket, so a small steady loss
+ * is counted too.
  */
 export const unansweredIn = (buckets: readonly Exchange[], bucketMs: Ms): readonly Unanswered[] => {
   const newest = buckets.findLastIndex(({ requests }) => requests > 0);
@@ -75,7 +76,7 @@ const MINUS = /\s+-\s+/;
 
 const ALB = 'AWS/ApplicationELB';
 const UNANSWERED = ['RequestCount', ...[2, 3, 4, 5].map((code) => `HTTPCode_Target_${code}XX_Count`)].join(' - ');
-/** Where no metric gives the latency of a difference. */
+/** Used if no metric gives the latency for a difference. */
 const ASSUMED_LATENCY_MS: Ms = 1_000;
 /** A difference is read from so much earlier, so that stable's usual loss is counted before the canary's is. */
 const LEAD_BUCKETS = 60;

@@ -46,8 +46,8 @@ const within = ({ text, use }: ProviderQuery, pod: string | undefined): object =
 };
 
 /**
- * In a field of text `checkout` finds `checkout-canary`, word by word. The store refuses to aggregate such a field and says
- * to take a keyword, so each field that tells the versions apart is aggregated.
+ * On a text field, `checkout` also matches `checkout-canary`. Aggregating such a field fails with advice to use a
+ * keyword, so every field that distinguishes the versions is aggregated.
  */
 const keywords = (written: string): object =>
   Object.fromEntries(

@@ -14,7 +14,7 @@ const glob = (expression: string): string =>
     .replace(/(\[[^\]]+\])\{(\d+)\}/g, (_, set: string, times: string) => set.repeat(Number(times)))
     .replace(/\(([^()]*)\)/g, (_, names: string) => `{${names.replaceAll('|', ',')}}`);
 
-/** Only its name tells which target a series is of. */
+/** Only a series' name identifies its target. */
 const asked = ({ text, use }: ProviderQuery, label: string, seconds: number, pod: string | undefined): string => {
   if (use === 'value') return `alias(summarize(${text},'${seconds}s','avg'),'${label}')`;
   if (!pod) return `alias(${text},'${label}')`;

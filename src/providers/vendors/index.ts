@@ -1,5 +1,5 @@
 import type { CountProvider } from '../../ports/count-provider.ts';
 import * as vendors from './list.ts';
 
-/** What the input `store` takes. */
+/** Valid values of the input `store`. */
 export const VENDORS: readonly CountProvider[] = Object.values(vendors).toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -68,7 +68,7 @@ export const influxdb: CountProvider = {
   read: (body, { queries, settings: { pod = '' } }) => {
     const { results } = answer().parse(JSON.parse(body));
     const error = results.find((one) => one.error !== undefined)?.error;
-    // Of several statements 1.6.7 says no more, whatever stopped the first.
+    // For several statements, InfluxDB 1.6.7 gives no more detail, whatever stopped the first.
     if (error === 'not executed') return invalid('not executed; check `database`, and that each field is a number');
     if (error !== undefined) return invalid(error);
     const all = results.flatMap(({ statement_id: query, series }) => series.map((one) => ({ ...one, query })));

@@ -2,7 +2,7 @@ import type { ProviderRequest, Refusal } from '../../ports/count-provider.ts';
 import type { Setting } from '../../rollout/model/provider-kind.ts';
 import { type Ms, problem, type Result } from '../../util/units.ts';
 
-// What the files of several vendors need.
+// Helpers shared by the vendor adapters.
 
 export const partial = (words: string): Result<never, Refusal> => problem({ kind: 'partial', words });
 export const invalid = (words: string): Result<never, Refusal> => problem({ kind: 'invalid', words });
@@ -26,6 +26,6 @@ export const IDENTIFIER = /^[\w.]+$/;
 /** The setting `pod`: what holds the name of the pod. */
 export const podSetting = (example: string, form = /^[\w.@/-]+$/): Setting => ({ example, form, default: '' });
 
-/** What a query is called in a request, and back. */
+/** Converts between a query's index and its name in a request. */
 export const labelOf = (index: number): string => `q${index}`;
 export const indexOf = (label: unknown): number => Number(/^q(\d+)/.exec(String(label))?.[1]);

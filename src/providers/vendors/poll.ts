@@ -68,7 +68,7 @@ const partsOf = async (
   const parts: Part[] = [];
   for (const [side, written] of texts) {
     const role = { use: side === 'values' ? 'value' : 'count', isFailures: side === 'failures' } as const;
-    // The text may be that of a saved state, which more people can write than hold the store's key.
+    // The query may come from the saved state, which more people can write than have the provider's credentials.
     const wrong = vendor.problemOf?.({ text: written, ...role }) ?? null;
     if (wrong !== null) return invalid(wrong);
     for (const group of hasGroup(written) ? groups.value : ['']) {
@@ -96,7 +96,7 @@ const sidesOf = (parts: readonly Part[], answers: Answers): Polled['answer'] => 
   return ok(sides);
 };
 
-/** All queries over one time, in as few requests as the store allows. Never rejects. */
+/** Runs all queries for one time range in as few requests as possible. Never rejects. */
 export const look = async (
   options: SendOptions,
   queries: readonly BoundQuery[],
@@ -128,7 +128,7 @@ const pointsOf = (rows: readonly Row[], index: number): readonly Point[] =>
 
 /** One side of one pod. */
 interface Running {
-  /** The most that was ever told of a bucket, by its start: a total that fell would read as a restart. */
+  /** The highest count seen for each bucket start. A falling total would look like a counter reset. */
   readonly counts: ReadonlyMap<Ms, number>;
   /** Once handed on, a point never changes. */
   readonly points: Series['points'];
@@ -156,8 +156,8 @@ export const sumsByBucket = (points: readonly Point[], bucketMs: Ms): ReadonlyMa
 };
 
 /**
- * Totals end with the last bucket that has a count. Many stores write 0 where nothing has arrived yet, and that must not look
- * like a time in which nothing failed. What comes late for an earlier bucket is counted with the next one.
+ * Totals end at the last non-zero bucket. Many providers report 0 before data arrives, which must not look like a
+ * period without failures. Late data for an earlier bucket is added to the next one.
  */
 export const withAnswer = (before: Totals, sides: Sides, bucketMs: Ms): Totals => {
   const counting = (side: readonly Point[]): readonly Point[] => side.filter(({ value }) => value > 0);
@@ -194,7 +194,7 @@ const extended = ({ counts, points }: Running, until: Ms, bucketMs: Ms): Series[
 export const seriesOf = (side: ByPod): readonly Series[] =>
   [...side].map(([pod, { points }]) => ({ id: JSON.stringify(pod === null ? [] : [['pod', pod]]), pod, points }));
 
-/** Less than a look has in all, so that the reason is the store's silence. */
+/** Shorter than the poll timeout, so that the error names the provider. */
 const TIMEOUT_MS: Ms = 9_500;
 
 export interface SendOptions {
@@ -228,7 +228,7 @@ const refusal = (
   retryAfterMs: Ms | null = null,
 ): Rows => trouble(REFUSALS[kind][0], `${title} ${REFUSALS[kind][1]}${detail}`, retryAfterMs);
 
-/** One request. Never rejects; what the store says is cut, on one line and without secrets. */
+/** One request. Never rejects. The provider's error text is truncated, on one line and redacted. */
 const send = async (options: SendOptions, question: ProviderQueryRange, signal: AbortSignal): Promise<Rows> => {
   const { vendor, spec } = options;
   const redact = redactorOf(spec);

@@ -28,7 +28,7 @@ const CHECKED_MS: Ms = 15 * 60_000;
 
 export type StoreOptions = SendOptions & { readonly clock: Pick<Clock, 'now'> };
 
-/** A store of counts by time bucket as a source of running totals. */
+/** Adapts a provider of bucketed counts to cumulative counters. */
 export const createVendorProvider = (options: StoreOptions): MetricsProvider => ({
   check: (queries, signal) => check(options, queries, signal),
   sample: sampler(options),
@@ -52,7 +52,7 @@ const check = async (
   const span = { from: trustedUntil(spec, clock.now() - CHECKED_MS), to: trustedUntil(spec, clock.now()) };
   const together = await look(options, queries, span, signal);
   const polled: Polled[] = [];
-  // One wrong query spoils a request for all: only alone does each tell whether it is the one.
+  // One invalid query fails the whole batch, so each is retried alone.
   for (const one of together)
     polled.push(...(isInvalid(one) && queries.length > 1 ? await look(options, [one.query], span, signal) : [one]));
   const findings = polled.flatMap((one) => findingsOf(options, one, span));
@@ -64,10 +64,10 @@ const check = async (
 const keyOf = ({ metric, arm, store }: BoundQuery): string =>
   JSON.stringify([metric, arm, store?.values.namespace, store?.values.deployment]);
 
-/** The series behind a value, which only Prometheus can tell. */
+/** A query for the series behind a value, which only Prometheus supports. */
 const isRaw = (query: BoundQuery): boolean => query.kind === 'measured' && (query.counters ?? query.points) === true;
 
-/** However often it is called, the store is asked once for each bucket, and not while it has asked for peace. */
+/** Queries the provider once per bucket however often it is called, and backs off while rate limited. */
 const sampler = (options: StoreOptions): MetricsProvider['sample'] => {
   const { spec } = options;
   const known = new Map<string, Sampled & { readonly askedFor: Ms }>();
@@ -99,7 +99,7 @@ const RISING_BUCKETS = 10;
 /** With so many requests in a usual bucket, an empty one is no chance. */
 const BUSY = 20;
 
-/** What stable's last minutes say about one query. */
+/** Findings about one query, from stable's recent data. */
 const findingsOf = ({ vendor, spec }: SendOptions, polled: Polled, span: Span): readonly Finding[] => {
   const { query, answer } = polled;
   const where = whereOf(query);
@@ -181,7 +181,7 @@ const warningsOf = ({ requests, failures }: Sides, { from, to }: Span, bucketMs:
 export const errorOf = (query: BoundQuery, { code, message }: Pick<ProviderProblem, 'code' | 'message'>): Sample =>
   errorSample(query, { code, message });
 
-/** Of the newest bucket that has one, with the time of its end. */
+/** The value of the latest non-empty bucket, timed at the bucket's end. */
 const newestValue = (query: BoundQuery, values: readonly Point[], bucketMs: Ms): Sample => {
   const { metric, arm } = query;
   const start = bucketStart(
@@ -221,7 +221,7 @@ const toSample = ({ query, answer }: Polled, before: Totals, bucketMs: Ms): Samp
   return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...sides }, totals };
 };
 
-/** For a job that goes on with a rollout, and was given less than its release. */
+/** For a job that resumes a rollout without the provider's inputs. */
 const absent = (inputs: string): MetricsProvider => {
   const lack = { code: 'metrics-unreachable', message: `this job is missing ${inputs}` } as const;
   const answer = async (queries: readonly BoundQuery[]): Promise<readonly Sample[]> =>
@@ -239,7 +239,7 @@ const absent = (inputs: string): MetricsProvider => {
   };
 };
 
-/** Queries in a store's language go to it, and to nobody else; all others to the rest. */
+/** Sends vendor queries only to the vendor, and all others to `rest`. */
 export const withVendor = (rest: MetricsProvider | null, store: MetricsProvider | null): MetricsProvider | null => {
   if (rest === null && store === null) return null;
   const [others, own] = [rest ?? absent('`prometheus` or `scrape`'), store ?? absent('`store`')];
@@ -264,7 +264,7 @@ export const withVendor = (rest: MetricsProvider | null, store: MetricsProvider 
       const [theirs, its] = split(queries);
       if (its.length === 0) return others.check(theirs, signal);
       if (theirs.length === 0) return own.check(its, signal);
-      // The times of a plan are those of the rest: a metric of the store carries its own.
+      // The plan's timings come from `rest`. A vendor metric carries its own.
       const [first, second] = await Promise.all([others.check(theirs, signal), own.check(its, signal)]);
       return { ...first, findings: [...first.findings, ...second.findings] };
     },

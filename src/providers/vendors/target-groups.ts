@@ -15,7 +15,7 @@ export const LIST_BINDINGS: Permission = {
 /** `TargetGroupBindingSpec` of the AWS Load Balancer Controller. */
 const binding = () => z.object({ targetGroupARN: z.string(), serviceRef: z.object({ name: z.string() }) });
 
-/** As CloudWatch calls them, `targetgroup/NAME/ID`: one for each port and Ingress that leads to the Service. */
+/** CloudWatch names (`targetgroup/NAME/ID`), one for each port and Ingress that routes to the Service. */
 export const targetGroupsOf = async (
   cluster: Pick<Cluster, 'list'>,
   { namespace, service }: { readonly namespace: string; readonly service: string },

@@ -24,7 +24,7 @@ import { errorSample, type NoDataReason, noData } from '../samples.ts';
 const isOwn = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean => endpoint !== undefined;
 const othersOf = (queries: readonly BoundQuery[]): readonly BoundQuery[] => queries.filter((query) => !isOwn(query));
 
-/** As a plan takes it where a store does not tell. */
+/** The scrape interval that a plan assumes if the provider reports none. */
 const USUAL_SCRAPE_MS = 15_000;
 
 /** The slower one says when a value is of a weight; counters keep the pace of the rest. */
@@ -94,7 +94,7 @@ export type EndpointOptions = PageOptions & ExternalOptions & { readonly clock: 
 
 /** Two requests every two seconds are no load for somebody's own server. */
 const WEB_EVERY_MS: Ms = 2_000;
-/** An adapter that stamps its values with the time of the question still has them from a store's last scrape. */
+/** An adapter may stamp values with the query time although they come from an earlier scrape. */
 const EXTERNAL_LATE_MS: Ms = 15_000;
 /** Before the start, to see whether several pods take turns in answering. */
 const FURTHER_POLLS = 4;
@@ -130,7 +130,7 @@ const fallsOf = ([query, reading]: Read): readonly Finding[] => {
   return [finding('counter-decreases', whereOf(query), message, advice)];
 };
 
-/** How long after a weight its first value may be of it. */
+/** The delay between a weight change and the first value that can reflect it. */
 const lateOf = ([query, reading]: Read, now: Ms): Ms => {
   if (query.endpoint?.kind === 'web') return WEB_EVERY_MS;
   return Math.max(EXTERNAL_LATE_MS, reading.ok && reading.value.kind === 'value' ? now - reading.value.at : 0);
@@ -160,7 +160,7 @@ const check = async (
   };
 };
 
-/** Web endpoints and the External Metrics API: they tell what is now, and remember nothing. */
+/** Web endpoints and the External Metrics API, which have current values but no history. */
 export const createEndpoints = (options: EndpointOptions): MetricsProvider => {
   const poll = pollerOf(options);
   const counts: Counts = new Map();
@@ -238,7 +238,7 @@ const readPage = async (options: PageOptions, given: string, signal: AbortSignal
 
 type Count = readonly [at: Ms, requests: number, failures: number];
 
-/** The last counts by metric and arm: the judgement tells by them a counter that began anew. */
+/** The last counts by metric and arm, which the analysis needs to detect counter resets. */
 type Counts = Map<string, readonly Count[]>;
 
 const KEPT = 30;
@@ -264,7 +264,7 @@ const countAt = (content: unknown, text: string): Result<number, Lack> => {
   });
 };
 
-/** What a page says to a query at `at`. Failures that are not there are not 0: the new version may call them otherwise. */
+/** Evaluates a query on a response. Missing failures are not 0, because the new version may have renamed them. */
 const readWeb = (query: BoundQuery, content: unknown, at: Ms, counts: Counts): Reading => {
   const { metric, arm } = query;
   if (query.kind === 'latency') return invalid('web endpoints do not support histograms');
@@ -341,7 +341,7 @@ const readExternal = async (
   return ok({ metric, arm, kind: 'value', value: Number(found.value.toPrecision(15)), at });
 };
 
-/** Why there is no number: `message` is a clause, and `advice` for who reads it before the start. */
+/** Why there is no value. `message` is a clause, and `advice` is shown in pre-flight. */
 type Lack = (QueryProblem | { readonly why: NoDataReason; readonly message: string }) & {
   readonly advice?: string;
 };

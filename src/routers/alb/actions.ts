@@ -112,7 +112,7 @@ const describe =
     };
   };
 
-/** Where operations on the action of an annotation are written before they become its text. */
+/** The pointer prefix for operations on a decoded action, before it is serialised. */
 export const pointerOf = (key: string): string => `${DECODED}/${pointerPart(key)}`;
 
 const backendsIn = (
@@ -132,7 +132,7 @@ const backendsIn = (
   );
 };
 
-/** What an annotation of an action was when it was read: its key, and its text for the end. */
+/** An action annotation's key and original text, for restoring it. */
 export interface Form {
   readonly key: string;
   readonly text: string;

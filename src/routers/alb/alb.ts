@@ -46,7 +46,7 @@ import { carriedBy, carry, removeCarried } from './service-annotations.ts';
  */
 const LIMIT = 5;
 
-/** As the controller makes them of a path (model_build_listener_rules.go, buildPathPatterns). */
+/** The patterns that the controller derives from a path (model_build_listener_rules.go, buildPathPatterns). */
 const patternsOf = ({ path: text = '', pathType }: PathEntry['fields']): readonly string[] => {
   if (text === '') return [];
   if (pathType !== 'Prefix') return [text];
@@ -78,8 +78,8 @@ const isPreviewOf = (name: string, service: string): boolean =>
   name.startsWith(`${baseOf(service)}-`) && /^\d+$/.test(name.slice(baseOf(service).length + 1));
 
 /**
- * What the header has to be; `*` is any text. A cookie stands alone or first, or after others. A condition takes three texts, so
- * that there are two.
+ * Header value patterns; `*` is a wildcard. A cookie can be alone, first or after others. A condition allows three
+ * values, so two are needed.
  */
 const headersFor = ({ kind, name, value }: Cohort): readonly Fields[] => {
   const [header, texts] =
@@ -121,7 +121,7 @@ interface Found {
   readonly conditions: readonly Fields[];
 }
 
-/** Where stable gets requests by an action. The problem: one of these places can have no condition more. */
+/** The paths whose action forwards to stable. Fails if one of them has no room for another condition. */
 const placesIn = (object: KubeObject, service: string, cohort: Cohort): Result<readonly Found[], string> => {
   const found: Found[] = [];
   for (const use of usesOf(object)) {

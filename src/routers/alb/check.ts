@@ -16,10 +16,13 @@ const QUOTED_LIMIT = 100;
 
 const quoted = (text: string): string => shortened(text, QUOTED_LIMIT);
 
-/** `'` in a text of YAML that stands in `'`. */
+/** Escapes a single-quoted YAML string. */
 const inQuotes = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
-/** What a path has by the name of its backend, and keeps under another (enhanced_backend_builder.go at 225f445: buildConditions, buildTransforms). */
+/**
+ * Annotations keyed by a path's backend name, which must follow a rename (enhanced_backend_builder.go at 225f445:
+ * buildConditions, buildTransforms).
+ */
 const BY_NAME = ['conditions', 'transforms'] as const;
 
 /** The lines that give a path a place for weights; the load balancer keeps its target group. */
@@ -149,8 +152,8 @@ export const portFindings = (route: Pick<Route, 'ref' | 'rules'>, service: KubeO
 };
 
 /**
- * What holds for an action only as long as it forwards to one target group, and cannot be carried over to two: the canary's is
- * the second, at weight 0 too. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
+ * Actions with a single target group. Some settings apply only to those, and the canary adds a second group even at
+ * weight 0. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
  */
 const alone = (object: KubeObject, sides: Sides): readonly Rule[] =>
   actionNames(object).flatMap((name, index) => {
@@ -209,11 +212,11 @@ const secondsOf = (attributes: ReadonlyMap<string, string>): number => {
 };
 
 /**
- * AWS takes no rule of several target groups with sticky targets unless the groups are sticky too, and the controller then
- * changes nothing for the whole IngressGroup (docs/guide/ingress/annotations.md, `target-group-attributes`). The rollout
- * cannot choose how long for them: a group that holds users for a session holds those who met the canary at weight 0 too, and
- * one that does not sends users of stable to another pod, as there is one cookie `AWSALB` for all groups. By a cookie of the
- * application nobody is held at all. https://docs.aws.amazon.com/elasticloadbalancing/latest/application/sticky-sessions.html
+ * AWS rejects a rule with several sticky target groups unless group stickiness is on, and the controller then stops
+ * updating the whole IngressGroup (docs/guide/ingress/annotations.md, `target-group-attributes`). The rollout cannot
+ * choose the duration: a long one keeps users on the canary at weight 0, and a short one moves stable's users between
+ * pods, because all groups share the `AWSALB` cookie. Application cookies stop working entirely.
+ * https://docs.aws.amazon.com/elasticloadbalancing/latest/application/sticky-sessions.html
  */
 const stickyFindings = (route: Route, rule: Pick<Rule, 'text' | 'form'>, service: KubeObject): readonly Finding[] => {
   const ofService = annotationsOf(service)[ATTRIBUTES];
@@ -244,7 +247,7 @@ const stickyFindings = (route: Route, rule: Pick<Rule, 'text' | 'form'>, service
   ];
 };
 
-/** Of each action that forwards to stable alone, and of the one that a path without any is told to get. */
+/** Checks each action that forwards only to stable, and the action suggested for a path that has none. */
 export const singleGroupFindings = (
   route: Pick<Route, 'ref' | 'object'>,
   service: KubeObject,

@@ -8,9 +8,9 @@ import { ofRole } from '../base/weighted/rules.ts';
 import { ACTIONS, actionRule, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
 
 /**
- * What the Ingress has to say while the canary's target group is there, because the controller takes it from stable's Service
- * for one target group only, or by stable's name. In the same patch as the entry, so that no state lies between.
- * https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
+ * Annotations that the Ingress needs while it has the canary target group, because the controller reads them from the
+ * stable Service only for a single target group, or by stable's name. They are written in the same patch as the
+ * backend. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
  */
 export type Annotations = Readonly<Record<string, string>>;
 
@@ -27,7 +27,7 @@ const AUTH_DEFAULTS: Annotations = {
   'auth-session-timeout': '604800',
 };
 
-/** What users have to do to log in; null: nothing. The first that has an annotation counts. */
+/** The effective authentication settings; null if none. The first source with an annotation wins. */
 export const authConfigOf = (...sources: readonly Annotations[]): string | null => {
   const values = Object.entries(AUTH_DEFAULTS).map(
     ([name, absent]) => sources.map((one) => one[`${PREFIX}${name}`]).find((value) => value !== undefined) ?? absent,
@@ -69,7 +69,10 @@ export const carriedAuth = (ingress: KubeObject, service: KubeObject, sides: Sid
   return isFree && usesOf(ingress).every((use) => keepsAuth(ingress, use, sides)) ? Object.fromEntries(lacking) : null;
 };
 
-/** The port of an agent beside the application is told by the Service's name (model_build_target_group.go, buildTargetGroupTargetControlPort). */
+/**
+ * The target control port of a sidecar agent is keyed by the Service's name (model_build_target_group.go,
+ * buildTargetGroupTargetControlPort).
+ */
 const carriedPorts = (ingress: KubeObject, service: KubeObject, { canaryService }: Sides): Annotations => {
   const [start, copy] = [service.metadata.name, canaryService].map((name) => `${PREFIX}target-control-port.${name}.`);
   const all = { ...annotationsOf(ingress), ...annotationsOf(service) };
@@ -94,19 +97,19 @@ const rememberedOn = (object: KubeObject): Annotations | null => {
   return Object.fromEntries(texts);
 };
 
-/** What is still there as it was written. */
+/** The copied annotations that are still unmodified. */
 const stillCarried = (object: KubeObject): Annotations => {
   const own = annotationsOf(object);
   return Object.fromEntries(Object.entries(rememberedOn(object) ?? {}).filter(([key, value]) => own[key] === value));
 };
 
-/** What the Ingress has, or gets, for the canary's entry. */
+/** The annotations that the Ingress has, or will get, for the canary backend. */
 export const carriedBy = (ingress: KubeObject, service: KubeObject | null, sides: Sides): Annotations => ({
   ...stillCarried(ingress),
   ...(service === null ? {} : { ...carriedAuth(ingress, service, sides), ...carriedPorts(ingress, service, sides) }),
 });
 
-/** For `define`: with the first entry, and once more what somebody took out since. */
+/** For `define`: adds the annotations with the first backend, and re-adds any that were removed. */
 export const carry = ({ object, rules }: Route, service: KubeObject | null, sides: Sides): readonly Operation[] => {
   const isIn = rules.some((rule) => ofRole(rule, 'canary').length > 0);
   const all = isIn ? (rememberedOn(object) ?? {}) : carriedBy(object, service, sides);
@@ -116,7 +119,7 @@ export const carry = ({ object, rules }: Route, service: KubeObject | null, side
   return [...missing, [CARRIED, canonical(all)] as const].map(([key, value]) => addAt(annotationPath(key), value));
 };
 
-/** For `undefine`: what somebody has changed since is theirs. */
+/** For `undefine`: annotations that were edited since are left alone. */
 export const removeCarried = ({ object }: Route): readonly Operation[] => {
   if (annotationsOf(object)[CARRIED] === undefined) return [];
   return [...Object.keys(stillCarried(object)), CARRIED].map((key) => removeAt(annotationPath(key)));

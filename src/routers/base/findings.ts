@@ -44,7 +44,7 @@ export const leadsElsewhere = (
   );
 };
 
-/** Of a route that does not see requests. */
+/** For a route that works on connections instead of requests. */
 export const splitsConnections = (route: Pick<Found, 'ref'>): Finding =>
   routeFinding(
     'route-splits-connections',
@@ -53,7 +53,7 @@ export const splitsConnections = (route: Pick<Found, 'ref'>): Finding =>
     'Set `drain` to the longest connection lifetime. Canary pods are kept for that long.',
   );
 
-/** What other tools leave on a route that they write themselves. */
+/** The controller that manages the route, from annotations and owner references. */
 const ownerOf = ({ object }: Pick<Found, 'object'>): string | null => {
   if (object.metadata.annotations?.['argo-rollouts.argoproj.io/managed-by-rollouts'] !== undefined)
     return 'Argo Rollouts (annotation managed-by-rollouts)';
@@ -80,7 +80,7 @@ export const isClaimed = (route: Pick<Found, 'object'>, target: Target): boolean
 export const isShared = (route: Pick<Found, 'object'>, target: Target): boolean =>
   tokenKeysOf(route).some((key) => !ownKeys(target).includes(key));
 
-/** What is wrong with a route whatever it holds: another controller writes it, or it is going. */
+/** Checks that apply to every route: managed by another controller, or being deleted. */
 export const objectFindings = (route: Found): readonly Finding[] => {
   const owner = ownerOf(route);
   return [

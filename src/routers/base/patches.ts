@@ -24,7 +24,7 @@ export const joined = (
 export const tokenTest = (ref: ObjectRef, token: FencingToken): Operation =>
   testOf(markPath(ref.kind, token), token.value);
 
-/** That nobody wrote the object's spec since it was read. */
+/** JSON Patch tests that the spec is unchanged since it was read. */
 export const unchanged = ({ metadata: { uid, generation } }: KubeObject): readonly Operation[] => [
   ...(uid === undefined ? [] : [testOf('/metadata/uid', uid)]),
   ...(generation === undefined ? [] : [testOf('/metadata/generation', generation)]),

@@ -11,7 +11,7 @@ export const shortened = (text: string, limit: number = QUOTED_LIMIT): string =>
 export const complaint = ({ reason, message }: Fields): string =>
   shortened([textOf(reason), textOf(message)].filter((part) => part).join(': '));
 
-/** One that has still to be looked at hides what another has already taken. */
+/** A pending route takes precedence over routes that are already confirmed. */
 export const leastSure = (verdicts: readonly Verification[]): Verification | undefined =>
   verdicts.find(({ kind }) => kind === 'refused') ??
   verdicts.find((verdict) => verdict.kind === 'pending' && verdict.taken !== true) ??

@@ -78,7 +78,7 @@ const TEXTS: Readonly<Record<Exclude<Outcome, 'alike'>, readonly [text: string, 
   ],
 };
 
-/** Those that only some requests notice. */
+/** Outcomes that affect only some requests. */
 const CAN_BE_ALLOWED: readonly Outcome[] = ['partly', 'encoded'];
 
 /** As an action, a path is checked by other rules than in a split: https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#actionproxy */
@@ -108,13 +108,13 @@ const rewriting = (route: Route, { rule, path, fields, upstream }: Opened): read
 };
 
 interface Expression {
-  /** What each path begins with that it matches. */
+  /** The literal prefix of every path that it matches. */
   readonly start: string;
   /** Whether all paths match that begin so. */
   readonly all: boolean;
 }
 
-/** As much of a regular expression as can be told without running it: it was written by others. null: the path is none. */
+/** Inspects a regex path without running it, because it is untrusted. null: the path is not a regex. */
 const expressionOf = (path: string): Expression | null => {
   const [, any, text = ''] = /^~(\*?)\s*(.*)$/.exec(path) ?? [];
   if (any === undefined) return null;
@@ -124,7 +124,7 @@ const expressionOf = (path: string): Expression | null => {
   return { start, all: /^(\(?\.\*\)?\$?)?$/.test(rest) };
 };
 
-/** Whether the controller writes the route where it stands: one with `matches` or splits comes before all others. */
+/** Whether the controller keeps the route's position. Routes with `matches` or splits are written first. */
 const isPlain = ({ action, matches, splits }: Fields): boolean =>
   action !== undefined && splits === undefined && listOf(matches).length === 0;
 
@@ -188,7 +188,7 @@ const hashing = (route: Route, { rule, upstream }: Opened): readonly Finding[] =
       ]
     : [];
 
-/** What is about the path, or cannot stand in the split's location. */
+/** Directives that depend on the path, or are invalid in a split's location. */
 const ABOUT_PATHS = /\$\{?(document_)?uri\b|(^|[\s;{}])(rewrite|location|try_files|alias|root)\s/;
 
 const snippets = (route: Route, { rule, fields }: Opened): readonly Finding[] =>
@@ -225,8 +225,8 @@ const slash = (route: Route, { rule, path }: Opened): readonly Finding[] => {
 };
 
 /**
- * An expression is written in quotes for an action, and as it stands for splits (generateDefaultSplitsConfig takes the path
- * without generatePath): NGINX ends a word at a brace, a semicolon or a space.
+ * A regex path is quoted for an action but not for splits (generateDefaultSplitsConfig takes the path without
+ * generatePath). NGINX ends a token at a brace, a semicolon or a space.
  */
 const unquoted = (route: Route, { rule, path }: Opened): readonly Finding[] =>
   /[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')
@@ -240,7 +240,7 @@ const unquoted = (route: Route, { rule, path }: Opened): readonly Finding[] =>
       ]
     : [];
 
-/** What splits would change for users on stable. */
+/** Side effects of splits on stable's traffic. */
 const openedFindings = (route: Route, ours: readonly Rule[]): readonly Finding[] => {
   const opened = openedRules(route, ours);
   return opened.flatMap((one) => [

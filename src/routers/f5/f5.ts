@@ -29,7 +29,7 @@ import {
   withUpstream,
 } from './upstreams.ts';
 
-/** A match has no name: ours are told by the upstream that they lead to. */
+/** Matches have no name, so ours are identified by their upstream. */
 const isPreviewMatch = (match: unknown, previews: ReadonlySet<string>): boolean =>
   previews.has(upstreamAt(fieldsOf(fieldsOf(match)['action']))?.name ?? '');
 
@@ -82,7 +82,7 @@ const alreadyMatches = (route: Fields, { kind, name }: Cohort): boolean =>
     .flatMap((match) => listOf(fieldsOf(match)['conditions']))
     .some((condition) => textOf(fieldsOf(condition)[kind])?.toLowerCase() === name.toLowerCase());
 
-/** Of one route, in one piece: what had no matches has none again. */
+/** Treats one route's matches as a unit, so that a route that had none has none afterwards. */
 const ruleOf = (route: Fields, at: string, previews: ReadonlySet<string>): PreviewRule | null => {
   const matches = listOf(route['matches']).map(fieldsOf);
   const ours = matches.flatMap((match, index) => (isPreviewMatch(match, previews) ? [{ match, index }] : []));
@@ -162,7 +162,7 @@ const previewRules: PreviewRules = {
   },
 };
 
-/** How a rule without splits is remembered: it has one action and no place for a weight. */
+/** The saved form of a rule with one action and no splits. */
 const ACTION = 'action';
 const SPLITS = 'splits';
 const ALL = 100;
@@ -248,7 +248,7 @@ const withoutCanary = (rule: Rule): ReturnType<Dialect['remove']> => {
   return [removeAt(`${place}/splits`), addAt(`${place}/action`, copyOf(fieldsOf(first.fields[ACTION])))];
 };
 
-/** What stable and canary have together is stable's: the sum stays 100, whatever somebody changed since. */
+/** Stable gets the combined weight of stable and canary, so the sum stays 100 despite other edits. */
 const close: NonNullable<Dialect['close']> = (rule) => {
   const [stable, ...others] = ofRole(rule, 'stable');
   const rest = rule.backends.filter(({ role }) => role === 'foreign');

@@ -7,7 +7,7 @@ import type { Dialect, Role, Route, Sides } from '../base/weighted/dialect.ts';
 import { copyOf } from '../base/weighted/entries.ts';
 import { ofRole } from '../base/weighted/rules.ts';
 
-/** Where an action names its upstream; null: it leads to none (a redirect, an answer). */
+/** An action's upstream reference; null for a redirect or a direct response. */
 export const upstreamAt = (action: Fields): { readonly at: string; readonly name: string } | null => {
   const pass = textOf(action['pass']);
   const proxied = textOf(fieldsOf(action['proxy'])['upstream']);
@@ -34,7 +34,7 @@ export const nameOf = (upstream: Fields): string | null => textOf(upstream['name
 /** The canary's upstream beside one of stable's. */
 export const canaryUpstream = (name: string): string => fitName(`${name}-canary`, NAME_LIMIT);
 
-/** That of the preview: it leads to stable while the preview is closed. */
+/** The preview upstream. It routes to stable while the preview is closed. */
 export const previewUpstream = (name: string): string => fitName(`${name}-preview`, NAME_LIMIT);
 
 /** A Service of another namespace is written `namespace/name`. */
@@ -53,14 +53,14 @@ export const previewUpstreams = (object: KubeObject, sides: Sides): ReadonlySet<
   return new Set(stable.map((one) => previewUpstream(nameOf(one) ?? '')).filter((name) => known.has(name)));
 };
 
-/** What an action leads to, by the name of its upstream. */
+/** An upstream's role. */
 export interface Sorted {
   readonly role: Role;
   /** The name of stable's upstream that this is, or copies. */
   readonly pair: string;
 }
 
-/** Which upstreams are whose. An entry may name the canary's after somebody took its definition out. */
+/** Classifies upstreams by name. An entry may still reference the canary's after its definition was removed. */
 export const sorting = (object: KubeObject, sides: Sides): ((name: string) => Sorted) => {
   const namespace = object.metadata.namespace ?? sides.namespace;
   const previews = previewUpstreams(object, sides);

@@ -35,7 +35,7 @@ export interface Parent {
   readonly statuses: readonly Fields[];
 }
 
-/** What the route's parents say of it; entries of parents that it does not name any more are left out. */
+/** The status of each current parent. Statuses of removed parents are ignored. */
 const parentsOf = ({ object, ref }: Route): readonly Parent[] =>
   listOf(fieldsOf(object['spec'])['parentRefs'])
     .map(fieldsOf)
@@ -84,7 +84,7 @@ const verdictOf = (route: Route, parent: string, status: Fields): Verification |
   return appliedVerdict(route, parent, status, accepted);
 };
 
-/** What an accepted route proves, by its implementation. null: the rung of the router. */
+/** The verification level of an accepted route, by implementation. null: the router's default. */
 const appliedVerdict = (route: Route, parent: string, status: Fields, accepted: Fields): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
   const { accepted: rung, applied } = profileOf(status['controllerName']);
@@ -114,7 +114,10 @@ export const acceptance = (route: Route): Verification | null => {
  * Gateway API 1.2.1 (gateway-api 0.16 for Rust). Fields that it does not know, as a rule's name, it passes over.
  */
 const UNREAD = new Set(['RequestMirror', 'URLRewrite', 'ExtensionRef', 'CORS', 'ExternalAuth']);
-/** Those that it cannot read are so in a backend too; the others only make that backend answer errors, as it did before. */
+/**
+ * Filters that Linkerd cannot parse, even on a backend. There, the others only make that backend return errors, as it
+ * already did.
+ */
 const UNKNOWN = new Set(['CORS', 'ExternalAuth']);
 
 const typesIn = (holder: unknown): readonly string[] =>
@@ -129,7 +132,7 @@ const unreadIn = (rule: Fields): readonly string[] => [
   ]),
 ];
 
-/** Where Linkerd alone splits, nothing would be split; a gateway that serves the route too goes on. */
+/** If Linkerd is the only parent, nothing would be split. A gateway that also serves the route still splits. */
 const linkerdFindings = (route: Route): readonly Finding[] => {
   const profiles = profilesOf(route.object).map(({ name }) => name);
   if (!profiles.includes('linkerd')) return [];
@@ -252,7 +255,7 @@ const ruleFindings = (route: Route, rule: Rule, sides: Sides): readonly Finding[
   ];
 };
 
-/** What the gateways say of the route, and what its rules mean for users. */
+/** Checks the route's status and the side effects of its rules. */
 export const checkRoute: NonNullable<Dialect['check']> = (route, sides, claimed) => {
   const inbound = claimed ? null : inboundFinding(route);
   if (inbound !== null) return [inbound];

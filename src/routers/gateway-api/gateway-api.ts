@@ -83,7 +83,7 @@ const leadsTo =
   (entry: Fields): boolean =>
     isService(entry) && entry['name'] === service && entry['weight'] !== 0;
 
-/** Of headers that are named twice only the first counts (HTTPRouteMatch.headers), so a route's own would be lost. */
+/** Only the first match for a header counts (HTTPRouteMatch.headers), so the route's own would be lost. */
 const alreadyMatches = (rule: Fields, name: string): boolean =>
   listOf(rule['matches'])
     .flatMap((match) => listOf(fieldsOf(match)['headers']))

@@ -7,27 +7,33 @@ import type { RelativeLimits } from '../base/weighted/dialect.ts';
 export interface Profile {
   readonly name: string;
   readonly title: string;
-  /** What it calls itself in `status.parents[].controllerName`: the whole name, or what stands before the slash. */
+  /** Its `status.parents[].controllerName`, whole or up to the slash. */
   readonly controllers: readonly string[];
-  /** How long after a write its last proxy may need. */
+  /** The time for a write to reach the last proxy. */
   readonly settleMs: Ms;
   /**
    * V1: an accepted route of this generation is on its way to the proxies. V0: the acceptance says nothing about when, so
    * that the settle time is waited.
    */
   readonly accepted: 'V0' | 'V1';
-  /** Why, for the table. */
+  /** When it reports `Accepted`, for the table in the docs. */
   readonly acceptance: string;
-  /** Conditions by which it tells that the data plane has the route. Where one is there it is waited for; where none is, acceptance counts as V0. */
+  /**
+   * Conditions that confirm the data plane has the route. They are awaited if present. Without them, acceptance counts
+   * as V0.
+   */
   readonly applied: readonly string[];
   readonly limits: RelativeLimits;
-  /** What keeps a user with one backend. Sessions on the canary outlive weight 0: https://gateway-api.sigs.k8s.io/geps/gep-1619/ */
+  /**
+   * How sticky sessions are configured. Sessions on the canary outlive weight 0:
+   * https://gateway-api.sigs.k8s.io/geps/gep-1619/
+   */
   readonly stickiness: string;
   /** Whether `sessionPersistence` chooses among the pods of one backend only, after the weights have chosen that. */
   readonly holdsPodOnly?: true;
   /** Whether `RequestMirror` with `percent` is in its conformance reports (github.com/kubernetes-sigs/gateway-api, conformance/reports v1.5). */
   readonly mirrors?: true;
-  /** The preset that tells canary from stable; null: none does. */
+  /** The preset that distinguishes canary from stable; null if there is none. */
   readonly preset: string | null;
   readonly metrics: string;
 }
@@ -46,7 +52,7 @@ const BASE = {
   metrics: 'use application metrics',
 } as const satisfies Partial<Profile>;
 
-/** Where nothing better is known. */
+/** The fallback for unknown implementations. */
 export const GENERIC: Profile = { ...BASE, name: 'generic', title: 'Any other', controllers: [] };
 
 /**
@@ -85,7 +91,7 @@ export const PROFILES: readonly Profile[] = [
     name: 'linkerd',
     title: 'Linkerd',
     controllers: ['linkerd.io'],
-    // A push takes 1 to 2 s, and nothing tells when the last of the callers has it.
+    // A push takes 1 to 2s, and nothing reports when the last caller has it.
     settleMs: 10_000,
     // https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs: observed_generation is None.
     accepted: 'V0',
@@ -228,14 +234,14 @@ export const PROFILES: readonly Profile[] = [
 export const statusesOf = (object: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(object['status'])['parents']).map(fieldsOf);
 
-/** By the whole name first: one project may have two implementations. */
+/** Tries the whole name first, because one project may have two implementations. */
 export const profileOf = (controllerName: unknown): Profile => {
   const name = textOf(controllerName) ?? '';
   const has = (text: string) => PROFILES.find(({ controllers }) => controllers.includes(text));
   return has(name) ?? has(name.split('/')[0] ?? '') ?? GENERIC;
 };
 
-/** Of every implementation that has taken the route; the generic one where none has. */
+/** The profiles of all implementations that report a status, or the generic one. */
 export const profilesOf = (object: KubeObject): readonly Profile[] => {
   const known = statusesOf(object).map(({ controllerName }) => profileOf(controllerName));
   return known.length === 0 ? [GENERIC] : [...new Set(known)];
@@ -245,7 +251,7 @@ export const profilesOf = (object: KubeObject): readonly Profile[] => {
 export const settleOf = (objects: readonly KubeObject[]): Ms =>
   objects.length === 0 ? GENERIC.settleMs : Math.max(...objects.flatMap(profilesOf).map(({ settleMs }) => settleMs));
 
-/** What all implementations that have taken the route can do. */
+/** The strictest limits of the route's implementations. */
 export const limitsOf = (object: KubeObject): RelativeLimits => {
   const all = profilesOf(object).map(({ limits }) => limits);
   return {

@@ -13,8 +13,8 @@ import { destinationOf, isOfOthers, mirrorsOf, roleOfHost } from './destinations
 const observedIn = (status: Fields): number => Number(status['observedGeneration'] ?? Number.NaN);
 
 /**
- * What istiod's analysis says of this very generation, by code. It is off by default, writes nothing about what is in order,
- * and is a moment behind. https://istio.io/latest/docs/reference/config/analysis/
+ * Error codes from istiod's analysis of this generation. Analysis is off by default, reports only problems, and lags
+ * slightly. https://istio.io/latest/docs/reference/config/analysis
  */
 const analysisErrors = ({ object }: Pick<Route, 'object'>): readonly string[] => {
   const status = fieldsOf(object['status']);
@@ -108,7 +108,7 @@ const ambiguous = (route: Route, rule: Rule, { service }: Sides): readonly Findi
   ];
 };
 
-/** What reaches the pods of others too is not stable's traffic. Previews and mirrors go by the host, and would take theirs. */
+/** Traffic that also reaches other pods is not stable's. Previews and mirrors match by host and would capture it. */
 const shared = (route: Route, rule: Rule, sides: Sides): readonly Finding[] => {
   const { subsets, service } = sides;
   if (subsets === undefined) return [];
@@ -242,7 +242,7 @@ const analysed = (route: Route): readonly Finding[] => {
   ];
 };
 
-/** What istiod says of the object, and what its rules mean for the split. */
+/** Checks istiod's analysis and the side effects of the rules. */
 export const checkVirtualService: NonNullable<Dialect['check']> = (route, sides, claimed) => {
   const always = [...frozen(route), ...analysed(route)];
   if (claimed) return always;

@@ -21,7 +21,7 @@ export const destinationOf = (entry: unknown): Destination | null => {
 export const roleOfHost = (host: string, namespace: string, sides: Sides): Role =>
   roleOf(serviceOfHost(host, namespace), sides);
 
-/** Of a subset of stable's host. */
+/** Whether a subset of stable's host belongs to another Deployment. */
 export const isOfOthers = (subset: string | null, { subsets }: Sides): boolean =>
   subset !== null && subsets?.foreign.includes(subset) === true;
 
@@ -40,8 +40,8 @@ const placesOf = (list: unknown, namespace: string, sides: Sides): readonly Plac
   });
 
 /**
- * Which subsets of stable's host are stable in a list. With an entry of the canary, it is that of the entry before it, where
- * ours is put: at weight 100 none of stable's has a weight that shows it. Without, it is the one that has weight.
+ * The stable subsets in a list. With a canary entry, it is the subset of the preceding entry, because at 100% stable
+ * has no weight. Otherwise it is the subset that has weight.
  */
 export const stableSubsets = (list: unknown, namespace: string, sides: Sides): ReadonlySet<string | null> => {
   const places = placesOf(list, namespace, sides).filter(

@@ -34,7 +34,7 @@ import { ofRole } from '../base/weighted/rules.ts';
 import { analysis, checkVirtualService } from './check.ts';
 import { destinationOf, forCanary, roleOfHost, stableSubsets } from './destinations.ts';
 
-/** Of the names of our rules: the Service follows, for routes that several rollouts share. */
+/** The name prefix of our rules. The Service name follows, because rollouts can share a route. */
 const NAME = 'canary-rollout-preview-';
 
 const isPreviewRule = (rule: unknown): boolean => textOf(fieldsOf(rule)['name'])?.startsWith(NAME) === true;
@@ -73,7 +73,7 @@ const ruleFor = (
   const { mirrors: _mirrors, ...others } = rule;
   return {
     ...others,
-    // Those of the rollout copy nothing yet, and never what testers send.
+    // The rollout's mirrors are inactive at this point, and never copy preview requests.
     ...(mirrors.length === 0 ? {} : { mirrors }),
     name: `${NAME}${names.service}`,
     match: (matches.length === 0 ? [{}] : matches).map((one) => ({
@@ -84,14 +84,14 @@ const ruleFor = (
   };
 };
 
-/** For its presence or its absence: a copy with our condition too would match nothing. */
+/** Matching on presence or absence counts too, because a copy with our condition would match nothing. */
 const alreadyMatches = (rule: Fields, name: string): boolean =>
   listOf(rule['match'])
     .map(fieldsOf)
     .flatMap(({ headers, withoutHeaders }) => Object.keys({ ...fieldsOf(headers), ...fieldsOf(withoutHeaders) }))
     .some((header) => header.toLowerCase() === name);
 
-/** The first rule that matches is used, so that ours stand before those that they are copies of. */
+/** The first matching rule wins, so ours go before the rules that they copy. */
 const previewRules: PreviewRules = {
   open: (object, service, to, cohort) => {
     const namespace = object.metadata.namespace ?? '';
@@ -197,7 +197,7 @@ const describe = (list: unknown, namespace: string, sides: Sides): ((entry: Fiel
   };
 };
 
-/** More than a plan ever writes, so that a weight of 0 is told from one that was written. */
+/** Larger than any planned weight, so that weight 0 can be distinguished from a written one. */
 const EVERYTHING = 1_000_000;
 
 /** The only destination of a rule gets everything, also with a weight of 0 (pilot/pkg/networking/core/route). */
@@ -243,7 +243,7 @@ const virtualService: Dialect = {
     versions: ['v1', 'v1beta1', 'v1alpha3'],
   },
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  // Two destinations of which one has 0: Envoy is told the other one alone.
+  // If one of two destinations has weight 0, Envoy gets only the other.
   zeroWeightEntry: true,
   rules,
   noneIfAbsent: true,
@@ -300,7 +300,7 @@ const isAmbient = (cache: ObjectCache, target: Target): boolean => {
 const isForMesh = (object: KubeObject): 'only' | 'too' | 'not' => {
   const { gateways, hosts } = fieldsOf(object['spec']);
   const names = listOf(gateways);
-  // A delegate has the gateways of whoever delegates to it, and no hosts.
+  // A delegate has no hosts, and inherits the gateways of its root.
   if (listOf(hosts).length === 0) return 'too';
   if (names.length === 0 || names.every((name) => name === 'mesh')) return 'only';
   return names.includes('mesh') ? 'too' : 'not';

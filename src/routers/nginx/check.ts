@@ -8,9 +8,9 @@ import { cameLater } from '../base/sibling/router.ts';
 import { defaultService, locationOf, type Path, pathsTo, pathText, quoted, rulesOf } from './ingress.ts';
 import { isOfIngressNginx, isOfTraefik } from './version.ts';
 
-// What ingress-nginx does otherwise once an upstream has a canary. Files are those of its v1.15.1.
+// How a canary changes the behaviour of an ingress-nginx upstream. File paths refer to v1.15.1.
 
-/** All that lead to the Service: one upstream stands for them, with settings of each (controller.go, createUpstreams). */
+/** All Ingresses that route to the Service. They share one upstream and its settings (controller.go, createUpstreams). */
 const leading = ({ object, siblings }: Main, { service }: Named): readonly KubeObject[] => [
   object,
   ...siblings.filter((one) => !isCanary(one) && pathsTo(one, service).length > 0),
@@ -113,8 +113,8 @@ const placeOf = ({ host, path, fields }: Path): string =>
   canonical([host, path === '' ? '/' : path, fields.pathType ?? null]);
 
 /**
- * Of two Ingresses with one path the first has it, and a canary of the path is its Service's (controller.go,
- * mergeAlternativeBackends). The controller's webhook refuses such a pair, where it is installed.
+ * If two Ingresses have the same path, the older wins and the canary attaches to its Service (controller.go,
+ * mergeAlternativeBackends). The admission webhook, if installed, rejects such a pair.
  */
 const shadowed = (main: Main, { service }: Named): readonly Finding[] => {
   const { object, siblings } = main;
@@ -139,7 +139,7 @@ const shadowed = (main: Main, { service }: Named): readonly Finding[] => {
   });
 };
 
-/** What a canary changes for users of stable, or what keeps it from getting its part. */
+/** Side effects of a canary on stable's traffic, and settings that keep it from getting its share. */
 const secondBackend = (main: Main, target: Named): readonly Finding[] => {
   const all = leading(main, target);
   return [

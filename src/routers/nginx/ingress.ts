@@ -72,7 +72,7 @@ export const rulesOf = (object: KubeObject): Result<readonly Rule[], string> => 
   return ok(rules);
 };
 
-/** What the default backend leads to; null: no Service. */
+/** The default backend's Service, or null. */
 export const defaultService = (object: KubeObject): string | null =>
   specOf(object).defaultBackend?.service?.name ?? null;
 

@@ -50,7 +50,7 @@ const previewFields: PreviewFields = {
 const TENTHS = 1000;
 
 /**
- * What ingress-nginx takes from the canary's own Ingress when it makes the canary's upstream (controller.go,
+ * The annotations that ingress-nginx reads from the canary Ingress to create the canary's upstream (controller.go,
  * createUpstreams); everything else is the location's, and comes from the user's Ingress. Forks read the protocol, too.
  */
 const OF_UPSTREAM = ['load-balance', 'upstream-hash-by', 'service-upstream', 'backend-protocol'];
@@ -101,7 +101,7 @@ const write: SiblingDialect['write'] = (share) => {
   ];
 };
 
-/** Of the total that an action before this one wrote always, too. */
+/** Uses the total, which earlier versions of the action also always wrote. */
 const read: SiblingDialect['read'] = (object) => {
   const [weight, total] = [nginxValue(object, 'canary-weight') ?? '', nginxValue(object, 'canary-weight-total')];
   const isOurs = isOn(object, 'canary') && [null, '100', String(TENTHS)].includes(total);
@@ -165,7 +165,7 @@ const portsTo = (object: KubeObject, service: string): readonly string[] =>
  */
 const joined: NonNullable<TrafficRouter['joined']> = (object, other, { name }) => {
   const [ours, theirs] = [portsTo(object, name), portsTo(other, name)];
-  // One that leads to another Service of the same pods has no port of this one.
+  // An Ingress for another Service with the same pods shares no port with this one.
   return classOf(object) === classOf(other) && theirs.length > 0 && theirs.every((port) => ours.includes(port));
 };
 

@@ -28,7 +28,7 @@ const classRef = (ingress: KubeObject): ObjectRef | null => {
 export const ingressClasses: NonNullable<TrafficRouter['hints']> = (cache, target) =>
   existingRoutes(cache, target).flatMap(({ object }) => classRef(object) ?? []);
 
-/** Of a class that says nothing of ingress-nginx the version is another controller's. */
+/** Ignores the version label of a class that does not belong to ingress-nginx. */
 const versionOf = (ingressClass: KubeObject | null): string | null =>
   ingressClass !== null && asKind('IngressClass', ingressClass).spec?.controller?.includes('ingress-nginx')
     ? (ingressClass.metadata.labels?.['app.kubernetes.io/version'] ?? null)

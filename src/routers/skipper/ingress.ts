@@ -136,7 +136,7 @@ const backendOf = (service: string, role: Role, weights: Weights) => ({
   pair: '',
 });
 
-/** The entries of a path, and everybody whose weight stands to theirs in a proportion. */
+/** A path's backends, and all backends whose weights are proportional to theirs. */
 const backendsOf = (group: Group, shared: ReadonlySet<string>, weights: Weights, sides: Sides): readonly Backend[] => {
   const own = group.entries
     .filter(({ service }) => service === sides.service || service === sides.canaryService)

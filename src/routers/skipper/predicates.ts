@@ -18,18 +18,22 @@ const WEIGHTLESS = ['Path', 'PathSubtree', 'TrafficSegment'];
 /** Predicates or routes without the texts in them, which may hold any sign. */
 export const withoutTexts = (eskip: string): string => eskip.slice(0, LONGEST).replaceAll(TEXTS, '');
 
-/** What predicates count when several routes have the path of a request (routing/datasource.go, processPredicates). */
+/** The predicate count that ranks routes with the same path (routing/datasource.go, processPredicates). */
 export const countPredicates = (predicates: string): number =>
   [...withoutTexts(predicates).matchAll(/([A-Za-z]\w*)\s*\(([^()]*)\)/g)]
     .filter(([, name = '']) => !WEIGHTLESS.includes(name))
     .reduce((sum, [, name, value]) => sum + (name === 'Weight' ? Number(value) || 0 : 1), 0);
 
-/** The one algorithm that chooses a pod by who asks. https://opensource.zalando.com/skipper/reference/backends/#load-balancer-backend */
+/**
+ * The one algorithm that picks a pod by client.
+ * https://opensource.zalando.com/skipper/reference/backends/#load-balancer-backend
+ */
 export const CONSISTENT_HASH = 'consistentHash';
 
 /**
- * Of a route that chosen requests take before those of stable and the canary, which have one predicate more for each further
- * backend (`addFirst`). https://opensource.zalando.com/skipper/reference/predicates/#cookie (an expression for the value)
+ * Predicates for a preview route. It must outrank the stable and canary routes, which have one predicate more for each
+ * further backend (`addFirst`). https://opensource.zalando.com/skipper/reference/predicates/#cookie (an expression for
+ * the value)
  */
 export const predicatesFor = ({ kind, name, value }: Cohort, backends: number): readonly string[] => [
   kind === 'header' ? `Header("${name}", "${value}")` : `Cookie("${name}", "^${value}$")`,

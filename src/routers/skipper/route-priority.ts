@@ -34,7 +34,7 @@ const findingOf = (route: Route, own: string, other: string, backends: number): 
     `: ${other} has the same path as ${own} and too few extra predicates to keep its priority. Its requests could go to the canary`,
     `Add the predicate \`Weight(${backends})\` to ${other} to keep its priority.`,
   ),
-  // Skipper can be told to split in a way that adds none: -kubernetes-backend-traffic-algorithm=traffic-segment-predicate
+  // This algorithm adds no predicates: -kubernetes-backend-traffic-algorithm=traffic-segment-predicate
   allow: `${route.ref.kind}/${route.ref.name}`,
 });
 

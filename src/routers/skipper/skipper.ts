@@ -39,7 +39,7 @@ import { EXTRA, isExtraOutranked, isOutranked, OWN, outrankedInGroup, rivalIn } 
 const backendsOf = (object: KubeObject): readonly Fields[] =>
   listOf(fieldsOf(object['spec'])['backends']).map(fieldsOf);
 
-/** That of the preview: it leads to stable while the preview is closed. */
+/** The preview backend. It routes to stable while the preview is closed. */
 const previewOf = (name: string): string => `${name}-preview`;
 
 /** The names of those of this Service; none where there is no preview. */
@@ -98,7 +98,7 @@ const describe = (definitions: readonly Definition[]) => {
     if (name === null) return null;
     const defined = definitions.find((one) => one.name === name);
     const original = stables.find((stable) => canaryOf(stable) === name) ?? null;
-    // Where somebody took the definition away, the entry is still ours, and gets it back.
+    // If the definition was removed, the entry is still ours and the definition is restored.
     const role = defined?.role ?? (original === null ? 'foreign' : 'canary');
     const pair = role === 'canary' ? (original ?? name) : name;
     return { role, name, pair, key: name, identity: ['/backendName'] };
@@ -234,7 +234,7 @@ const routeGroup: Dialect = {
 const groupSpecOf = (object: KubeObject): Fields => fieldsOf(object['spec']);
 const routesOf = (object: KubeObject): readonly Fields[] => listOf(groupSpecOf(object)['routes']).map(fieldsOf);
 
-/** What a group without routes means, which has to be written once ours are there. Nobody else writes it so. */
+/** The implicit route of a group without routes, made explicit once ours are added. The empty lists identify it as ours. */
 const EVERYTHING = { filters: [], methods: [], predicates: [] } as const;
 const isEverything = (route: Fields): boolean => canonical(route) === canonical(EVERYTHING);
 

@@ -56,12 +56,12 @@ const describe = (object: KubeObject, sides: Sides): ((entry: Fields) => Describ
   };
 };
 
-/** What all kinds have in common: a list of services with a weight each, 1 when absent. */
+/** All kinds have a list of weighted services. The default weight is 1. */
 const shared: Pick<Dialect, 'limits' | 'zeroWeightEntry' | 'insert' | 'remove' | 'rename' | 'fields'> = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  // What names a Service without ready endpoints fails as a whole, whatever the weight, unless Traefik runs with
-  // `allowEmptyServices` (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found"): an entry that sends nothing
-  // must not stand beside a canary that may be broken.
+  // A route with a Service without ready endpoints fails entirely, at any weight, unless Traefik runs with
+  // `allowEmptyServices` (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found"). So a possibly broken
+  // canary must not stay in the list at weight 0.
   zeroWeightEntry: false,
   ...namedEntries('name', ({ text }) => text),
 };
@@ -89,15 +89,15 @@ const warner =
   (rule, text, advice) =>
     routeFinding(rule, route, `: ${text}`, advice, { severity: 'warning' });
 
-/** What users on stable would notice, and a user may judge otherwise. */
+/** Reports a side effect on stable's traffic as an error that `allow` can downgrade. */
 const refuser =
   (route: Route): Report =>
   (rule, text, advice) =>
     routeFinding(rule, route, `: ${text}`, advice, { allow: `${route.ref.kind}/${route.ref.name}` });
 
 /**
- * Measured on 3.7.10, at every weight. With `nativeLB` the only server is the address of the Service itself. The option
- * stands in Traefik's own start, in a namespace that nobody here knows.
+ * Measured on 3.7.10, at every weight. With `nativeLB` the only server is the Service's own address. The option is in
+ * Traefik's static configuration, in an unknown namespace.
  */
 const emptiness = (stables: readonly Backend[], warn: Report): readonly Finding[] =>
   stables.every(({ fields }) => fields['nativeLB'] === true)
@@ -110,16 +110,15 @@ const emptiness = (stables: readonly Backend[], warn: Report): readonly Finding[
         ),
       ];
 
-/** What sends a client to the same pod each time, within one service. */
+/** The setting that pins a client to a pod within one service. */
 const holdOf = ({ sticky, strategy }: Fields): string | null => {
   if (fieldsOf(sticky)['cookie'] !== undefined) return 'sticky.cookie';
   return strategy === 'hrw' ? 'strategy hrw' : null;
 };
 
 /**
- * Of the balancer over both versions only `weighted.sticky` is a memory; below it, a cookie without a name is called after
- * the service, and one with a name is overwritten by whichever version answers (pkg/server/cookie,
- * pkg/server/service/loadbalancer/sticky.go).
+ * Only `weighted.sticky` pins a version. Below it, an unnamed cookie is named after the service, and a named one is
+ * overwritten by whichever version responds (pkg/server/cookie, pkg/server/service/loadbalancer/sticky.go).
  */
 const scattered = ({ text }: Rule, stables: readonly Backend[], report: Report): readonly Finding[] => {
   const hold = stables.map(({ fields }) => holdOf(fields)).find((one) => one !== null) ?? null;
@@ -154,7 +153,7 @@ const held = (canaryService: string, warn: Report): Finding =>
     `A rollback removes the backend ${canaryService} immediately, which returns its users to stable.`,
   );
 
-/** Releases have lived with all of it: it is told. */
+/** Only warnings, because released versions accepted these settings. */
 const checkTraefikService: NonNullable<Dialect['check']> = (route, { canaryService }, claimed) => {
   const warn = warner(route);
   const { sticky } = fieldsOf(fieldsOf(route.object['spec'])['weighted']);
@@ -256,7 +255,7 @@ const textsIn = (match: string, matcher: RegExp): readonly string[] =>
     [...texts.matchAll(/[`"]([^`"]*)[`"]/g)].map(([, text = '']) => text),
   );
 
-/** Whether one request may be for both, as far as hosts and paths tell. */
+/** Whether one request could match both, by host and path. */
 const mayMeet = (one: string, other: string): boolean => {
   const isApart = (matcher: RegExp, meet: (a: string, b: string) => boolean): boolean => {
     const [all, others] = [textsIn(one, matcher), textsIn(other, matcher)];
@@ -388,7 +387,7 @@ const ingressRouteTcp: Dialect = {
   check: checkIngressRouteTcp,
 };
 
-/** What a TraefikService is in place of a weighted one, with what helps. */
+/** Advice for each unweighted form of TraefikService. */
 const OTHER_FORMS: Readonly<Record<string, string>> = {
   mirroring:
     'spec.mirroring does not split traffic. Point its `name` at a weighted TraefikService (`kind: TraefikService`) for the Service, and set `route` to that',
@@ -397,7 +396,7 @@ const OTHER_FORMS: Readonly<Record<string, string>> = {
     'spec.failover does not split traffic. Point its `service` at a weighted TraefikService (`kind: TraefikService`) for the Service, and set `route` to that',
 };
 
-/** For whoever looks for a route, and finds none but this. */
+/** Explains an unusable TraefikService when auto-detection finds no route. */
 const otherForm: NonNullable<TrafficRouter['others']> = ({ kind, spec }) => {
   const [, wayOut] = Object.entries(OTHER_FORMS).find(([name]) => fieldsOf(spec)[name] !== undefined) ?? [];
   return kind === 'TraefikService' && wayOut !== undefined
@@ -443,7 +442,7 @@ const unsplitOf = (type: UnsplitKind, leads: typeof leadsByRoutes): Unsplit => (
   leads: (object, service) => leads(object, sidesOf(service)) === true,
 });
 
-/** Nobody has asked for the weights of UDP; objects of the old group may have nobody who reads them, and no status says so. */
+/** UDP weights are not supported. Objects of the legacy group may have no controller, and no status shows it. */
 const UNSPLIT: readonly Unsplit[] = [
   unsplitOf(kindOf('IngressRouteUDP', 'ingressrouteudps'), leadsByRoutes),
   ...['IngressRoute', 'IngressRouteTCP', 'IngressRouteUDP'].map((kind) =>
@@ -458,8 +457,7 @@ const router = weightedRouter({
   dialects: [ingressRoute, traefikService, ingressRouteTcp],
   unsplit: UNSPLIT,
   rung: 'V0',
-  // `providersThrottleDuration`, 2 s unless it is set, may pass before a change is looked at; the change itself was in
-  // force within 0.25 s on the stack.
+  // `providersThrottleDuration` (default 2s) can delay a change. On the e2e stack, the change itself took under 0.25s.
   settleMs: 3000,
   writes: [
     '`spec.routes[].services[].weight` of an IngressRoute or IngressRouteTCP',

@@ -3,7 +3,7 @@ import { labelsOf, type Series } from '../../../rollout/model/sample.ts';
 import type { CounterQuery } from '../counters.ts';
 import { type Told, twinsOf } from './twins.ts';
 
-/** A counter that has got no further may have begun after the store's last scrape. */
+/** A counter this low may have started after the last Prometheus scrape. */
 const JUST_BEGUN = 3;
 
 export const requestsIn = (told: Told): readonly Series[] =>
@@ -11,7 +11,7 @@ export const requestsIn = (told: Told): readonly Series[] =>
 
 export const lastOf = ({ points }: Series): Series['points'][number] => points.at(-1) ?? [0, 0];
 
-/** What was there at the newest scrape of its pod. */
+/** The series present in their pod's latest scrape. */
 const currentIn = (series: readonly Series[]): readonly Series[] =>
   [...Map.groupBy(series, ({ pod }) => pod).values()].flatMap((ofPod) => {
     const newest = Math.max(...ofPod.map((one) => lastOf(one)[0]));
@@ -19,8 +19,8 @@ const currentIn = (series: readonly Series[]): readonly Series[] =>
   });
 
 /**
- * Whether the pods, read after the store, show the very counters that it has of them. Where it rewrites, drops or doubles
- * series, the same selector means something else on a pod's page.
+ * Whether the pods, scraped after Prometheus was queried, expose the same counters. Relabelling, dropped or duplicated
+ * series would give the selector a different meaning.
  */
 export const agree = (query: CounterQuery, stored: Told, read: Told): boolean => {
   const [inStore, onPages] = [stored, read].map((told) => new Set(requestsIn(told).map(({ pod }) => pod)));

@@ -26,20 +26,20 @@ import { agree, lastOf, requestsIn } from './agreement.ts';
 import { isTold, type Told, twinsOf } from './twins.ts';
 
 const CHOOSE_MS: Ms = 5_000;
-/** The store's answer waits no longer for pods. */
+/** The longest that a Prometheus result waits for the pods. */
 const READ_MS: Ms = 1_500;
 /** An arm of which no pod answered so many times in a row is left alone for a while. */
 const SILENT = { looks: 3, ms: 15_000 } as const;
 
 const within = (ms: Ms, signal: AbortSignal): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(ms)]);
 
-/** Other stores and web endpoints have languages of their own. */
+/** Vendors and web endpoints have their own query languages. */
 const isOfPrometheus = (query: BoundQuery): query is CounterQuery =>
   isOfCounters(query) && !('store' in query) && !('from' in query);
 
 /**
- * Where nobody said anything about `scrape`: the store's counters, continued by what their pods show now. The store is
- * asked all the same, so that whatever a pod does not tell (the time between two jobs, its own silence) comes from there.
+ * The default when `scrape` is not set: extends Prometheus counters with direct scrapes. Prometheus is still queried,
+ * and fills gaps such as the time between two jobs or an unresponsive pod.
  */
 export const withDirectScrape = (
   store: MetricsProvider,
@@ -66,7 +66,8 @@ export const withDirectScrape = (
     readAhead,
     sample: async (queries, from, to, signal) => {
       const isRollout = queries.some(({ arm }) => arm === 'canary');
-      // A job that takes a rollout up has checked nothing, and may have other rights. No look waits for the answer.
+      // A job that resumes a rollout has run no pre-flight, and may have different permissions. Polls do not wait for
+      // this.
       if (isRollout && !isTried) readAhead(queries, signal).catch(() => null);
       const quick = isRollout ? queries.filter(({ metric }) => chosen.metrics.includes(metric)) : [];
       if (quick.length === 0) return store.sample(queries, from, to, signal);
@@ -114,16 +115,16 @@ const joined = (store: MetricsProvider, pods: MetricsProvider, { clock }: Direct
 
 type Points = Series['points'];
 
-/** One counter as its pod told it. `series` has the readings that may still be asked for, and always the last. */
+/** One directly scraped counter. `series` keeps the readings that may still be queried, and always the last. */
 interface Track<Kind> {
   readonly series: Kind;
   readonly first: Points[number];
 }
 
-/** The clocks of store and runner may differ by so much: within it, a point that is out of order is no restart. */
+/** Tolerated clock skew between Prometheus and the runner. Within it, an out-of-order point is not a counter reset. */
 const SKEW_MS: Ms = 10_000;
 
-/** The store's points before the first reading and after the last one, and the readings between. */
+/** Prometheus points before the first and after the last direct reading, with the readings between. */
 const spliced = (stored: Points, { series: { points }, first }: Track<Series>): Points => {
   const last = points.at(-1) ?? first;
   return [
@@ -148,7 +149,7 @@ type Join<Kind> = (stored: readonly Kind[], read: readonly Kind[], from: Ms) => 
 /** A counter keeps the id that it was first handed on by: under a second one all of it would count again. */
 const createSide = <Kind extends Series>(): Join<Kind> => {
   const tracks = new Map<string, Track<Kind>>();
-  /** The pod's id by the store's, and the id that is handed on by the pod's. */
+  /** Maps Prometheus ids to pod ids, and pod ids to the ids that are reported. */
   const [twins, names] = [new Map<string, string>(), new Map<string, string>()];
   return (stored, read, from) => {
     for (const one of read) tracks.set(keyOf(one.id, one), withReading(tracks.get(keyOf(one.id, one)), one, from));
@@ -176,7 +177,7 @@ const createSide = <Kind extends Series>(): Join<Kind> => {
 
 type Joining = (stored: Sample, read: Sample | undefined, from: Ms) => Sample;
 
-/** For one metric of one arm: the store's answer, with what the pods have counted since. */
+/** For one metric of one arm, joins the Prometheus result with what the pods have counted since. */
 export const createJoining = (): Joining => {
   const [requests, failures, buckets] = [createSide<Series>(), createSide<Series>(), createSide<BucketSeries>()];
   const sums = createSide<Series>();
@@ -232,7 +233,7 @@ const ROUND_MS: Ms = 200;
 
 const none = (how: string): Choice => ({ metrics: [], how, pods: null });
 
-/** Tries it on stable, whose `queries` these are. Any doubt leaves a metric to the store. */
+/** Tries direct scraping with stable's `queries`. In any doubt, a metric stays with Prometheus. */
 export const choose = async (
   store: MetricsProvider,
   queries: readonly CounterQuery[],
@@ -328,11 +329,11 @@ const countsReads = async (
   return true;
 };
 
-/** Where pods may have their metrics, and who says so. */
+/** A candidate metrics endpoint, and where it was declared. */
 interface Place {
   readonly where: Where;
   readonly by: string;
-  /** Of the pod that it was found for. */
+  /** Resolved for the sampled pod. */
   readonly endpoint: Endpoint;
 }
 
@@ -342,7 +343,7 @@ const MOST_PLACES = 3;
 /** `metrics`, `http-metrics`, `http-prom`, `prometheus` */
 const PORT_NAME = /(^|-)(metrics|prom|prometheus)(-|$)/;
 
-/** By annotations, by the monitors of the pod's namespace, by the name of a port. What may not be listed says nothing. */
+/** Candidates from annotations, monitors in the pod's namespace, and port names. Kinds that cannot be listed are skipped. */
 export const placesOf = async (
   pod: KubeObject,
   cluster: Pick<Cluster, 'list'>,

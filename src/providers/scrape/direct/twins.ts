@@ -8,10 +8,10 @@ export const isTold = (sample: Sample | undefined): sample is Told =>
 
 export type Labels = ReadonlyMap<string, string>;
 
-/** Of the target, not of the counter: each store writes them in its own way. */
+/** Target labels, which vary with the scrape config. */
 const OF_TARGET: readonly string[] = ['namespace', 'container'];
 
-/** A store adds labels, and renames those of the pod that are in their way; with `honor_labels` it does not. */
+/** Prometheus adds labels and renames conflicting pod labels, unless `honor_labels` is set. */
 const isWithin = (own: Labels, stored: Labels): boolean =>
   [...own].every(
     ([name, value]) =>
@@ -21,7 +21,7 @@ const isWithin = (own: Labels, stored: Labels): boolean =>
 
 type Named = Pick<Series, 'id' | 'pod'>;
 
-/** For each id of the store the id that the same counter has on its pod's page, where it is there. */
+/** Maps each Prometheus series id to the same counter's id on its pod, if present. */
 export const twinsOf = (stored: readonly Named[], own: readonly Named[]): ReadonlyMap<string, string> => {
   const read = [...new Set(own.map(({ id }) => id))].map((id) => ({ id, labels: labelsOf(id) }));
   const byPod = Map.groupBy(

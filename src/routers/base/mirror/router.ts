@@ -12,16 +12,16 @@ import { joined, tokenTest, unchanged } from '../patches.ts';
 interface MirroredRule {
   /** null: it has no entry of ours. */
   readonly share: BasisPoints | null;
-  /** That our entry still is where it was found. */
+  /** JSON Patch tests that our entry has not moved. */
   readonly identity: readonly Operation[];
   /** Puts the entry there, or changes its share. */
   readonly put: (share: BasisPoints) => readonly Operation[];
   readonly remove: readonly Operation[];
 }
 
-/** How one kind of route copies requests. Pure. */
+/** How one route kind mirrors requests. Pure. */
 export interface MirrorRules {
-  /** Why it cannot; null: it can. */
+  /** Why mirroring is impossible; null if it is possible. */
   readonly cannot: (object: KubeObject, service: string) => string | null;
   readonly rules: (object: KubeObject, service: string, canaryService: string) => readonly MirroredRule[];
 }
@@ -41,8 +41,8 @@ const refused = (ref: ObjectRef, why: string): Finding =>
   );
 
 /**
- * A router that can send the canary copies of requests. Its entries stand in the user's rules from the start, without any
- * share, so that whoever has to end the copies later finds them there.
+ * Adds mirroring to a router. Mirror entries are added at 0% from the start, so that any later run can find and disable
+ * them.
  */
 export const withMirror = (router: TrafficRouter, dialect: MirrorRules): TrafficRouter => {
   const routes = (cache: ObjectCache, target: Target): readonly Route[] => {

@@ -11,26 +11,23 @@ import type { Sides } from '../weighted/dialect.ts';
 /** Host and path by which users reach the Service through the object; null: it names no host. */
 export type Address = PreviewCapability['address'];
 
-/** A place of an object that names a Service: its JSON Pointer, the name that stands there, and what names another one there. */
+/** A Service reference: its JSON Pointer, its current value, and the value that would reference another Service. */
 export type ServiceName = readonly [pointer: string, name: string, naming?: (service: string) => Json];
 
-/**
- * How a route of one kind gets a second one beside it, which outranks it for those who ask for the new version and lets all
- * others pass. Pure.
- */
+/** A sibling route that takes precedence for preview requests and ignores all others. Pure. */
 export interface PreviewRoute {
   /** `Kind` and group of the route. */
   readonly isOf: (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => boolean;
-  /** What leads to the Service, with its conditions and one more. It leads there still. The problem: why it cannot. */
+  /** Copies the Service's rules with one extra condition, still routed to the Service. */
   readonly copy: (object: KubeObject, service: string, cohort: Cohort) => Result<Made, string>;
   readonly address?: Address;
-  /** Why other routes of the namespace, as far as the router reads them, are in its way; null: none is. */
+  /** A conflict with other routes in the namespace; null if there is none. */
   readonly cannot?: (main: Main, cohort: Cohort) => string | null;
   /** The annotation that holds the condition, where the spec has no place for it: without it the copy would take everybody. */
   readonly boundBy?: string;
-  /** Where a copy names the Service that it leads to. */
+  /** The Service references in a copy. */
   readonly names: (copy: KubeObject) => readonly ServiceName[];
-  /** What the controller says of the copy; null: it has taken it, or says nothing. */
+  /** The copy's status; null if it is accepted or has no status. */
   readonly status?: (route: { readonly ref: ObjectRef; readonly object: KubeObject }) => Verification | null;
 }
 
@@ -38,13 +35,13 @@ export interface PreviewRoute {
 export interface PreviewRule {
   /** The Service that it leads to now; null: where another of them does. */
   readonly service: string | null;
-  /** That it still is where it was found. */
+  /** JSON Patch tests that the rule has not moved. */
   readonly identity: readonly Operation[];
   readonly point: (service: string) => readonly Operation[];
   readonly remove: readonly Operation[];
 }
 
-/** How rules for those who ask for the new version stand in the user's own route. Pure. */
+/** Preview rules that are inserted into the user's own route. Pure. */
 export interface PreviewRules {
   /** Puts one before each rule that leads to `service`, with its conditions and one more, leading to `to`. The problem: why it cannot. */
   readonly open: (
@@ -56,13 +53,13 @@ export interface PreviewRules {
   readonly address?: Address;
   /** They are written with the canary's entry, leading to stable: the proxy learns of their Service before it is needed. */
   readonly standsClosedFirst?: true;
-  /** Those of the Service's rollout, in their order; `preview` is the Service that they may lead to: the canary's with `match`. */
+  /** This rollout's rules, in order. `preview` is their target Service, which is the canary's with `match`. */
   readonly rules: (object: KubeObject, service: string, preview: string, cohort?: Cohort) => readonly PreviewRule[];
-  /** Where they stand, as a reader would look for them: `spec.http[NAME]`. */
+  /** Their field paths for display: `spec.http[NAME]`. */
   readonly fields: (object: KubeObject, service: string) => readonly string[];
 }
 
-/** What tells the entries of a route apart where it is read for its preview alone. */
+/** The `Sides` for reading only a route's preview rules. */
 export const previewSides = ({ metadata }: KubeObject, service: string, preview: string): Sides => ({
   namespace: metadata.namespace ?? '',
   service,
@@ -71,7 +68,7 @@ export const previewSides = ({ metadata }: KubeObject, service: string, preview:
   preview: { cohort: { kind: 'header', name: '', value: '' }, own: { deployment: '', service: preview, relabel: {} } },
 });
 
-/** `shop.example/pay`, as people would call it; null: the host is none, or stands for many. */
+/** A public address such as `shop.example/pay`; null if the host is missing or a wildcard. */
 export const publicAddress = (host: unknown, path: unknown): string | null => {
   const name = textOf(host) ?? '';
   const place = (textOf(path) ?? '').replace(/[*].*$/s, '');

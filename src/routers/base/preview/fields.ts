@@ -21,10 +21,10 @@ import type { Address } from './dialect.ts';
 /** Fields of the canary's own part of a route that lead chosen requests to it. Pure. */
 export interface PreviewFields {
   readonly open: (cohort: Cohort) => readonly Held[];
-  /** Values that no request has, in the same fields: they can be written whatever stands there. */
+  /** Values that match no request. They can overwrite whatever the fields hold. */
   readonly closed: (cohort: Cohort) => readonly Held[];
   readonly address?: Address;
-  /** Why it cannot tell them; null: it can. */
+  /** Why the router cannot match this cohort; null if it can. */
   readonly cannot: (cohort: Cohort) => string | null;
 }
 

@@ -49,8 +49,8 @@ const afterWrites = (requests: readonly Request[], { ref, object }: Route): Kube
     );
 
 /**
- * A router whose routes cannot stand beside each other: those who ask for the new version are led there by rules in the
- * user's own route, each before the one that it is a copy of.
+ * For routers without sibling routes. Each preview rule is inserted into the user's route, before the rule that it
+ * copies.
  */
 export const withPreviewRules = (router: TrafficRouter, dialect: PreviewRules): TrafficRouter => {
   const routes = (cache: ObjectCache, target: Target): readonly Route[] => routesIn(dialect, cache, target);

@@ -82,8 +82,8 @@ const pointed = (
   ]);
 
 /**
- * Creates it as one that leads to stable, always: a creation cannot test who holds the rollout, and one that was long on its
- * way must not open anything.
+ * Always creates the route pointing at stable. A create cannot check the fencing token, so a delayed one must not
+ * expose the canary.
  */
 const opening = (
   pair: Pair,
@@ -123,7 +123,7 @@ const permissionsOf = (kinds: readonly RouteKind[], dialects: readonly PreviewRo
       why: 'create and delete the preview route',
     }));
 
-/** A router that leads those who ask for the new version there by a route of its own, beside the user's. */
+/** Adds previews to a router through a sibling route. */
 export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRoute[]): TrafficRouter => {
   const pairs = (cache: ObjectCache, target: Target): readonly Pair[] => pairsIn(dialects, cache, target);
   const creates = (target: Target): readonly ObjectRef[] =>
@@ -132,7 +132,7 @@ export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRou
       : target.routes.filter((ref) => dialectOf(dialects, ref) !== null).map((ref) => madeRefOf(ref, target.service));
   const removal = (cache: ObjectCache, target: Target, guard: Guard): readonly Request[] =>
     creates(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []);
-  /** Back to stable, for whoever asks: guarded as the way back is. */
+  /** Points the preview back at stable, with the same guard as the rollback patch. */
   const closing = (cache: ObjectCache, target: Target, guard: Guard, always: boolean): readonly Request[] => {
     const { service } = target;
     if (service === null) return [];
@@ -150,7 +150,7 @@ export const withPreview = (router: TrafficRouter, dialects: readonly PreviewRou
       ownPod: true,
       address: (object, service) => dialects.find(({ isOf }) => isOf(object))?.address?.(object, service) ?? null,
     },
-    // One that a lost run left leads to stable too.
+    // A preview route left by a lost run also routes to stable.
     candidates: (objects, service) =>
       router.candidates(
         objects.filter(({ metadata }) => metadata.labels?.[MANAGED_BY] !== MANAGER),

@@ -68,7 +68,7 @@ export const pairsIn = (cache: ObjectCache, target: Target, dialect: SiblingDial
   });
 };
 
-/** Those with a copy of this rollout: what else has such a name is never written. */
+/** Pairs whose copy belongs to this rollout. Other objects with that name are never written. */
 export const ownPairs = (
   cache: ObjectCache,
   target: Target,
@@ -105,7 +105,7 @@ export const recordedIn = (original: Json | undefined, ref: ObjectRef): readonly
 const QUOTED_LIMIT = 80;
 const quoted = (value: unknown): string => (value == null ? 'absent' : canonical(value).slice(0, QUOTED_LIMIT));
 
-/** That another controller may read the copy than the one that reads the user's object; null: nothing says so. */
+/** Why a different controller may serve the copy than the original; null if nothing suggests it. */
 export const otherReader = ({ ref, main, madeRef, made }: Pair, dialect: SiblingDialect): string | null => {
   if (main === null || made === null) return null;
   const isUntied = ({ pointer, value }: Tie): boolean => canonical(valueAt(made, pointer) ?? null) !== canonical(value);
@@ -118,7 +118,7 @@ export const otherReader = ({ ref, main, madeRef, made }: Pair, dialect: Sibling
 const lacking = (places: readonly Place[], wanted: readonly Place[]): Place | null =>
   wanted.find(({ signature }) => !places.some((place) => place.signature === signature)) ?? null;
 
-/** What somebody did to the user's object or to the copy, that the split relies on; null: nothing. */
+/** An outside edit to the original or the copy that breaks the split; null if there is none. */
 export const foreignEdit = (
   pair: Pair,
   target: Named,
@@ -161,19 +161,19 @@ export const shareOf = ({ made, madeRef }: Pair, dialect: SiblingDialect): Resul
     : problem(`${refText(madeRef)}: ${dialect.field} no longer holds a weight set by this rollout`);
 };
 
-/** What the object holds now, tested, or that it holds nothing. */
+/** A JSON Patch test of the field's current value, or of its absence. */
 const oldTest = (made: KubeObject, pointer: string): Operation => {
   const value = valueAt(made, pointer);
   return value === undefined ? testAbsent(pointer) : testOf(pointer, value as Json);
 };
 
-/** Where the copy is not tied to the user's object any more, nobody knows who would split by its weight. */
+/** Tests that the copy still matches the original. Otherwise an unknown controller could apply its weight. */
 const tieTests = (main: KubeObject | null, dialect: SiblingDialect, share: BasisPoints): readonly Operation[] =>
   main === null || share === 0 ? [] : dialect.ties(main).map(({ pointer, value }) => testOf(pointer, value));
 
 /**
- * Creates the copy with weight 0, always: a creation cannot test who holds the rollout, so that one which was long on its way
- * must not move traffic. After the point of no return the user's object has no way-back mark, and its copy gets none.
+ * Always creates the copy with weight 0. A create cannot check the fencing token, so a delayed one must not shift
+ * traffic. After the point of no return the original has no way-back annotation, and neither does the copy.
  */
 const creation = (pair: Pair, main: KubeObject, target: Named, dialect: SiblingDialect, guard: Guard): Request => {
   const request = makeRequest(pair.madeRef, dialect.copy(main, target), target, guard);
@@ -223,6 +223,6 @@ export const forward = (
   return ok([jsonPatch(madeRef, operations)]);
 };
 
-/** Weight 0, whatever it is when the patch arrives, and whoever holds the rollout. */
+/** Sets weight 0, regardless of the current weight and the lock holder. */
 export const backward = ({ madeRef }: Copied, dialect: SiblingDialect, { wayBack }: Guard): Request =>
   jsonPatch(madeRef, [tokenTest(madeRef, wayBack), addAt(dialect.weightAt, dialect.none)]);

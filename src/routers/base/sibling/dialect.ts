@@ -39,8 +39,8 @@ export interface Main {
 }
 
 /**
- * How one kind of object splits traffic with a second object of its kind: the user's stays as it is, and a copy of it leads
- * to the canary and holds the weight. Pure.
+ * A kind that splits traffic through a second object. The user's object is unchanged, and a copy routes to the canary
+ * and holds the weight. Pure.
  */
 export interface SiblingDialect {
   readonly kind: RouteKind;
@@ -52,15 +52,15 @@ export interface SiblingDialect {
   readonly isOf?: (object: KubeObject) => boolean;
   /** Whether `check` looks at other objects of the kind. */
   readonly readsSiblings: boolean;
-  /** Where the object leads to this Service of the namespace. The problem says what is wrong, after the object's name. */
+  /** The object's references to this Service. The problem is a clause that follows the object's name. */
   readonly places: (object: KubeObject, namespace: string, service: string) => Result<readonly Place[], string>;
   /** All that the object leads to, as messages name it. */
   readonly backends: (object: KubeObject) => readonly string[];
-  /** Whether the object leads to the Service, whoever's it is: by a default, or not for its weight. null: its places tell. */
+  /** Whether the object routes to the Service at all, including as a default or unweighted backend. null: use `places`. */
   readonly leads: (object: KubeObject, service: ServiceHost) => boolean | null;
   /** The copy for the canary, without its weight. */
   readonly copy: (object: KubeObject, target: Named) => Made;
-  /** What the copy of the object has to have in common with it beside its places: an API server may fill in what is absent. */
+  /** Fields, other than its places, that the copy must share with the original. The API server may default absent ones. */
   readonly ties: (object: KubeObject) => readonly Tie[];
   /** JSON Pointer of the weight. */
   readonly weightAt: string;

@@ -35,7 +35,7 @@ import {
 } from './copies.ts';
 import type { Named, SiblingDialect } from './dialect.ts';
 
-/** What would have refused the start and came since: the rollout lives with it, and whoever caused it is reported. */
+/** Downgrades pre-flight errors that appeared during the rollout to warnings. */
 export const cameLater = (findings: readonly Finding[]): readonly Finding[] =>
   findings.map((one) => ({ ...one, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
 
@@ -87,7 +87,7 @@ const checkPairs = (
   });
 };
 
-/** What is special about a router whose weight is in a second object of the route's kind. */
+/** Defines a router whose weight is in a second object of the route's kind. */
 export interface SiblingRouter {
   readonly name: string;
   readonly title: string;
@@ -158,7 +158,7 @@ const unsupported = ({ canary, cohort, mirror }: Traffic, { parts }: SiblingDial
 
 const NO_SERVICE = 'it needs a Service that selects the stable pods';
 
-/** What all copies give the canary; the problem names two that disagree. */
+/** The canary share of all copies. The problem names two that disagree. */
 const shareIn = (pairs: readonly Pair[], dialect: SiblingDialect): Result<BasisPoints, string> => {
   let first: { readonly share: BasisPoints; readonly where: string } | null = null;
   for (const pair of pairs) {

@@ -12,7 +12,7 @@ import { canonical, isFields } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import type { Backend, Recorded } from './dialect.ts';
 
-/** Where `rules` of a dialect places what it has decoded from the text of an annotation: `/decoded/forwardConfig`. */
+/** The pointer prefix for content decoded from an annotation: `/decoded/forwardConfig`. */
 export const DECODED = '/decoded';
 
 /** No such text is deeper, and what follows a value down has an end. */
@@ -50,8 +50,8 @@ export const weightBack = (backend: Backend, { written }: Recorded): readonly Op
 };
 
 /**
- * For `close`: the text of before, absent for null, where the annotation is that but for what `changes` undo, which are
- * operations on what was decoded at `root`. null: somebody changed more.
+ * For `close`: restores the original text (or removes it, for null) if undoing `changes` on the content at `root` gives
+ * that text. null: there were other edits.
  */
 export const textBack = (
   object: KubeObject,
@@ -67,9 +67,8 @@ export const textBack = (
 };
 
 /**
- * Operations on `/decoded` as one change of the annotation's text; others stay as they are. Annotations do not count as a
- * generation, so the old text is tested in its place, or that there is none; not where `exact` is false, for a way back that
- * is sent much later.
+ * Folds operations on `/decoded` into one change of the annotation text. Annotations do not bump the generation, so the
+ * old text is tested instead. `exact: false` skips the test, for a rollback patch that is sent much later.
  */
 export const encodeAnnotation = (
   object: KubeObject,
@@ -86,7 +85,7 @@ export const encodeAnnotation = (
   const text = object.metadata.annotations?.[key];
   const at = annotationPath(key);
   const before = exact ? [text === undefined ? testAbsent(at) : testOf(at, text)] : [];
-  // Of nothing there is nothing to take away.
+  // There is nothing to remove from an absent annotation.
   if (text === undefined && inside.every(({ op }) => op === 'remove')) return [...before, ...others];
   const after = JSON.stringify(applied(decodedFrom(object, key) ?? {}, inside));
   return [...before, ...others, addAt(at, after)];

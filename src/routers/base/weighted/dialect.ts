@@ -7,7 +7,7 @@ import type { Verification } from '../../../rollout/model/traffic.ts';
 import type { Fields } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';
 
-/** What the entries of a route are told apart by. */
+/** The names that distinguish stable, canary and other backends. */
 export type Sides = Pick<
   Target,
   'namespace' | 'service' | 'canaryService' | 'companions' | 'preview' | 'mirrors' | 'subsets'
@@ -23,7 +23,7 @@ export interface Backend {
   /** JSON Pointer of the entry, and of its weight. */
   readonly at: string;
   readonly weightAt: string;
-  /** As it counts among the others of the rule now. */
+  /** The current effective weight. */
   readonly weight: number;
   /** null: the entry has none. */
   readonly written: number | null;
@@ -31,7 +31,7 @@ export interface Backend {
   readonly key: string;
   /** The canary's entry with the same text is the copy of stable's: the port, mostly. */
   readonly pair: string;
-  /** What a patch that relies on the place of the entry tests. */
+  /** JSON Patch tests that the entry has not moved. */
   readonly identity: readonly Operation[];
   readonly fields: Fields;
 }
@@ -70,7 +70,7 @@ export interface RuleRecord {
    * number. null: nobody else gets traffic from the rule, so that stable and canary share 100 or 1000.
    */
   readonly factor: number | null;
-  /** Of stable's entries, in their order; `pair` as a backend has it, null where the state does not say. */
+  /** Stable's entries, in order. `pair` is null if the saved state does not have it. */
   readonly stable: readonly (Recorded & { readonly pair: string | null })[];
   readonly foreign: readonly (Recorded & { readonly key: string })[];
   readonly form: Json;
@@ -113,7 +113,7 @@ export interface SumLimits extends Places {
   readonly relative?: never;
 }
 
-/** What weights may be. */
+/** Constraints on weights. */
 export type Limits = RelativeLimits | SumLimits;
 
 /**
@@ -123,7 +123,7 @@ export type Limits = RelativeLimits | SumLimits;
 export interface Dialect {
   readonly kind: RouteKind;
   readonly limits: Limits;
-  /** Where the object's status or class names an implementation with limits of its own. */
+  /** Overrides `limits` if the object's status or class identifies an implementation. */
   readonly limitsOf?: (object: KubeObject) => Limits;
   /** Whether an entry of weight 0 stays in the route; else weight 0 takes it out. */
   readonly zeroWeightEntry: boolean;
@@ -147,8 +147,8 @@ export interface Dialect {
   /** Takes an entry out. */
   readonly remove: (rule: Rule, backend: Backend, object: KubeObject) => readonly Operation[];
   /**
-   * Where the record has a `form`, because the rule was no list or is text: puts the first form back, in place of removing
-   * the canary's entry. null: somebody changed more than that since, so that it has to stay as it is.
+   * For a record with a `form` (the rule was not a list, or is text): restores the original form instead of removing
+   * the canary entry. null: there were other edits, so the form must stay.
    */
   readonly close?: (rule: Rule, record: RuleRecord, object: KubeObject) => readonly Operation[] | null;
   /** Whether an entry without a weight gets nothing beside others (`NONE_IF_ABSENT`): then restoring leaves none so. */
@@ -157,7 +157,7 @@ export interface Dialect {
   readonly opens?: (rule: Rule) => boolean;
   /** Makes a canary's entry that has lost stable's beside it stable's. */
   readonly rename: (backend: Backend, sides: Sides) => readonly Operation[];
-  /** What the canary's entries need elsewhere in the object, when it is not there: an upstream. */
+  /** Adds definitions that the canary entries need elsewhere in the object, such as an upstream. */
   readonly define?: (route: Route, sides: Sides) => readonly Operation[];
   /** Takes what `define` has made out again; [] when it is not there. With the tests that its place needs. */
   readonly undefine?: (route: Route, sides: Sides) => readonly Operation[];
@@ -165,14 +165,17 @@ export interface Dialect {
   readonly encode?: (route: Route, operations: readonly Operation[], exact: boolean) => readonly Operation[];
   /** Findings beside those that every route has: before the first write (`claimed` false), and during the rollout. */
   readonly check?: (route: Route, sides: Sides, claimed: boolean) => readonly Finding[];
-  /** What the controller says of the object as it is now. null: it has taken it, or says nothing at all. `reached`: less surely than the router's rung. */
+  /**
+   * The controller's status for the object; null if it is accepted or has no status. `reached` gives a lower
+   * verification level than the router's.
+   */
   readonly status?: (route: Route) => Verification | null;
   /** The fields that a plan writes in a rule, as a reader would look for them. */
   readonly fields: (rule: Rule, sides: Sides, multiplied: boolean) => readonly string[];
 }
 
-/** By kind and group: several groups have a kind of the same name. */
+/** Looks up by kind and group, because several groups share kind names. */
 export type DialectOf = (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => Dialect | null;
 
-/** What weights of this object may be. */
+/** The weight limits for this object. */
 export const limitsFor = ({ limits, limitsOf }: Dialect, object: KubeObject): Limits => limitsOf?.(object) ?? limits;

@@ -6,15 +6,18 @@ import { ok, problem, type Result } from '../../../util/units.ts';
 import type { Backend, Dialect, Role, Rule, Sides } from './dialect.ts';
 import { weightIn } from './rules.ts';
 
-/** What a dialect knows of one entry of a list of backends. */
+/** One backend, as described by a dialect. */
 export interface Described {
-  /** `roleOf` tells it. */
+  /** See `roleOf`. */
   readonly role: Role;
   /** As messages name it. */
   readonly name: string;
   /** The same for an entry of stable's and its copy, where a list may have several: the port, mostly. */
   readonly pair: string;
-  /** Tells entries apart; equal ones are told apart by their order. Saved with a rollout: a later version keeps its form. */
+  /**
+   * Identifies the entry; equal keys are distinguished by order. It is saved with the rollout, so its format must not
+   * change.
+   */
   readonly key: string;
   /**
    * The members that make the entry what it is, as JSON Pointers from the entry on: `/name`, `/port`. A patch that relies on
@@ -26,20 +29,20 @@ export interface Described {
 export interface Listing {
   /** The member that holds the weight. */
   readonly weight: string;
-  /** What an entry without a weight counts, given all written ones of the list. */
+  /** The effective weight of an entry without one, given the list's explicit weights. */
   readonly absent: (written: readonly (number | null)[]) => number;
   /** Digits after the point, as in the `limits` of the dialect. Absent: weights are whole. */
   readonly decimals?: 1 | 2;
 }
 
-/** Whose an entry is, by the Service that it leads to. null: it leads to none, or to none that could be told. */
+/** Classifies an entry by its Service. null: it has no identifiable Service. */
 export const roleOf = (service: ServiceHost | null, sides: Sides): Role => {
   if (service === null || service.namespace !== sides.namespace) return 'foreign';
   if (service.name === sides.service) return 'stable';
   return service.name === sides.canaryService ? 'canary' : 'foreign';
 };
 
-/** That the entry at this place is still the one that was read. */
+/** JSON Patch tests that the entry at this position is the one that was read. */
 export const identityTests = (entry: Fields, at: string, identity: Described['identity']): readonly Operation[] =>
   identity.flatMap((pointer) => {
     const value = valueAt(entry, pointer) ?? '';
@@ -111,8 +114,8 @@ export const addAfter = ({ at }: Pick<Backend, 'at'>, value: Json): Operation =>
 export const removeEntry: Dialect['remove'] = (_rule, { at }) => [removeAt(at)];
 
 /**
- * What a dialect of a plain list writes, where each entry names its Service in one member; `place` is the list as a reader
- * would look for it.
+ * Write operations for a plain list whose entries name their Service in one field. `place` is the list's path for
+ * display.
  */
 export const namedEntries = (
   member: string,

@@ -16,7 +16,7 @@ import { copyOf } from './entries.ts';
 import { foreignState, originalsOf, recordOf, weightsOf } from './record.ts';
 import { exact, hasStable, ofRole, pairingOf, totalOf } from './rules.ts';
 
-/** What a patch does to one rule, with the entries whose place it relies on. */
+/** A patch's changes to one rule, with the entries whose position it relies on. */
 export interface RuleChange {
   readonly relies: readonly Backend[];
   readonly operations: readonly Operation[];
@@ -56,8 +56,8 @@ const requestOf = (
 };
 
 /**
- * That nobody wrote the spec since it was read. OpenShift counts no generations of a Route, and writes its status so rarely
- * that the version of the whole object does.
+ * Tests that the spec is unchanged since it was read. An OpenShift Route has no generation, and its status changes
+ * rarely, so its resourceVersion is used.
  */
 const versionTest = ({ object: { metadata } }: Route): readonly Operation[] => {
   const { generation, resourceVersion } = metadata;
@@ -81,7 +81,7 @@ export const forwardPatch = (
   return requestOf(route, dialect, [...identity, tokenTest(route, holder)], operations, true);
 };
 
-/** One patch that works whoever wrote since, as long as the entries are where they were and the rollout may go back. */
+/** A patch that survives other edits, as long as the entries have not moved and rollback is still allowed. */
 export const backwardPatch = (
   route: Route,
   dialect: Dialect,
@@ -120,7 +120,7 @@ const multiply = (rule: Rule, record: RuleRecord): Result<readonly Operation[], 
 export const multipliedIn = (rule: Rule, record: RuleRecord | null): readonly Backend[] =>
   record === null || (record.factor ?? 1) === 1 ? [] : ofRole(rule, 'foreign');
 
-/** Brings `canary` about in a rule: weights where the entries stand, a copy of stable's entry after it where none does. */
+/** Sets the canary share in a rule, adding a copy after stable's entry if there is no canary entry. */
 export const changeFor = (
   route: Route,
   rule: Rule,
@@ -156,7 +156,7 @@ export const changeFor = (
     if (entry === null && keeps) moves.unshift(...dialect.insert(rule, stable, wanted, sides, route.object));
     if (entry !== null && keeps) weights.push(...setWeight(entry, wanted.canary));
   }
-  // By their own places: somebody may have put the entries in another order than that of stable's.
+  // Uses the entries' own positions, because they may have been reordered.
   if (!keeps) moves.push(...removals(route, rule, dialect));
   const entries = found.value.flatMap(({ stable, canary: entry }) => [stable, ...(entry === null ? [] : [entry])]);
   return ok({
@@ -172,8 +172,8 @@ export const removals = ({ object }: Route, rule: Rule, dialect: Dialect): reado
   [...ofRole(rule, 'canary')].reverse().flatMap((one) => dialect.remove(rule, one, object));
 
 /**
- * For weights whose sum is fixed: that the list is now what it was to be. Where others have got a part of it since, the sum
- * would be wrong, and the controller takes the whole host off.
+ * For a fixed sum, tests that the resulting list is as planned. If other backends have gained weight, the sum would be
+ * wrong and the controller would drop the whole host.
  */
 const sealOf = ({ backends }: Rule, operations: readonly Operation[]): readonly Operation[] => {
   const [first] = backends;
@@ -216,7 +216,7 @@ export const returnFor = (
   }
   if (!hasCanary) return { relies: [], operations: [], hasCanary };
   const isEmpty = totalOf(canaries) + totalOf(ofRole(rule, 'stable')) === 0;
-  // Where the sum is fixed, others may have all of it by now.
+  // With a fixed sum, other backends may have all of it by now.
   const whole = dialect.limits.sum?.total;
   const missing = whole === undefined ? 1 : Math.max(0, whole - totalOf(rule.backends));
   const returned = pairs.flatMap(({ stable, canary }) => {
@@ -233,8 +233,8 @@ export const returnFor = (
 const SOME: BasisPoints = 100;
 
 /**
- * The route as its first weight will leave it, where none stands in it before: whoever has to return the traffic later is
- * told how beforehand. As it is where the canary has an entry, or can have none.
+ * The route as it will be after the first weight, so that the rollback patch can be prepared in advance. Unchanged if
+ * the canary already has an entry or cannot have one.
  */
 export const entered = (route: Route, dialect: Dialect, sides: Sides, holder: FencingToken): Route => {
   if (sides.canaryService === null || route.rules.some((rule) => ofRole(rule, 'canary').length > 0)) return route;

@@ -59,10 +59,7 @@ export const weightsOf = (
   return { stable: exact(total - part), canary: part };
 };
 
-/**
- * What each of stable's entries in the rule was before the first write, whatever their order is now: by what pairs it with
- * the canary's, then by its place among the others. undefined: there are more now.
- */
+/** The original state of each stable entry, matched by pair key and then by position. undefined: the entry is new. */
 export const originalsOf = (record: RuleRecord, stables: readonly Backend[]): readonly (Recorded | undefined)[] => {
   const left = [...record.stable];
   const taken = (at: number): Recorded | undefined => (at < 0 ? undefined : left.splice(at, 1)[0]);
@@ -70,7 +67,7 @@ export const originalsOf = (record: RuleRecord, stables: readonly Backend[]): re
   return same.map((original) => original ?? left.shift());
 };
 
-/** Where a foreign entry of the rule stands: as it was, multiplied, or changed by somebody. null: it was not there. */
+/** Whether another backend's weight is original, multiplied or edited. null: the backend is new. */
 export const foreignState = (record: RuleRecord, backend: Backend): 'original' | 'multiplied' | 'changed' | null => {
   const known = record.foreign.find(({ key }) => key === backend.key);
   if (known === undefined) return null;

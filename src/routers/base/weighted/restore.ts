@@ -42,7 +42,7 @@ export const restoreFor = (
   const isOpened = record !== null && record.form !== null && canonical(rule.form) !== canonical(record.form);
   const closed = isOpened ? (dialect.close?.(rule, record, route.object) ?? null) : null;
   if (closed !== null) return { relies, operations: closed, hasCanary: false };
-  // Where the sum is fixed, the weight that stable had may not fit beside what others have got since.
+  // With a fixed sum, stable's original weight may no longer fit.
   const isRelative = limitsFor(dialect, route.object).sum === undefined;
   const weights =
     record !== null && isRelative && !wouldEmpty(rule, record)

@@ -177,7 +177,7 @@ const fieldsIn = (route: Route, dialect: Dialect, target: Target): readonly stri
     return dialect.fields(rule, target, (factor ?? 1) > 1);
   });
 
-/** As a route is read where nothing of a rollout is in it. */
+/** The `Sides` for reading a route outside a rollout. */
 export const sidesOf = ({ namespace, name, subsets }: StableService): Sides => ({
   namespace,
   service: name,
@@ -208,7 +208,7 @@ const leadsToWith =
     return dialect === null || dialect.isOf?.(object) === false ? null : leadsBy(dialect, object, service);
   };
 
-/** What is special about a router whose routes hold weights. */
+/** Defines a router whose routes hold the weights. */
 export interface WeightedRouter {
   readonly name: string;
   readonly title: string;
@@ -255,7 +255,7 @@ const openAll = (dialectOf: DialectOf, cache: ObjectCache, target: Target): Resu
   return ok(opened);
 };
 
-/** The routes that can be read: the way back and the restoring do what they can for each. */
+/** The routes that can be parsed. Rollback and restore are best effort for each. */
 const readable = (dialectOf: DialectOf, cache: ObjectCache, target: Target): readonly Opened[] =>
   target.routes.flatMap((ref) => {
     const dialect = dialectOf(ref);

@@ -27,7 +27,7 @@ export const readRoute = (
 const isText = ([key]: readonly [string, string]): boolean =>
   !key.startsWith(MARK_PREFIX) && key !== 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** Whether the canary's Service stands anywhere in the object: a controller may hold to what it last understood of it. */
+/** Whether the canary Service appears anywhere in the object. A controller may keep serving its last valid version. */
 export const namesCanary = ({ spec, metadata }: KubeObject, { canaryService }: Sides): boolean =>
   canaryService !== null &&
   JSON.stringify([spec, Object.entries(metadata.annotations ?? {}).filter(isText)]).includes(canaryService);
@@ -63,7 +63,7 @@ export const exact = (weight: number): number => Math.round(weight * FINEST) / F
 export const totalOf = (backends: readonly { readonly weight: number }[]): number =>
   exact(backends.reduce((sum, { weight }) => sum + weight, 0));
 
-/** How many steps of what a weight can differ by are in 1: 100 for two decimals. */
+/** Weight increments per unit: 100 for two decimals. */
 export const stepsOf = ({ sum }: Limits): number => 10 ** (sum?.decimals ?? 0);
 
 /** Into how many parts all traffic can be divided. */
