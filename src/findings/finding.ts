@@ -49,9 +49,9 @@ export interface Finding {
   readonly cannotSucceed?: true;
   /** Set on a warning that predicts a rollback, so that a plan does not say that the version can be released. */
   readonly rollbackRisk?: RollbackRisk;
-  /** Time may mend it: `soon` surely, `perhaps` where pods are new. */
+  /** The problem is transient: `soon` certainly, `perhaps` if the pods are new. */
   readonly passes?: 'soon' | 'perhaps';
-  /** Objects that lead to stable's pods past the route: with them nobody can say that the canary has all traffic. */
+  /** Objects that bypass the route to stable's pods. With any of them, the canary never has all traffic. */
   readonly beside?: readonly string[];
 }
 

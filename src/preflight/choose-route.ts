@@ -222,8 +222,8 @@ const placesOf = ({ routers, paths }: Input, choice: RouteChoice | null, namespa
 };
 
 /**
- * Of several Services on stable's pods, as a headless one beside the usual, the only one that the route leads to. What
- * cannot be read is left out: whoever needs it tells that.
+ * If several Services select stable's pods, such as an extra headless one, picks the only one that the route points to.
+ * Read errors are ignored here and reported later.
  */
 export const withInferredService = async (
   input: Input,

@@ -20,7 +20,7 @@ import { watchdogCreation } from '../rollout/reconciler/watchdog.ts';
 import { problemFinding } from '../rules/cluster/api-errors.ts';
 import { canonical, type Fields, isFields } from '../util/shape.ts';
 
-/** For plans that are only ever sent dry. */
+/** The fencing token for dry runs. */
 export const DRY_TOKEN = 'dry-run';
 
 export interface DryRunInput {
@@ -221,7 +221,7 @@ const pathsOf = (operation: Fields, all: readonly Fields[]): readonly string[] =
   return more > 0 ? [...paths.slice(0, LISTED), `${path} (${more} more fields)`] : paths;
 };
 
-/** Tests write nothing, and an empty map of annotations is only there for a mark to stand in. */
+/** `test` operations write nothing, and an empty annotations map only exists to hold the fencing token. */
 const isScaffold = (operation: Readonly<Record<string, unknown>>): boolean =>
   operation['op'] === 'test' || /^\/metadata\/(annotations|labels)$/.test(String(operation['path']));
 

@@ -14,7 +14,7 @@ import { checkTemplate, type TemplateInput, withPlaceInFile } from './validate-r
 
 const POD_NAME_LIMIT = 63;
 
-/** What can be told of a Deployment before it is there. Routes and metrics are not looked at: nothing is compared. */
+/** Checks a Deployment that does not exist yet. Routes and metrics are skipped, because there is no canary analysis. */
 export const checkFirst = async (
   input: TemplateInput,
   found: Omit<FirstReady, 'kind'>,

@@ -25,8 +25,8 @@ const servicesIn = (discovered: ObjectCache, namespace: string): readonly KubeOb
   listIn(discovered, listRef(SERVICE, namespace));
 
 /**
- * Where somebody else's Service has the canary's name, the route may still lead to it. That is told first: who only heard of
- * the name would delete a Service that has users. The reason stays that of the name, by which workflows know this refusal.
+ * If a foreign Service has the canary's name, the route may still point to it. That is reported first, so that the user
+ * does not delete a Service with traffic. The reason code stays that of the name conflict, which workflows rely on.
  */
 export const routeToTakenName = async (
   { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
@@ -91,7 +91,7 @@ const stablePods = (discovered: ObjectCache, namespace: string, name: string): n
   return (stable && asKind('Deployment', stable).spec?.replicas) ?? 0;
 };
 
-/** Why no route was chosen. Where it is open which Service is meant, that is the reason, and is told already. */
+/** Why no route was chosen. An ambiguous Service is the cause if there is one, and is already reported. */
 export const noRoute = (
   problem: Finding,
   { spec, namespace }: { readonly spec: Spec; readonly namespace: string },
@@ -109,7 +109,7 @@ export const noRoute = (
         ),
       ];
 
-/** What is in the way with any route. */
+/** Errors that apply whatever the route is. */
 export const errorsWithoutRoute = async (
   input: Pick<Situation, 'spec' | 'paths'> & {
     readonly cluster: Cluster;

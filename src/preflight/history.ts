@@ -10,7 +10,7 @@ import type { Ms } from '../util/units.ts';
 import { whereOf } from './preset-findings.ts';
 import { withBaseline } from './preset-signals.ts';
 
-/** A store that is slow to remember keeps nobody waiting for longer. */
+/** The limit for reading history from a slow provider. */
 const TIMEOUT_MS: Ms = 20_000;
 /** The newest piece is asked for first, so that what there was time for is whole. */
 const PIECE_MS: Ms = 30 * 60_000;
@@ -18,9 +18,8 @@ const PIECE_MS: Ms = 30 * 60_000;
 type Query = Extract<BoundQuery, { readonly kind: 'counted' | 'latency' }>;
 
 /**
- * The past of counted and latency queries, one sample each, as far back as the source and the time allow; other queries
- * get none. Never rejects, and takes at most `timeoutMs`. A query of which nothing could be read keeps the answer that
- * says why: `no-data` of a source without a memory, else an `error`.
+ * The history of counter and latency queries, one sample each, as far back as the provider and the timeout allow. Never
+ * rejects. A query that could not be read returns `no-data` if the provider keeps no history, otherwise `error`.
  */
 export const readHistory = async (
   source: MetricsProvider,

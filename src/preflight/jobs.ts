@@ -21,7 +21,7 @@ interface Input {
   readonly cancelled: AbortSignal;
 }
 
-/** With the Jobs in `checks`, each tried as a dry run. The way back to the old version goes without one that cannot run. */
+/** Dry-runs each Job in `checks`. `command: rollback` skips a Job that cannot run. */
 export const withJobs = async (input: Input, checked: Preflight): Promise<Preflight> => {
   const { jobs = [], command, surroundings } = input.spec;
   if (checked.kind !== 'ready' || jobs.length === 0) return checked;
@@ -99,7 +99,7 @@ const selectorOf = ({ plan: { target }, seen }: Ready, labels: Fields): string |
   return found?.map((pair) => pair.join('=')).join(', ') ?? null;
 };
 
-/** A Job is accepted although its pods never will be: admission is asked about one, where there is the right to. */
+/** The API server accepts a Job even if admission would reject its pods, so one pod is dry-run too, if RBAC allows. */
 const refusals = async (
   { cluster, cancelled }: Input,
   { file }: JobCheck,

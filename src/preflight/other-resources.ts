@@ -14,8 +14,8 @@ const MOST_NAMED = 10;
 type Compared = { readonly object: ManifestObject; readonly how: 'same' | 'differs' | 'missing' | 'unknown' };
 
 /**
- * Warns of everything in a manifest that is not released: first what differs from the cluster, where it can be told,
- * then what was not compared. What is the same already is not named.
+ * Warns about manifest objects that are not released: those that differ from the cluster, then those that could not be
+ * compared.
  */
 export const checkOthers = async (
   cluster: Cluster,

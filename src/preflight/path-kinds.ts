@@ -27,8 +27,8 @@ const pathKind = ({ router, kind, word }: Known, apiVersion: string): PathKind =
 });
 
 /**
- * Every kind of route that these routers know, in a version that they know, or else in the one that the cluster has.
- * `served` has the versions of each, as `discover` tells them; null: nobody says, so that the lists tell what is there.
+ * Every route kind of these routers, in a supported version or else the served one. `served`: each kind's versions from
+ * discovery; null if discovery failed, in which case the lists decide.
  */
 export const pathsIn = (
   routers: readonly TrafficRouter[],
@@ -53,7 +53,7 @@ export const pathKinds = async (
   return pathsIn(routers, answer.kind === 'ok' ? answer.value : null);
 };
 
-/** For the Role: only kinds that are served, because a Role with all of them would be read by nobody. */
+/** Only served kinds, to keep the printed Role short. */
 export const pathPermissions = (paths: readonly PathKind[]): readonly Permission[] =>
   paths.map(({ type }) => ({
     group: groupOf(type),

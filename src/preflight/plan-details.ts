@@ -23,12 +23,12 @@ type Touch = PlanDetails['touches'][number];
 
 type Ready = Extract<Preflight, { kind: 'ready' }>;
 
-/** As much of stable's past as foresight is made from. */
+/** How much of stable's history the forecast uses. */
 const PAST_MS: Ms = 3 * 3_600_000;
 
 /**
- * What `command: plan` reports: the plan, what stable's past tells about it, and everything that carrying it out would
- * touch. Reading the past takes 20 s at most and is never an error.
+ * What `command: plan` reports: the plan, the forecast from stable's history, and every object that it would change.
+ * Reading the history takes at most 20s and never fails the plan.
  */
 export const planDetails = async (ready: Ready, parts: DetailParts): Promise<PlanDetails> => {
   const foresight = await readForecast(ready, parts);

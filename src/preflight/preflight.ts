@@ -172,7 +172,7 @@ const withRoute = async (
     findings: [...findings, ...(await errorsWithoutRoute(input, resolved.target, discovered))],
   });
   if (previewed.target === null || !chosen.ok) return rejected(early);
-  // Which container an image is for changes nothing of what else is in the way: that is told in the same run.
+  // Image errors do not affect the other checks, so those still run.
   if (hasErrors(early.filter(({ where }) => where !== 'image')))
     return rejected([...(await routeToTakenName(input, previewed.target, chosen.value, discovered)), ...early]);
   const { target, findings } = await withScrapedCopies(
@@ -209,7 +209,7 @@ const permissionsFor = ({
 }: PreflightInput): readonly Permission[] => {
   const named = routerNamed(routers, spec.route);
   const words = spec.route?.kind === 'objects' ? spec.route.routes.map(({ kind }) => kind) : [];
-  // While the route is not named, it is not known which router's rights are needed.
+  // The router's permissions are unknown until the route is known.
   const ofRouter = named === null ? [] : routePermissions(named, words, false);
   const own = OWN_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log');
   const ofWatchdog = spec.watchdog === null ? [] : (watchdog?.permissions ?? []);
@@ -226,7 +226,7 @@ const permissionsFor = ({
   ];
 };
 
-/** The second half: with everything found, the routes are understood, the plan is made, metrics answer, writes are sent dry. */
+/** The second half of pre-flight: validates routes, makes the plan, checks metrics and dry-runs the writes. */
 const withTarget = async (
   input: Input,
   given: Target,
@@ -320,11 +320,11 @@ interface DiscoveryInput {
 
 type Discovery = Awaited<ReturnType<typeof readAll>>;
 
-/** Most pods are ready by then; who waits longer has time to see to it. */
+/** Most pods are ready by then. */
 const LONGEST_MS: Ms = 120_000;
 const PACE_MS: Ms = 5_000;
 
-/** What is in the way, and may go by itself; null: nothing, or something else is too. */
+/** The first error, if all errors are transient; otherwise null. */
 const transientErrorIn = (cache: ObjectCache, workload: Workload, request: WorkloadRequest): Finding | null => {
   // Which of several Services is meant, a route may tell later.
   const errors = workload
@@ -446,8 +446,8 @@ const findingOf = (
 };
 
 /**
- * What the router can do for these routes: where it is not known that their controller reads the finest weights as they are
- * meant, the plan is made of coarser ones, and whoever asked for finer ones is told.
+ * The router's capabilities for these routes. Unless their controller is known to support the finest weights, the plan
+ * uses coarser ones, with a warning if that changes a weight.
  */
 export const finestWeights = async (
   { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },

@@ -13,7 +13,7 @@ export interface ResolvedPresets {
 export const AUTO = 'auto';
 
 export interface Resolved extends ResolvedPresets {
-  /** The store could not be asked. */
+  /** The metrics provider could not be queried. */
   readonly isUnreachable: boolean;
 }
 
@@ -39,7 +39,7 @@ export type Polled =
       readonly kind: 'empty';
       readonly preset: Preset;
       readonly counters: readonly string[];
-      /** Of spellings that the store has, why their failures would not be seen. */
+      /** For each variant that has series, why its failures would be invisible. */
       readonly blind: readonly string[];
     }
   | { readonly kind: 'blended'; readonly preset: Preset; readonly why: string };

@@ -53,7 +53,7 @@ interface OtherLabels {
 const usualOf = ({ variants }: Preset): readonly PresetVariant[] =>
   variants.filter(({ requests }) => requests.includes(USUAL));
 
-/** Labels by which a store may know stable's pods that has nothing of them by the usual ones. */
+/** Alternative labels under which the provider may have stable's pods. */
 const byOtherLabels = (presets: readonly Preset[]): readonly OtherLabels[] => {
   const names = [...new Set(presets.flatMap(usualOf).map(({ requests }) => metricOf(requests)))];
   return names.length === 0 ? [] : OTHERS.map((pods) => ({ pods, any: `{__name__=~"${names.join('|')}", ${pods}}` }));
@@ -73,7 +73,7 @@ const asOtherLabels = (presets: readonly Preset[], { pods }: OtherLabels): reado
 
 // Apps name their counters as they like, so that no list of names is ever complete: here the source says what there is.
 
-/** The series of stable that a selector matches, with the name of their metric in the id. None where nobody answers. */
+/** Stable's series that a selector matches, with the metric name in the id. Empty if the provider does not respond. */
 type Browse = (selector: string) => Promise<readonly Series[]>;
 
 const PLAINLY = { onNoData: 'wait', dryRun: false, replicaLabels: [], ceiling: null, floor: null, slo: null } as const;
@@ -161,16 +161,16 @@ const timesOf = (name: string, names: readonly string[], pods: string): Pick<Pre
 };
 
 /**
- * Whether the store has data of stable for a metric; a finding of `metric-not-found` is a no. One that `allow` could accept:
- * there is data, which would not show failures. Any other finding: it could not be asked, or its data cannot be used.
+ * Whether the provider has data of stable for a metric. `metric-not-found` means no. A finding that `allow` accepts
+ * means that the data would not show failures. Any other finding means that the query failed or the data is unusable.
  */
 export type Probe = (metric: MetricSpec) => Promise<boolean | Finding>;
 
 /**
- * Turns each `preset` into counted and latency metrics that the store has data of stable for. `auto` takes the first of
- * `presets` that has data and tells the arms apart, and a warning says which. `ceiling`, `floor` and `slo` limit failures
- * only. Nothing is guessed: a preset that counts both arms as one is refused with the reason. Asks one thing after the
- * other, and nothing more once the store could not be asked.
+ * Resolves each `preset` to counter and latency metrics that have data for stable. `auto` takes the first preset that
+ * has data and distinguishes the versions, and a note says which. `ceiling`, `floor` and `slo` apply to failures only.
+ * A preset that cannot distinguish the versions is rejected. Queries run in sequence, and stop once the provider is
+ * unreachable.
  */
 export const resolvePresets = async (
   asked: readonly AskedMetric[],
@@ -237,7 +237,7 @@ const byOwnCounter = async (
   return withLatency(spec, { preset, variant }, target, probe, ownChosen(spec, variant));
 };
 
-/** The metrics of the first that the store has; else what was looked for. */
+/** The metrics of the first preset with data; otherwise what was queried. */
 const probePresets = async (
   spec: PresetSpec,
   candidates: readonly Preset[],
@@ -261,7 +261,7 @@ interface Found {
   readonly variant: PresetVariant;
 }
 
-/** The first spelling of a preset that the store has data of stable for. */
+/** The first variant of a preset that has data for stable. */
 const probePreset = async (
   spec: PresetSpec,
   preset: Preset,
@@ -269,7 +269,7 @@ const probePreset = async (
   probe: Probe,
 ): Promise<Found | Polled | { readonly kind: 'unasked'; readonly finding: Finding }> => {
   const why = whyNotSeparate(preset, target);
-  // Whoever asked for it by name is told why; `auto` tells it only where the store has such series.
+  // A named preset always reports the reason; `auto` only if the provider has such series.
   if (why !== null && (spec.preset !== AUTO || preset.variants.length > 0)) return { kind: 'blended', preset, why };
   const variants = preset.variants.filter((variant) => misfit(variant, target) === null);
   const blind: string[] = [];
@@ -311,7 +311,7 @@ const misfit = (variant: PresetVariant, target: Target): string | null => {
     : null;
 };
 
-/** What the routes carry. An HTTPRoute may carry gRPC too, and pods behind no route anything: the store tells. */
+/** The routes' protocols. An HTTPRoute may carry gRPC too, and pods without a route anything, so the metrics decide. */
 const callsOf = ({ routes }: Target): 'grpc' | 'both' | 'open' => {
   const ofGrpc = routes.filter(({ kind }) => kind === 'GRPCRoute').length;
   if (ofGrpc === 0) return 'open';

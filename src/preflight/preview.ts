@@ -29,7 +29,7 @@ const counted = (cohort: Cohort, why: string): Finding =>
     { allow: 'counted-preview' },
   );
 
-/** Who may have the new version first, as this router can do it. */
+/** The preview target, as far as this router supports it. */
 const previewFor = (
   target: Resolved,
   spec: Pick<Spec, 'preview' | 'match'> & Analysed,

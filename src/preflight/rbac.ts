@@ -27,12 +27,12 @@ const APPLY = 'Ask a cluster admin to apply this Role and RoleBinding:';
 /** Resources; more are in the Role below. */
 const MOST_NAMED = 3;
 
-/** What is missing of the rights on one resource. */
+/** The denied verbs on one resource. */
 type Missing = Permission & { readonly namespace: string };
 
 /**
- * Asks the API server for every right at once (SelfSubjectAccessReview). What is missing is one finding a namespace, with
- * the Role and RoleBinding that give it and nothing else.
+ * Checks all permissions at once with SelfSubjectAccessReview. Returns one finding per namespace, with a Role and
+ * RoleBinding for exactly the missing ones.
  */
 export const checkRbac = async (
   cluster: Cluster,
@@ -53,7 +53,7 @@ export const checkRbac = async (
       const all = required.filter((permission) => permission.namespace === one);
       const hasNone = countOf(denied) === countOf(all);
       const wrongName = hasNone ? await wrongNamespace(cluster, one, user, signal) : null;
-      // Who has no right at all there lacks those too that a rollout can do without.
+      // Credentials with no permissions in the namespace also lack the optional ones.
       return wrongName ?? missingFinding(denied, hasNone ? all : denied, one, user);
     }),
   );
@@ -103,8 +103,8 @@ const unknownCredentials = ({ server }: Cluster): Finding =>
   );
 
 /**
- * Where nothing at all is allowed, the name may be wrong: that of no namespace, or nearly that of one in which these
- * credentials may work. null: it seems right.
+ * If everything is denied, the namespace may not exist, or be a typo for one that these credentials can use. null: the
+ * name looks correct.
  */
 const wrongNamespace = async (
   cluster: Cluster,
@@ -155,12 +155,12 @@ const missingFinding = (
   );
 };
 
-/** Nothing but finding routes needs a right to list that stands alone: see `permissions` of the port. */
+/** A permission with only `list` is for route discovery: see `permissions` of the port. */
 const isForFinding = ({ verbs }: Permission): boolean => verbs.every((verb) => verb === 'list');
 
 /**
- * Of a router's rights, those on the kinds that the rollout is about, by their words. `found`: whether the routes were
- * looked for; what was named has to be found by nobody.
+ * The router's permissions on the kinds in `words`. `found`: whether the routes were discovered; named routes do not
+ * need `list`.
  */
 export const routePermissions = (
   { kinds, permissions }: TrafficRouter,
@@ -174,7 +174,7 @@ export const routePermissions = (
     return isChosen && (found || !isForFinding(permission));
   });
 
-/** The rights to make and remove what leads there, on the kinds that the rollout is about. */
+/** The permissions to create and delete preview routes of the rollout's kinds. */
 const previewPermissions = (
   { preview, match }: Pick<Spec, 'preview' | 'match'>,
   router: TrafficRouter,
@@ -213,11 +213,11 @@ const autoscalerPermissions = ({ autoscaler, companions }: Target): readonly Per
       ),
   ]);
 
-/** What is in no Role until something is copied that nobody asked to copy. */
+/** The permissions for policies that are copied by default. */
 const permissionsForCopies = ({ companions }: Target): readonly Permission[] =>
   copyPermissions([...new Set(companions.flatMap(({ ref }) => copiedKindOf(ref) ?? []))]);
 
-/** Rights that are needed only because something scales stable: one finding, with the Role that has them. */
+/** Checks the permissions that stable's autoscaler requires. Returns one finding, with a Role. */
 export const checkAutoscalerRbac = async (
   cluster: Cluster,
   target: Target,
@@ -239,7 +239,7 @@ export const checkAutoscalerRbac = async (
   ];
 };
 
-/** Rights that are known to be needed only when the target is: on a route that was looked for, and on what scales stable. */
+/** Checks the permissions that depend on the target: those on a discovered route and on stable's autoscaler. */
 export const checkLateRbac = async (
   { spec, cluster, namespace, signal }: LateInput,
   target: Target,
@@ -267,12 +267,12 @@ const SELF_SUBJECT_REVIEW: ResourceKind = {
 /** RBAC's refusal: k8s.io/apiserver pkg/endpoints/handlers/responsewriters/errors.go, `forbiddenMessage`. */
 const REFUSED = /(?:^|: |is forbidden: )User "([^"\\]+)" cannot /;
 
-/** What the API server calls who asks without credentials that it knows. */
+/** The API server's user name for unauthenticated requests. */
 const NOBODY = 'system:anonymous';
 
 /**
- * As whom the API server knows these credentials; null: it does not say. Nothing is written by asking (kubernetes
- * pkg/registry/authentication/selfsubjectreview/rest.go), and who may not ask is named in the refusal.
+ * The authenticated user name, or null. The request persists nothing (kubernetes
+ * pkg/registry/authentication/selfsubjectreview/rest.go), and a 403 response names the user too.
  */
 const actorOf = async (cluster: Pick<Cluster, 'send'>, signal: AbortSignal): Promise<string | null> => {
   const { apiVersion, kind } = SELF_SUBJECT_REVIEW;

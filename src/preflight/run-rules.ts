@@ -36,8 +36,8 @@ export const runRules = async (
 };
 
 /**
- * A kind may be served in another version than the one asked for. One that is not served at all is forbidden to whoever has
- * no right on it, which says nothing: only discovery tells.
+ * A kind may be served in a different version. A kind that is not served at all still returns 403 without permissions,
+ * so discovery decides.
  */
 const listServed = async (cluster: Cluster, ref: ListRef, signal: AbortSignal): Promise<Listed> => {
   const answer = await cluster.list(ref, signal);

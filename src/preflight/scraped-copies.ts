@@ -28,7 +28,7 @@ interface CopiesInput {
   readonly signal: AbortSignal;
 }
 
-/** The rights to list these are optional: what cannot be read is left out, and the checks say so. */
+/** Listing these is optional. Unreadable kinds are omitted, and the rules report that. */
 const withMonitorsAndQuotas = async (
   { cluster, signal }: CopiesInput,
   discovered: ObjectCache,
@@ -76,8 +76,8 @@ const refusalOf = async (
 };
 
 /**
- * The target with the copies that have the canary scraped as stable is. A release that is judged by its router does without
- * them, so that whatever is in their way refuses nothing: they are left out, and the check of monitors warns.
+ * Adds the copies that get the canary scraped like stable. A release that uses router metrics does not need them, so a
+ * copy that cannot be created only causes a warning.
  */
 export const withScrapedCopies = async (
   input: CopiesInput,
@@ -100,10 +100,10 @@ export const withScrapedCopies = async (
 
 // Chooses the policies to copy for the canary when `copy` does not list them.
 
-/** One router alone reads it: whoever has that one asks for the copy, and nobody else needs the right to look. */
+/** Only one router reads this kind, so other users should not need the permission to list it. */
 const ON_REQUEST_ONLY: readonly CopiedKind[] = ['ApisixUpstream'];
 
-/** Whether there is something to copy, and every right to make and to remove copies. */
+/** Whether there is anything to copy, and RBAC allows creating and deleting copies. */
 const mayCopy = async (
   cluster: Cluster,
   kind: CopiedKind,
@@ -117,8 +117,8 @@ const mayCopy = async (
 };
 
 /**
- * The request with the kinds that are copied although nobody asked: a policy for stable alone would only be refused. What
- * `allow` accepts stays stable's alone, and kinds without the rights are left to the checks, which say so.
+ * Adds the kinds that are copied by default, since a stable-only policy would otherwise reject the release. Objects in
+ * `allow` are not copied, and kinds without permissions are left to the rules.
  */
 export const withDefaultCopies = async (
   cluster: Cluster,

@@ -83,7 +83,10 @@ interface Input {
   readonly clock: Clock;
 }
 
-/** Asks stable the same: a wrong path is found before the first write, and not by a rollback. A path may be new, so it is only told. */
+/**
+ * Runs the HTTP checks against stable, so that a wrong path is found before the first write. The path may be new, so a
+ * failure only warns.
+ */
 export const tryChecks = async (
   { spec, cluster, workload, signal, clock }: Input,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,

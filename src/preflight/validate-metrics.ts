@@ -98,7 +98,7 @@ const checkOnce = async (input: MetricsInput, target: Target, cache: ObjectCache
     ...allowing([...resolved.findings, ...told.map(mild)], allow),
     ...notices.filter(({ where }) => own.some((name) => where === whereOf({ name }))),
   ];
-  // While the fewest of them are judged, one that differs by chance weighs most.
+  // Per-pod variance matters most at the step with the fewest pods.
   const stablePods = input.workload.observe(cache, target).stable?.replicas ?? 1;
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
   const checked = { metrics: resolved.metrics.map(withoutChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
@@ -178,7 +178,7 @@ const queriesOfStable = (
 
 const isEvidence = (metric: MetricSpec): metric is EvidenceSpec => metric.kind !== 'measured';
 
-/** Nobody asks stable anything now, so that it has no pods, and the store nothing of them: whoever released then would be refused. */
+/** Stable is scaled to zero and has no series, which must not reject the release. */
 const untried = (one: Finding): Finding =>
   one.code === 'metric-not-found'
     ? {
@@ -209,7 +209,7 @@ const selectorFindings = (
     ? failingStable(whereOf(metric), past?.kind === 'counters' ? past : sampleOf(current, metric))
     : null;
   if (failing === null) return [];
-  // Whoever goes back to the version before may well have a stable that fails everything.
+  // During `command: rollback`, stable may well be failing every request.
   return [command === 'rollback' ? { ...failing, severity: 'warning' } : failing];
 };
 
@@ -233,14 +233,14 @@ interface Waiting {
   readonly signal: AbortSignal;
 }
 
-/** Stores scrape every 15 to 60 s, and a rate needs two scrapes. */
+/** Providers scrape every 15 to 60s, and a rate needs two scrapes. */
 const YOUNG_MS: Ms = 90_000;
 const SECOND_SCRAPE_MS: Ms = 150_000;
 const PACE_MS: Ms = 5_000;
 
 /**
- * Asks again while the store can only lack stable's data because its pods have just started: whoever releases twice in a row
- * would otherwise have to run again by hand.
+ * Retries while stable's pods are too new to have been scraped, so that back-to-back releases do not need a manual
+ * re-run.
  */
 export const whenScraped = async <Checked extends { readonly findings: readonly Finding[] }>(
   check: (now: Ms) => Promise<Checked>,

@@ -3,7 +3,9 @@ import { listRef, NAMESPACE, type ObjectCache, objectRef } from '../kube/objects
 import type { Cluster } from '../ports/cluster.ts';
 import { suggestion } from '../util/nearest.ts';
 
-/** Said of a namespace that is not there, with those that are, where they may be listed; null: it is there, or nobody may tell. */
+/**
+ * A finding for a missing namespace, with the existing ones if they can be listed. null: it exists, or that is unknown.
+ */
 export const missingNamespace = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
   namespace: string,
@@ -26,10 +28,7 @@ export const missingNamespace = async (
   );
 };
 
-/**
- * Who may do everything is refused nothing in a namespace that is not there: it only looks empty. `mayBeFirst`: there is a
- * manifest that could make the Deployment.
- */
+/** To a cluster admin, a missing namespace just looks empty. `mayBeFirst`: a manifest could create the Deployment. */
 export const nothingThere = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
   { lists }: Pick<ObjectCache, 'lists'>,

@@ -42,7 +42,7 @@ export const checkReferences = async (
   return [
     ...(await missingFindings(cluster, checked, missing, signal)),
     ...answers.flatMap((one) => keyFindings(one, checked)),
-    // Whoever goes back wants to be there soon, and the pods of then had them.
+    // A rollback should be fast, and the previous version's pods had these objects.
     ...notChecked(
       checked.manifest === null ? [] : [...unread.map(({ reference }) => reference), ...references.slice(MOST)],
     ),
@@ -187,7 +187,7 @@ export const checkTemplate = async (
   return [...(manifest === null ? [] : podStartWarnings(manifest)), ...references, ...others];
 };
 
-/** For the Role of whoever releases whole templates: `optional`, because what cannot be read is reported. */
+/** For releases with `manifest`. Optional, because unreadable references are reported. */
 export const REFERENCE_PERMISSIONS: readonly Permission[] = [
   {
     group: '',

@@ -18,7 +18,7 @@ interface Checked {
   readonly findings: readonly Finding[];
 }
 
-/** What was checked of the cluster, with the workflows that test the canary: their mistakes are told with all others. */
+/** Adds the checks of the workflows in `checks`, so that their errors are reported with all others. */
 export const withWorkflows = async (input: Input, preflight: Promise<Preflight>): Promise<Preflight> => {
   const [checked, { planned, findings: found }] = await Promise.all([preflight, checkWorkflows(input)]);
   const findings = withoutAcknowledged(found, input.spec.surroundings.allow);
@@ -55,7 +55,7 @@ export const checkWorkflows = async ({ spec, workflows: github }: Input): Promis
   return settled(command, planned, [...(lack === null ? [] : [noPermission(lack)]), ...findings]);
 };
 
-/** What keeps a test from running is no reason to hold up the way back to the old version: it goes without it. */
+/** `command: rollback` skips a workflow that cannot run instead of failing. */
 const settled = (
   command: Spec['command'],
   planned: readonly PlannedWorkflow[],

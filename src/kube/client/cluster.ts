@@ -39,7 +39,7 @@ const LARGEST_POD_ANSWER_BYTES = 2 * 1024 * 1024;
 const METRICS_TEXT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 
 export interface ConnectedCluster extends Cluster {
-  /** Which server it is and who says so, for the log. */
+  /** The server and where it was configured, for the log. */
   readonly chosenBy: string;
   /** Why another may have been meant. */
   readonly warnings: readonly Finding[];

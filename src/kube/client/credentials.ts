@@ -88,7 +88,7 @@ export const useCredential = (loaded: LoadedKubeconfig, credential: () => Promis
 /** Its path is not quoted: people put the token itself there. */
 const readTokenFile = ({ path, spare }: OwnCredential & { readonly kind: 'token-file' }): Credential => {
   const token = contentOf(path) || spare;
-  if (token === null) throw new CredentialError("the kubeconfig's tokenFile is unreadable or empty", false);
+  if (token === null) throw new CredentialError("the kubeconfig's tokenFile cannot be read, or is empty", false);
   return { token, cert: null, key: null, expiresAt: null };
 };
 

@@ -94,7 +94,7 @@ const orSilence = async (
   }
 };
 
-/** null: it does not exist; undefined: it cannot be told. */
+/** null: the object does not exist; undefined: unknown. */
 const versionOf = async ({ cluster, ref, signal }: Following): Promise<string | null | undefined> => {
   const found = await cluster.read(ref, signal);
   if (found.kind === 'ok') return found.value.metadata.resourceVersion ?? null;

@@ -18,13 +18,13 @@ const READ_TRIES = 3;
 const FIRST_PAUSE_MS = 200;
 /** A longer wait that the server asks for is the caller's to spend. */
 const LONGEST_RETRY_WAIT_MS = 2_000;
-/** Somebody may have put a new kubeconfig in the place of one whose credentials end: it is looked for this early, this often. */
+/** The kubeconfig file may be replaced before its credentials expire. Reloading starts this early, at this interval. */
 const RELOAD_EARLY_MS = 60_000;
 const RELOAD_EVERY_MS = 30_000;
 
 export interface ClusterOptions extends KubeconfigOptions {
   readonly userAgent: string;
-  /** Told of every request sent, retries too: `proxied` ones go on to a Service or a pod. */
+  /** Called for every request, including retries. `proxied` requests are forwarded to a Service or pod. */
   readonly onRequest?: (kind: 'api' | 'proxied') => void;
   /** Of each attempt; 10 s when left out. */
   readonly deadlineMs?: number;
@@ -42,7 +42,7 @@ export type Outcome =
 
 export interface Session {
   readonly loaded: LoadedKubeconfig;
-  /** Epoch ms; null when it cannot be told, or when credentials renew themselves. */
+  /** Epoch ms; null if unknown, or if the credentials refresh. */
   readonly expiresAt: number | null;
   readonly redact: (text: string) => string;
 }
@@ -199,7 +199,7 @@ export interface Call {
   /** Not tried again: the next one comes soon anyway. */
   readonly isOnce?: true;
   readonly largestBytes?: number;
-  /** For who stands behind a proxy; those of the client win. */
+  /** Extra headers for the proxied backend. The client's own headers take precedence. */
   readonly headers?: readonly (readonly [name: string, value: string])[];
 }
 

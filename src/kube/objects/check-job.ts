@@ -76,7 +76,7 @@ export interface JobOrder {
   readonly step: number;
   /** Of its placeholders. */
   readonly values: Readonly<Record<string, string>>;
-  /** Of the state's ConfigMap, which owns it: whoever ends the rollout removes the Job. null: a dry run. */
+  /** The UID of the state ConfigMap, which owns the Job, so that ending the rollout deletes it. null in a dry run. */
   readonly stateUid: string | null;
 }
 

@@ -3,11 +3,11 @@ import type { KubeObject } from './objects.ts';
 
 /** `kubectl annotate configmap canary-rollout-NAME canary-rollout.github.io/command=abort` */
 export const COMMAND = 'canary-rollout.github.io/command';
-/** Written by our own command jobs beside the command: who asked, and what tells two equal requests apart. */
+/** Written by command jobs next to the command: the actor, and an id that distinguishes two identical requests. */
 export const COMMAND_BY = `${COMMAND}-by`;
 export const COMMAND_ID = `${COMMAND}-id`;
 
-/** Whoever may write the ConfigMap may write anything: what is longer is cut, or no command. */
+/** Anyone with write access to the ConfigMap can write anything. Longer text is truncated or ignored. */
 const LONGEST_TEXT = 200;
 /** Of a command with its id and its sender. */
 const LONGEST_HEARD = 3 * LONGEST_TEXT;

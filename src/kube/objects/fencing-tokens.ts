@@ -9,7 +9,7 @@ import type { KubeObject } from './objects.ts';
 export interface Guard {
   /** Changes with every takeover: forward patches test it. */
   readonly holder: FencingToken;
-  /** The rollout's id, constant: the way back tests it. */
+  /** The rollout's id, which never changes. The rollback patch tests it. */
   readonly wayBack: FencingToken;
 }
 

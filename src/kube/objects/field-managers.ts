@@ -4,7 +4,7 @@ import type { KubeObject } from './objects.ts';
 /** The field manager of every write of ours. */
 export const OUR_MANAGER = 'canary-rollout';
 
-/** Of what somebody else has made from the same file nothing is ours. */
+/** Distinguishes our object from one that someone else created from the same file. */
 export const isWrittenByUs = ({ metadata: { managedFields = [] } }: KubeObject): boolean =>
   managedFields.some(({ manager }) => manager === OUR_MANAGER);
 
@@ -48,7 +48,7 @@ const owns = (fields: Fields, path: FieldPath): boolean => {
 export interface Writer {
   /** As the object has it: hostile text. */
   readonly manager: string;
-  /** Epoch ms, in whole seconds; 0 when it is not told. */
+  /** Epoch ms, in whole seconds; 0 if unknown. */
   readonly at: number;
 }
 

@@ -8,7 +8,7 @@ import { containerStatusesOf, entriesOf, phaseOf, podSpecOf } from './pods.ts';
 const LONGEST = 300;
 /** Waiting reasons of a pod that is on its way. */
 const STARTING: readonly unknown[] = ['ContainerCreating', 'PodInitializing'];
-/** Those that no waiting mends. */
+/** Reasons that waiting does not fix. */
 const HOPELESS: readonly unknown[] = ['InvalidImageName', 'ErrImageNeverPull'];
 
 const outcome = (state: JobOutcome['state'], why: string | null = null): JobOutcome => ({
@@ -17,7 +17,7 @@ const outcome = (state: JobOutcome['state'], why: string | null = null): JobOutc
   why: why?.replace(/[\s\p{C}]+/gu, ' ').slice(0, LONGEST) ?? null,
 });
 
-/** Without its message, which may be the end of its log: who sees that is for `pod-logs` to say. */
+/** Omits the termination message, which may contain log lines: `pod-logs` controls where those are shown. */
 const exitOf = (statuses: readonly ContainerStatus[]): string | null => {
   for (const status of statuses) {
     const { exitCode, reason = 'Error' } = status.state?.terminated ?? {};

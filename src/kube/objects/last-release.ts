@@ -24,7 +24,7 @@ const attemptIn = ({ order, attempt, step }: Fields): RunAttempt => {
   };
 };
 
-/** Anybody who may write the object may write this too: what is not understood counts as absent. */
+/** Anyone with write access can change this annotation, so an invalid value counts as absent. */
 export const lastReleaseOf = (object: KubeObject | null): LastRelease => {
   const fields = jsonFields(object?.metadata.annotations?.[LAST_RELEASE] ?? '');
   const abandoned = listOf(fields['abandoned']).filter((name) => typeof name === 'string');

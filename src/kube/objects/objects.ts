@@ -20,7 +20,7 @@ export interface ListRef extends ResourceKind {
   /** `''`: of all namespaces, or of a kind that has none. */
   readonly namespace: string;
   readonly labelSelector: string;
-  /** `metadata.name=a`: with it, a right that is given by `resourceNames` is enough to list and to watch. */
+  /** `metadata.name=a`. With it, a permission limited by `resourceNames` is enough to list and watch. */
   readonly fieldSelector?: string;
   /** Only names are asked and answered. */
   readonly nameOnly?: true;
@@ -82,14 +82,14 @@ export interface Request {
   readonly body: Json;
 }
 
-/** A right that the rollout needs, as a Role states it. */
+/** An RBAC permission that the rollout needs. */
 export interface Permission {
   readonly group: string;
   readonly resource: string;
   readonly verbs: readonly string[];
   /** Verbs that the Role gives too, and whose lack is no reason to refuse: there is another, slower way. */
   readonly optional?: readonly string[];
-  /** What the right is for, in a few words, for the documentation. */
+  /** Its purpose in a few words, for the documentation. */
   readonly why: string;
   /** The Role limits the rule to this entry of `resourceNames`; absent: every object. */
   readonly name?: string;

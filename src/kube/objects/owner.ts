@@ -2,7 +2,7 @@ import type { Ms } from '../../util/units.ts';
 import { entriesOf, type FieldPath, pathOf } from './field-managers.ts';
 import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refKey } from './objects.ts';
 
-/** Who puts an object back to what stands elsewhere: in git, in a chart. */
+/** A tool that reverts an object to its state in git or in a chart. */
 export interface Owner {
   /** `helm`: the command line, which does nothing before its next upgrade. */
   readonly tool: 'argo-cd' | 'kustomization' | 'helm-release' | 'config-sync' | 'helm';
@@ -23,14 +23,14 @@ const CONTROLLERS: readonly (readonly [manager: RegExp, tool: Owner['tool']])[] 
   [/^configsync$/, 'config-sync'],
 ];
 
-/** Names are shown and stand in snippets: what is no name of Kubernetes is not told. */
+/** Names appear in reports and snippets, so anything that is not a valid Kubernetes name is dropped. */
 const nameIn = (text: string | undefined): string | null =>
   text !== undefined && /^[a-z0-9]([-a-z0-9._]{0,251}[a-z0-9])?$/.test(text) ? text : null;
 
 /**
- * Who owns an object: by the marks that delivery tools leave on it, or by who owns the fields at these paths now. A mark
- * counts even where somebody else wrote the fields last: the tool compares with git, not with who wrote. Objects tell
- * neither whether Argo CD heals by itself, nor an interval. null: nobody is known to.
+ * The tool that manages an object, by its tracking labels and annotations or by the field managers of these paths.
+ * Tracking counts even if someone else wrote the fields last, because the tool compares with git. Objects reveal
+ * neither Argo CD's self-heal setting nor a sync interval. null: no known owner.
  */
 export const ownerOf = (object: KubeObject, paths: readonly FieldPath[]): Owner | null => {
   const { labels = {}, annotations = {} } = object.metadata;
@@ -55,7 +55,7 @@ export const ownerOf = (object: KubeObject, paths: readonly FieldPath[]): Owner 
   return marked ?? (tool === undefined ? null : { tool, name: null, namespace: null, set: null });
 };
 
-/** The routes that somebody owns; `fields` as the router writes them, by `refKey`. */
+/** The routes that a tool manages. `fields`: the fields that the router writes, by `refKey`. */
 export const routeOwners = (
   cache: ObjectCache,
   routes: readonly ObjectRef[],

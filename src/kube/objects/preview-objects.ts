@@ -1,7 +1,7 @@
 import type { Target } from '../../rollout/model/plan.ts';
 import { DEPLOYMENT, type ObjectRef, objectRef, SERVICE } from './objects.ts';
 
-/** The Service and the Deployment that answer nobody but those who ask for the preview; none without one. */
+/** The preview's Service and Deployment; none without a preview pod. */
 export const previewObjects = ({ namespace, preview }: Pick<Target, 'namespace' | 'preview'>): readonly ObjectRef[] =>
   preview?.own == null
     ? []

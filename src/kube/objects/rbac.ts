@@ -101,7 +101,7 @@ export const roleYaml = (permissions: readonly Permission[], namespace: string, 
 
 const SERVICE_ACCOUNT = /^system:serviceaccount:([^:]+):([^:]+)$/;
 
-/** Who the API server says is asking, as a RoleBinding names it. null, when that is not known: a place to fill in. */
+/** The authenticated user as a RoleBinding subject, or a placeholder if unknown. */
 const subjectText = (user: string | null, namespace: string): string => {
   if (user === null)
     return `  # Replace this placeholder with the kubeconfig's identity (see \`kubectl auth whoami\`).\n  - { kind: ServiceAccount, name: YOUR-ACCOUNT, namespace: ${JSON.stringify(namespace)} }`;
@@ -112,8 +112,8 @@ const subjectText = (user: string | null, namespace: string): string => {
 };
 
 /**
- * What gives a user these rights in one namespace, to be pasted: Role and RoleBinding. Their name is made from what they
- * hold, so that applying them takes nothing from a Role that is there.
+ * A Role and RoleBinding that grant these permissions in one namespace. Their name is a hash of their content, so
+ * applying them never overwrites an existing Role.
  */
 export const grantYaml = (permissions: readonly Permission[], namespace: string, user: string | null): string => {
   const subject = subjectText(user, namespace);

@@ -22,7 +22,7 @@ export const serviceOfHost = (host: string, namespace: string): ServiceHost | nu
 export const hostForService = (host: string, service: string): string =>
   [service, ...host.split('.').slice(1)].join('.');
 
-/** Where requests come from, and how they are told: a Gateway or a host may have the Service's name. */
+/** Fields that describe callers and matches, where a Gateway or host may have the same name as the Service. */
 const OF_CALLERS = ['parentRefs', 'gateways', 'hostnames', 'matches', 'match', 'secretName', 'ingressClassName'];
 
 /** Whether the Service stands in the object's spec as a value, or as a DNS name or tag that begins with it. */

@@ -84,8 +84,8 @@ const instanceMayBeTracking = (object: KubeObject): boolean => {
 };
 
 /**
- * Labels of a created object: stable's, so that what selects objects by label (a ServiceMonitor) finds the copy too,
- * without anything that says that somebody else owns it.
+ * Labels for a created object: stable's, so that label selectors (a ServiceMonitor) find the copy too, minus ownership
+ * labels.
  */
 export const copiedLabels = (object: KubeObject): Labels => ({
   ...dropped(
@@ -95,15 +95,18 @@ export const copiedLabels = (object: KubeObject): Labels => ({
   [MANAGED_BY]: MANAGER,
 });
 
-/** Whoever has noted its work on the original, as `…/neg-status`, would take it for done on the copy, or undo it with the copy. */
+/**
+ * A controller's status annotation, such as `…/neg-status`. On a copy, the controller would skip its work or undo it on
+ * deletion.
+ */
 const isStatus = (key: string): boolean => /\/(?:[\w.-]*[-_.])?status$/.test(key);
 
 export const copiedAnnotations = (object: KubeObject): Labels =>
   dropped(untracked(object.metadata.annotations ?? {}), isStatus);
 
 /**
- * Of the annotations of a Service, those for a copy that is there to be scraped and for nothing else: no other can then give it
- * a name in DNS, a balancer or an entry in a catalogue, whoever reads it. A probe would fail for as long as it has no pods.
+ * The annotations for a Service copy that exists only to be scraped. Others could give it a DNS name, a load balancer
+ * or a catalog entry. A probe would fail while it has no pods.
  */
 export const ofScraping = (annotations: Labels): Labels =>
   dropped(annotations, (key) => !key.startsWith('prometheus.io/') || key === 'prometheus.io/probe');

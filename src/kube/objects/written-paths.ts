@@ -2,8 +2,8 @@ import { fieldsOf, isFields } from '../../util/shape.ts';
 import { changedPaths } from './changed-paths.ts';
 
 /**
- * The places in which a live object differs from what somebody wrote of it. What is not written is a default that the API
- * server has chosen, and so is what is written as null.
+ * The paths at which a live object differs from its manifest. Omitted and null fields are server defaults, and are
+ * ignored.
  */
 export const writtenPaths = (live: unknown, written: unknown, path: string): readonly string[] => {
   const spoken = withoutNulls(written);

@@ -21,7 +21,7 @@ const isOfAdmission = ({ kind, message }: CallProblem): boolean =>
 /** k3s, kind and minikube write the address that only their own machine knows the cluster by. */
 const OWN_MACHINE = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0)(?::|\/|$)/;
 
-/** Nobody is sent to look at the network where the server has answered, or was never asked. */
+/** Suggests checking the network only if a request was sent and got no response. */
 const reachable = (server: string, problem: CallProblem): string => {
   const { kind } = problem;
   const local = problem.kind === 'unreachable' ? problem.local : undefined;

@@ -10,8 +10,8 @@ const ADVICE =
   'Use longer-lived credentials (`kubectl create token NAME --duration=…` for a ServiceAccount) or credentials that refresh (an `exec` plugin or a `tokenFile` in the kubeconfig), or shorten the rollout.';
 
 /**
- * Credentials that end before the rollout may would leave nobody to roll back. `endsAt`: epoch ms; null: they renew
- * themselves, or do not tell. Kept in reserve beside what the plan holds: the time that pods may take to become ready.
+ * Credentials that expire during the rollout make a rollback impossible. `endsAt`: epoch ms; null if they refresh or
+ * have no known expiry. The time that pods may take to become ready is added as a reserve.
  */
 export const credentialsEnd = (endsAt: Ms | null, now: Ms, plan: Plan): readonly Finding[] => {
   if (endsAt === null) return [];
@@ -29,8 +29,9 @@ export const credentialsEnd = (endsAt: Ms | null, now: Ms, plan: Plan): readonly
 };
 
 /**
- * The same for the credentials of a store, without which a good version goes back for want of data. An estimated end only
- * warns, and a token in a header is refused only where that is sure to happen. `hasPods`: counters are read from the pods, too.
+ * The same for the metrics provider's credentials, whose expiry would roll back a good version for lack of data. An
+ * estimated expiry only warns, and a header token is rejected only if expiry is certain. `hasPods`: counters are also
+ * scraped from the pods.
  */
 export const sourceCredentialsEnd = (
   { source, now }: { readonly source: Pick<MetricsProvider, 'credentialEnds'> | null; readonly now: Ms },
@@ -58,6 +59,6 @@ export const sourceCredentialsEnd = (
   });
 };
 
-/** Whole minutes where they are many: nobody needs the seconds of two hours. */
+/** Rounds long durations to whole minutes. */
 const inMinutes = (duration: Ms): string =>
   formatDuration(duration < 600_000 ? Math.round(duration / 1_000) * 1_000 : Math.round(duration / 60_000) * 60_000);

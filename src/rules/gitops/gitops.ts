@@ -379,7 +379,7 @@ const routeFindings = ({ target, plan, fields }: Situation, cache: ObjectCache):
       owner.tool === 'argo-cd' || owner.tool === 'config-sync'
         ? `${early}. If it is reverted at any time, traffic returns to stable.`
         : `${early}, but Flux reconciles less often than that. If Flux reverts the backend, traffic returns to stable.`;
-    const text = `the route backends are managed by ${ownerText(owner)}, which may revert the rollout's changes. ${when} To make it ignore them, add:`;
+    const text = `the route backends are managed by ${ownerText(owner)}, which may revert the rollout's changes. ${when} To prevent reverts, add:`;
     return [finding('gitops-owns-route', refText(route), `${refText(route)}: ${text}`, snippet)];
   });
 
@@ -392,13 +392,13 @@ const autoscalerFindings = ({ target: { autoscaler } }: Situation, cache: Object
   const owner = ownerIn(cache, autoscaler.ref, pointers.map(pathOfPointer));
   const snippet = owner === null ? null : snippetFor(owner, autoscaler.ref, pointers);
   if (owner === null || snippet === null) return [];
-  const text = `the autoscaler fields that pin stable's size are managed by ${ownerText(owner)}, which may revert them. Stable could then be too small for a rollback. To make it ignore them, add:`;
+  const text = `the autoscaler fields that pin stable's size are managed by ${ownerText(owner)}, which may revert them. Stable could then be too small for a rollback. To prevent reverts, add:`;
   return [finding('gitops-owns-autoscaler', refText(autoscaler.ref), `${refText(autoscaler.ref)}: ${text}`, snippet)];
 };
 
 // --- the check -------------------------------------------------------------------
 
-/** Tools that put objects back to what stands in git or in a chart. Whether they do is not written on the objects. */
+/** Tools that may revert objects to their state in git or in a chart. The objects do not show whether they will. */
 export const gitops: ClusterRule = {
   name: 'gitops',
   ofAll: true,

@@ -43,15 +43,15 @@ export const emptyFailures = (metric: string, selector: Selector, requests: Sele
 
 export interface Diagnosis {
   readonly findings: readonly Finding[];
-  /** True, and no trouble: for who reads a plan. */
+  /** Harmless findings, shown only by `command: plan`. */
   readonly notices: readonly Finding[];
 }
 
 export const NOTHING: Diagnosis = { findings: [], notices: [] };
 
 /**
- * Whether what a selector asks for can come at all. A series that is not there counts as nothing, which is right before
- * the first failure and hides every failure where the selector is wrong.
+ * Whether a selector can ever match. A missing series counts as zero, which is correct before the first failure but
+ * hides every failure if the selector is wrong.
  */
 export const checkEmptySelector = async (seriesIndex: SeriesIndex, about: Empty): Promise<Diagnosis> => {
   const { selector, others } = about;
@@ -99,8 +99,8 @@ interface Unmatched {
 const isPresent = (presence: Presence): boolean => presence === 'now' || presence === 'past';
 
 /**
- * What only other apps of the store count by: their failures are found, and those of this one never. A label that others
- * have on what went well too would be on stable's requests, if it had it.
+ * Detects labels that only other apps use, so that stable's failures would never match. If other apps have the label on
+ * successful requests too, stable's requests would already show it.
  */
 const onlyOfOthers = async (
   seriesIndex: SeriesIndex,
@@ -206,7 +206,7 @@ const opposite = ({ text, label, operator, matches }: Matcher): LabelTest => {
 const TOTAL = '_total';
 
 const noMetric = async (seriesIndex: SeriesIndex, about: Empty, metric: string): Promise<Finding> => {
-  // OpenMetrics writes counters with it, and some stores drop it.
+  // OpenMetrics adds the suffix to counters, and some providers drop it.
   const other = metric.endsWith(TOTAL) ? metric.slice(0, -TOTAL.length) : `${metric}${TOTAL}`;
   const isOther = (await seriesIndex.has(other, [])) === 'now';
   return selectorFinding(

@@ -29,7 +29,7 @@ export const beyondLastBucket = (
       `\`max: ${max}\` of ${whereOf(query)} can never be exceeded. The highest bucket of stable's histogram is ${most}, so no quantile can be higher.`,
       `Check that the threshold uses the query's unit and is below ${most}, or add buckets to the histogram.`,
       {
-        // Beside others that judge, it is no reason to stop a workflow that works.
+        // If other metrics can fail the canary, this must not reject a working workflow.
         severity: isAlone ? 'error' : 'warning',
         // The new version may bring them.
         allow: METRIC_ALLOWANCES.unseen,

@@ -1,7 +1,7 @@
 import { type Finding, finding } from '../../findings/finding.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 
-/** Said in every plan and rollout that nothing but readiness judges. */
+/** Warns in every plan and rollout that only readiness is checked. */
 export const noMetrics = (spec: Pick<Spec, 'metrics' | 'smoke' | 'workflows' | 'jobs'>): readonly Finding[] =>
   spec.metrics.length > 0
     ? []

@@ -7,7 +7,7 @@ export const LONGEST_EXAMPLE = 200;
 const cut = (text: string, most = LONGEST_SHOWN): string =>
   text.length <= most ? text : `${text.slice(0, most - 1)}…`;
 
-/** A name or a value, which comes from whoever writes metrics. */
+/** A metric name or label value, which is untrusted. */
 export const shown = (text: string): string =>
   /^[\w.:/-]+$/.test(text) ? cut(text) : JSON.stringify(cut(text.replaceAll('`', "'")));
 

@@ -40,7 +40,7 @@ const scrapedIn = (cache: ObjectCache, target: Target): readonly Scraped[] => {
   return stable === null ? [] : metricsServicesOf(cache, target, stable, pair);
 };
 
-/** What the cluster refuses is told where it is asked. */
+/** API server rejections are reported by the dry run. */
 const hindrances = (scraped: Scraped, cache: ObjectCache, { namespace, companions }: Target): readonly string[] => {
   const ref = scrapedCopyRef(scraped.service, namespace);
   if (isTaken(cache, ref)) return [`Rename or delete ${refText(ref)}, because the canary's copy needs that name.`];
@@ -195,10 +195,7 @@ const byLabel = ({ target }: Situation, metric: AskedMetric, monitored: Monitore
   ];
 };
 
-/**
- * Stable answers such a metric, so that nothing else tells before users have been on a canary that nobody judged. Like all
- * findings about metrics it has its row in docs/metrics/prometheus.md.
- */
+/** Such a metric has data for stable, so no other check notices before the canary gets traffic without analysis. */
 const findLabelsOfStable = (situation: Situation, cache: ObjectCache): readonly Finding[] => {
   const bypassing = bypassingRoute(cache, situation.target);
   const all = [...ofTheRoute(cache, situation.target), ...bypassing];
@@ -326,7 +323,7 @@ export const disruptionBudgets = check(
 
 const WARNED: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPodScrape'];
 
-/** Releases that are judged by their router, or by the pods' own pages, have always gone without a copy of these. */
+/** Releases that use router metrics or direct scrapes do not need a copy of these. */
 const asWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
 
 export const monitors: ClusterRule = {

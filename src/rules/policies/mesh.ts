@@ -37,7 +37,7 @@ const INTENTIONS = consul('ServiceIntentions', 'serviceintentions');
 const RESOLVER = consul('ServiceResolver', 'serviceresolvers');
 const CONSUL_KINDS = [DEFAULTS, INTENTIONS, RESOLVER];
 
-/** Only where Consul splits: nobody else has to have the right. */
+/** Only with a Consul route, so that other users do not need the permission. */
 const consulReads = ({ router, namespace }: Target): readonly ListRef[] =>
   router === 'consul' ? CONSUL_KINDS.map((type) => listRef(type, namespace)) : [];
 
@@ -179,7 +179,7 @@ const OF_PODS: readonly Policy[] = [
 
 const ALL = [...OF_DESTINATIONS, ...OF_PODS];
 
-/** Only where Kuma splits: nobody else has to have the right. */
+/** Only with a Kuma route, so that other users do not need the permission. */
 const kumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
   router === 'kuma' ? ALL.map(({ type }) => listRef(type, namespace)) : [];
 

@@ -70,7 +70,7 @@ export const mismatch = (
   return found.severity === 'error' ? { ...found, allow: `${kind}/${name}` } : found;
 };
 
-/** What these credentials may copy is copied unasked, and never found. */
+/** With the permissions, the policy would have been copied by default. */
 export const copyAdvice = (kind: string): string =>
   `Missing RBAC permissions to copy it for the canary. Set \`copy: ${kind}\` to print the required Role.`;
 

@@ -1,4 +1,4 @@
-// A preview is a second way to the app, which anybody can take who sends a header: what guards the first has to guard it too.
+// Anyone who sends the header can reach a preview, so the policies that protect the app must protect the preview too.
 
 import { type Finding, finding } from '../../findings/finding.ts';
 import {
@@ -27,7 +27,7 @@ import { isMade, listing, mismatch, resource } from './mismatch.ts';
 import { networkPlugins } from './network-plugins.ts';
 import { gatewayPolicies } from './services.ts';
 
-/** Those that can put a login before a route of the Gateway API. A newer or older version of a kind is found too. */
+/** Policy kinds that can add authentication to a Gateway API route, in any served version. */
 const OF_ROUTES: readonly ResourceKind[] = [
   // https://gateway.envoyproxy.io/v1.9/concepts/gateway_api_extensions/security-policy/: by `targetRefs` or `targetSelectors`
   resource('gateway.envoyproxy.io/v1alpha1', 'SecurityPolicy', 'securitypolicies'),

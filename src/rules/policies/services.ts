@@ -133,7 +133,7 @@ const findHashed = (cache: ObjectCache, target: Target, policies: readonly KubeO
 const UPSTREAM = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', plural: 'upstreams' };
 const CONFIG = 'gloo.solo.io/upstream_config';
 
-/** Without these nobody understands the pods. Many that get HTTP/2 understand HTTP/1 too. */
+/** Without these settings the gateway cannot talk to the pods. Many HTTP/2 servers also accept HTTP/1. */
 const SPOKEN = ['sslConfig', 'httpProxyHostname', 'proxyProtocolVersion'];
 /**
  * What discovery leaves as somebody wrote it into the Upstream that it made, and does not write into that of another Service.
@@ -172,7 +172,7 @@ const discovered = (cache: ObjectCache, { router, routes, namespace, service }: 
   });
 };
 
-/** In the namespace of Gloo, mostly: a Role for the rollout's cannot give the right, and docs/routers/gloo.md has it. */
+/** Upstreams are usually in Gloo's namespace, which the rollout's Role does not cover. See docs/routers/gloo.md. */
 const upstreamReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
   target.canaryService === null || kindOf(target).canary === 'borrowed' ? [] : discovered(cache, target);
 

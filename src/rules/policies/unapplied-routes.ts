@@ -63,7 +63,7 @@ const findUndefinedSubsets = (
   });
 };
 
-/** A template with other labels takes stable's pods out of a subset when it is promoted: what is sent there finds nobody. */
+/** Promoting a template with different labels empties the subset, so requests to it fail. */
 const findLeftSubsets = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const stable = deploymentIn(cache, target, 'stable');
   const { service, namespace } = target;
@@ -94,8 +94,8 @@ const isHashed = (holder: unknown): boolean => {
 const holdsCallers = ({ spec }: KubeObject): boolean => [spec, ...listOf(fieldsOf(spec)['subsets'])].some(isHashed);
 
 /**
- * A hash chooses among the pods of one host, after the weights have chosen the host (istio.io/api,
- * networking/v1alpha3/destination_rule.proto): who was always on one pod is on two from the first weight on.
+ * The hash picks a pod after the weights have picked the host (istio.io/api,
+ * networking/v1alpha3/destination_rule.proto), so a client is pinned to one pod of each version.
  */
 const findHashedCallers = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const { service, canaryService, namespace, router } = target;
@@ -143,7 +143,7 @@ const profilePrefixes = (cache: ObjectCache, { routes }: Target): readonly strin
     );
   });
 
-/** Only where Linkerd splits: nobody else has to have the right. */
+/** Only with a Linkerd route, so that other users do not need the permission. */
 export const serviceProfileReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
   profilePrefixes(cache, target).length === 0 ? [] : [listRef(SERVICE_PROFILE, target.namespace)];
 
@@ -252,7 +252,7 @@ const splitTwice = (target: Target, { metadata }: KubeObject, routes: readonly K
   ];
 };
 
-/** `hosts` is whom a call is for, and people write who makes it: https://github.com/istio/istio/issues/9268 */
+/** `hosts` is the destination, but users often put the caller there: https://github.com/istio/istio/issues/9268 */
 const hostOfCaller = (
   cache: ObjectCache,
   target: Target,

@@ -119,8 +119,8 @@ const isSameKind = (one: Kind, other: Kind): boolean => one.kind === other.kind 
 const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
 
 /**
- * By what the routers of the kind say, who know where their weights are and what an absent one counts. `candidates` is not
- * asked: what has no form to be split leads to stable all the same. An Ingress may be of a controller that no router is for.
+ * Asks the kind's routers, which know where weights are and what an absent weight means. `candidates` is not used: a
+ * route that cannot be split still reaches stable. An Ingress may belong to an unsupported controller.
  */
 const leadsTo = ({ paths, target }: Situation, object: KubeObject, name: string): boolean => {
   const { namespace, subsets } = target;
@@ -163,7 +163,7 @@ const typesOf = ({ paths }: Situation): readonly ResourceKind[] => [
   ).values(),
 ];
 
-/** Each object that leads to one of these Services past the routes. */
+/** Objects other than the routes that point to one of these Services. */
 const pathsTo = (situation: Situation, services: readonly KubeObject[], cache: ObjectCache): readonly KubeObject[] =>
   typesOf(situation)
     .flatMap((type) => listIn(cache, listRef(type, situation.target.namespace)))
@@ -267,7 +267,7 @@ const ofRoutes = (situation: Situation, found: readonly KubeObject[]): readonly 
   ];
 };
 
-/** Who names one tenant's Ingress may think that the others are spared. */
+/** A user who lists one tenant's Ingress may expect the others to be unaffected. */
 const ofJoined = (found: readonly KubeObject[]): readonly Finding[] =>
   found.length === 0
     ? []
@@ -286,14 +286,14 @@ const readsOf = (situation: Situation): readonly ListRef[] =>
   [SERVICE, ...typesOf(situation)].map((type) => listRef(type, situation.target.namespace));
 
 /**
- * Ways to stable's pods that the route does not split. Who calls the address of the Service itself cannot be seen in any
- * object: that is only measured.
+ * Paths to stable's pods that the route does not split. Direct calls to the Service appear in no object, and can only
+ * be measured.
  */
 export const bypassPaths: ClusterRule = {
   name: 'other-paths',
   reads: readsOf,
   optional: ({ target }) => ingressesEverywhere(target),
-  // To list the other kinds stands in the Role where the cluster serves them (`preflight/path-kinds.ts`).
+  // `preflight/path-kinds.ts` adds `list` on the other kinds that the cluster serves.
   permissions: [
     {
       group: groupOf(INGRESS),

@@ -5,7 +5,7 @@ import { fieldsOf, textOf } from '../../util/shape.ts';
 import { items } from '../../workloads/deployment/read/shape.ts';
 import { MAX_REPLICAS } from '../../workloads/deployment/scaling.ts';
 
-/** Whoever holds more than the minimum takes from stable what it would get under load. */
+/** Pinning more than the minimum stops stable from scaling up under load. */
 const frozenFindings = ({ target }: Situation): readonly Finding[] => {
   const { autoscaler, deployment, namespace } = target;
   if (autoscaler === null) return [];

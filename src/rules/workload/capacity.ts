@@ -22,7 +22,7 @@ import { NODES, PODS_OF_ALL, roomFor, usableNodes } from './nodes.ts';
 
 const quotas = ({ namespace }: Target): ListRef => listRef(RESOURCE_QUOTA, namespace);
 
-/** What the plan adds to the namespace, by the names that quotas use. Objects that are written dry are counted by admission. */
+/** What the rollout adds to the namespace, by quota resource name. Admission counts the objects that are dry-run. */
 const addedBy = ({ added }: Demand): Amounts =>
   new Map([
     ['pods', added.pods],
@@ -66,7 +66,7 @@ const shortOf = (quota: KubeObject, demand: Demand): readonly string[] => {
     const left = most - Math.max(quantityOf(status?.used?.[name]) ?? 0, known.get(name) ?? 0);
     const text = (amount: number): string => formatAmount(resourceOf(name), amount);
     return isMore(needed, left)
-      ? [`${name}: ${text(needed)} more needed, ${text(Math.max(0, left))} of ${text(most)} left`]
+      ? [`${name}: needs ${text(needed)}, ${text(Math.max(0, left))} of ${text(most)} left`]
       : [];
   });
 };

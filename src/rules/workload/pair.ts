@@ -43,7 +43,7 @@ const ownServices = (target: Target, cache: ObjectCache): readonly string[] => {
     .filter((name) => name !== target.canaryService);
 };
 
-/** Backends of a route that get requests, however deep they stand in it: an absent weight is 1. */
+/** A route's backends that get requests, at any depth. An absent weight is 1. */
 const backendsOf = (value: unknown): readonly string[] =>
   Object.entries(fieldsOf(value)).flatMap(([key, member]) => {
     const items = Array.isArray(member) ? listOf(member) : [member];

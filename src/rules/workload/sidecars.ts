@@ -96,7 +96,7 @@ const list = (names: readonly string[]): string =>
     ? names.map(plain).join(', ')
     : `${names.slice(0, 10).map(plain).join(', ')} and ${names.length - 10} more`;
 
-/** Injected into the canary: told by `plan`, as it is nothing to worry about where stable has it too. */
+/** Reported only by `plan`: a sidecar that stable has too is harmless. */
 const injected = ({ spec }: Situation, { where, sent, admitted }: Compared): readonly Finding[] => {
   const names = without(namesOf(admitted['spec']), namesOf(sent['spec']));
   if (names.length === 0 || spec.command !== 'plan') return [];

@@ -41,7 +41,9 @@ export const gateFindings = (cache: ObjectCache, target: Target, stable: Deploym
 
 type Context = Situation & { readonly stable: Deployment; readonly where: string };
 
-/** Stable is updated while the canary has all traffic: then only those are hurt who reach stable past the route. */
+/**
+ * Whether stable is updated while the canary has all traffic, so that only clients that bypass the route are affected.
+ */
 const isAside = ({ plan }: Situation): boolean =>
   plan?.abilities.allTraffic === true && plan.promoteAt === 'all-traffic';
 
@@ -106,7 +108,7 @@ const USUAL_DEADLINE_MS = 600_000;
 const progressDeadline = (context: Context): readonly Finding[] => {
   const ms = 1_000 * (asKind('Deployment', context.stable.object).spec?.progressDeadlineSeconds ?? 0);
   const limit = context.spec.readyTimeoutMs;
-  // With `until: promotion` a long one is for whoever updates stable, and no wish for pods that start slowly.
+  // With `until: promotion`, a long timeout is for the external update of stable, not for slow pods.
   const isForOthers = context.spec.conduct.until?.kind === 'promotion' && ms >= USUAL_DEADLINE_MS;
   if (ms === 0 || ms >= limit || isForOthers) return [];
   const message = `${context.where} has a progressDeadlineSeconds of ${formatDuration(ms)}, which is shorter than \`ready-timeout\` (${formatDuration(limit)}). The shorter limit applies.`;

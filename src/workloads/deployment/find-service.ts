@@ -108,8 +108,8 @@ export const services: Workload['services'] = (cache, request) => {
 const isHeadless = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
 
 /**
- * The one that can only be meant, where no route has told (`preflight/choose-route.ts`). Where pods are the weight, all with the
- * same selector are split alike.
+ * The only plausible Service, if no route identified one (`preflight/choose-route.ts`). With `route: replicas`,
+ * Services with the same selector are equivalent.
  */
 const likeliest = (
   discovery: Discovery,
@@ -131,7 +131,7 @@ const selectsAny = ({ deployments, pods }: Discovery, service: KubeObject): bool
 const FOR_WORKERS = 'Routing requires a Service. For queue workers, use `route: replicas`.';
 const MOST_IDLE = 3;
 
-/** A Service that selects nobody may have been meant for these pods, whatever it is called. */
+/** A Service that selects no pods may be intended for these, whatever its name. */
 const ofIdleServices = (discovery: Discovery, stable: Deployment): string => {
   const idle = discovery.services
     .filter((service) => lacking(service, stable).length > 0 && !selectsAny(discovery, service))
@@ -145,7 +145,7 @@ const ofIdleServices = (discovery: Discovery, stable: Deployment): string => {
     : `${idle.join('; ')}. If it should select this Deployment, fix its selector. The pods have ${labelText(Object.entries(stable.labels))}. ${FOR_WORKERS}`;
 };
 
-/** Without a Service the pods are taken for workers. One of their name that selects nobody was meant for them. */
+/** Pods without a Service are treated as workers, but an empty Service with their name was intended for them. */
 const leadsNowhere = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined || lacking(service, stable).length === 0) return [];

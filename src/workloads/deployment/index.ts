@@ -17,7 +17,7 @@ import { releaseNotes } from './scaling.ts';
 import { sameNameWorkloads } from './validate-stable.ts';
 import { offer } from './version/manifest.ts';
 
-/** Rights in the rollout's namespace, with the verbs that are really sent. */
+/** RBAC permissions in the rollout's namespace, with only the verbs that are used. */
 const permissions: readonly Permission[] = [
   {
     group: 'apps',

@@ -109,7 +109,7 @@ interface Endpoint {
   readonly pod: { readonly uid: string; readonly name: string };
 }
 
-/** Pods that have none of the Service's ports stand in a slice without any, and get nothing. */
+/** Pods with none of the Service's ports are in a slice without ports, and get no traffic. */
 const hasPorts = ({ ports }: KubeObject): boolean => ports === undefined || items(ports).length > 0;
 
 const endpointsOf = (slices: readonly KubeObject[]): readonly Endpoint[] =>
@@ -123,8 +123,8 @@ const endpointsOf = (slices: readonly KubeObject[]): readonly Endpoint[] =>
     });
 
 /**
- * Pods in the arm's EndpointSlices that take traffic; null without a Service, or when the slices were not read. Those of a
- * Service that was deleted stay until the collector comes, and lead nobody anywhere.
+ * The arm's serving pods in its EndpointSlices; null without a Service, or if the slices were not read. Slices of a
+ * deleted Service linger until garbage collection, but get no traffic.
  */
 const countEndpoints = (cache: ObjectCache, target: Target, arm: Arm): number | null => {
   const service = serviceOf(target, arm);

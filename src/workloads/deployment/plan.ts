@@ -33,7 +33,9 @@ const selectorFor = (
   return pair === null ? null : pairServiceSelector(pair, target.relabel);
 };
 
-/** A watchdog has pointed the canary's Service at stable's pods: who went on so would judge stable in the canary's place. */
+/**
+ * The watchdog pointed the canary Service at stable's pods. Continuing like that would analyse stable as the canary.
+ */
 const pointBack = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = serviceRef(target, target.canaryService);

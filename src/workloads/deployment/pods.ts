@@ -85,7 +85,10 @@ export const podsExpression = (cache: ObjectCache, target: Target): Readonly<Rec
 
 const isPair = ({ pair }: Target, arm: Arm): boolean => arm === 'canary' && pair !== null;
 
-/** Its ReplicaSet's hash tells pods of the new version from those it had before; nobody's, before there is one. */
+/**
+ * The ReplicaSet's hash distinguishes the new version's pods from older ones. Matches nothing until that ReplicaSet
+ * exists.
+ */
 const newPodsOf = (cache: ObjectCache, target: Target, selector: LabelSelector): LabelSelector | null => {
   const [newest] = replicaSetsIn(cache, target, 'canary');
   const hash = newest?.metadata.labels?.['pod-template-hash'];
@@ -117,7 +120,7 @@ const selectorOf = (cache: ObjectCache, target: Target, arm: Arm): LabelSelector
   return stable === null ? null : canaryDeploymentSelector(withNewTemplate(stable, target), target.relabel);
 };
 
-/** Where an arm's pods are listed, and none of the other's: what its Deployment selects. Nobody's, where no Deployment was read. */
+/** The arm's pods, by its Deployment's selector. Matches nothing if the Deployment was not read. */
 export const podsOf = (cache: ObjectCache, target: Target, arm: Arm): ListRef => {
   const selector = selectorOf(cache, target, arm);
   return listRef(POD, target.namespace, selector === null ? NO_PODS : selectorText(selector));

@@ -13,7 +13,7 @@ import { conditionMessage, type Deployment, plain } from './read/shape.ts';
 import { isNewVersion } from './read/template.ts';
 import { autoscalerProgress } from './scaling.ts';
 
-/** Whether an object exists; null when nobody looked. */
+/** Whether an object exists; null if it was not read. */
 const exists = (cache: ObjectCache, ref: ObjectRef): boolean | null => {
   const object = cache.objects.get(refKey(ref));
   return object === undefined ? null : object !== null;

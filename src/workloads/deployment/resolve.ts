@@ -24,7 +24,10 @@ import { chooseImages } from './version/images.ts';
 import { lostFindings, templateOfManifest } from './version/manifest.ts';
 import { chooseVersion, movingLabels } from './version/version.ts';
 
-/** What the canary's pods have to be told from: everything but objects of the canary's own names, which `resolve` reports. */
+/**
+ * Everything that must not select the canary's pods, except objects with the canary's own names, which `resolve`
+ * reports.
+ */
 interface Others {
   readonly deployments: readonly Deployment[];
   readonly services: readonly KubeObject[];

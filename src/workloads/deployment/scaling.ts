@@ -46,7 +46,7 @@ export const autoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
 
 const same = (one: Json, other: Json): boolean => canonical(one) === canonical(other);
 
-/** A minimum that somebody raised further keeps stable at its start too. */
+/** A minimum that was raised further also keeps stable at its starting size. */
 const isHeld = ({ path, now, held }: Now): boolean =>
   same(now, held) || (path === MIN_REPLICAS && typeof now === 'number' && typeof held === 'number' && now >= held);
 
@@ -103,7 +103,7 @@ export const raiseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guar
   return ok([jsonPatch(autoscaler.ref, [unchanged, ...raise, addAt('/metadata/annotations', annotations)])]);
 };
 
-/** Puts the fields back that are still as they were held; what somebody changed since is left to them. */
+/** Restores the fields that still have their pinned values. Fields that someone else changed are kept. */
 export const releaseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
   if (autoscaler === null) return ok([]);
   const { ref } = autoscaler;
@@ -120,7 +120,7 @@ export const releaseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, gu
   return ok([guarded(object, ref, guard, operations)]);
 };
 
-/** What the release leaves as somebody else set it, in words. */
+/** Describes the fields that were kept because someone else changed them. */
 export const releaseNotes = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
   const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
@@ -327,7 +327,7 @@ const scalingWithKeda = (discovery: Discovery, stable: Deployment, scaler: Scale
   };
 };
 
-/** Nobody but the rollout sizes the canary, and nothing of its copy's name is there. */
+/** Checks that no autoscaler targets the canary, and that the copy's name is free. */
 const canaryFindings = (discovery: Discovery, companions: readonly CopiedResource[]): readonly Finding[] => {
   const { namespace } = discovery.request;
   const foreign = scalersOf(discovery, discovery.canaryDeployment).filter(

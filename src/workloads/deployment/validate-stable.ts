@@ -16,7 +16,7 @@ import { chooseImages } from './version/images.ts';
 
 type Problem = readonly [rule: RuleId, message: string, advice: string];
 
-/** Where stable serves nobody, steps protect nobody. null: no short command gives it the new version. */
+/** The command to deploy without steps, for a stable that serves no traffic. null: no short command can do it. */
 const atOnce = ({ request }: Discovery, stable: Deployment): string | null => {
   if (request.version.kind !== 'images') return null;
   const { images, findings } = chooseImages(stable, request.version.images);
@@ -108,7 +108,10 @@ const unhealthy = (discovery: Discovery, stable: Deployment): Problem | null => 
   return ['stable-rolling-out', `is in the middle of a rollout: ${numbers}`, wait];
 };
 
-/** An autoscaler adds pods, a node is replaced, somebody else's rollout ends. Whoever wants the version before wants it now. */
+/**
+ * Whether unready pods are probably transient: a scale-up, a node replacement or another rollout. `command: rollback`
+ * does not wait.
+ */
 const isOnItsWay = ({ request }: Discovery, { object, paused, replicas }: Deployment): boolean =>
   request.version.kind !== 'previous' && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 

@@ -234,7 +234,8 @@ const planCanary = (service: KubeObject, target: Target, guard: Guard): Requests
   const where = refText(knativeRef(target));
   const now = templateOf(service);
   if (isSameTemplate(now, target.succeeds?.released)) return ok([]);
-  // Before the rollout has claimed it, this is only ever sent dry: then another template is what a webhook makes of ours.
+  // Before the rollout locks the Service, this is only a dry run, so a different template is a webhook's rewrite of
+  // ours.
   if (markOn(service, guard.holder) === guard.holder.value) {
     if (!isSameTemplate(now, target.succeeds?.before))
       return problem(`the template of ${where} was changed outside this rollout`);
@@ -246,7 +247,7 @@ const planCanary = (service: KubeObject, target: Target, guard: Guard): Requests
   return replace(service, target, guard, target.succeeds?.released ?? null);
 };
 
-/** What somebody else has deployed since is theirs, and stays. */
+/** Keeps anything that someone else deployed in the meantime. */
 const planWithdrawal = (service: KubeObject, target: Target, guard: Guard): Requests =>
   isSameTemplate(templateOf(service), target.succeeds?.released)
     ? replace(service, target, guard, target.succeeds?.before ?? null)

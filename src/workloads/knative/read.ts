@@ -52,7 +52,7 @@ export const podsExpression = (_cache: ObjectCache, target: Target): Readonly<Re
   return { stable: expression('stable'), canary: expression('canary') };
 };
 
-/** It has no pods, and needs none while nobody asks for it (pkg/apis/serving/v1/revision_lifecycle.go: inactive and ready). */
+/** Whether the revision is scaled to zero (pkg/apis/serving/v1/revision_lifecycle.go: inactive and ready). */
 export const isAsleep = (cache: ObjectCache, target: Target, arm: Arm): boolean => {
   const revision = objectIn(cache, revisionRef(target, arm));
   if (revision === null || !isTrue(conditionNow(revision, 'Ready'))) return false;

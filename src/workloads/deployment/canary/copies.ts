@@ -175,7 +175,7 @@ export const previewCopyRef = (ref: ObjectRef): ObjectRef => ({
   name: fitName(`preview-${ref.name}`, LONGEST_NAME),
 });
 
-/** A login or TLS that the canary gets a copy of has to hold for the pod and Service of a preview too. */
+/** Authentication and TLS policies that are copied for the canary must cover the preview's pod and Service too. */
 const previewCopies = (sources: CopySources, ofCanary: readonly CopiedResource[]): readonly CopiedResource[] => {
   const own = sources.target.preview?.own ?? null;
   if (own === null) return [];

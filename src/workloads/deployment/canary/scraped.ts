@@ -77,9 +77,9 @@ const canaryOf = (
 };
 
 /**
- * The Services beside the route's through which stable is scraped, where nothing else would scrape the canary. What finds
- * stable by its pods or by the route's Service finds the canary too, is copied, or is told of. Annotations count only where no
- * monitor finds stable: a Prometheus of the operator does not read them. `pair`: the user's own canary Deployment.
+ * Additional Services through which stable is scraped, if nothing else would scrape the canary. Monitors of the pods or
+ * of the route's Service find the canary too, are copied, or are reported. Annotations count only if no monitor finds
+ * stable, because an operator-managed Prometheus ignores them. `pair`: the user's own canary Deployment.
  */
 export const metricsServicesOf = (
   cache: ObjectCache,

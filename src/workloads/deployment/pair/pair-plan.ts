@@ -27,7 +27,7 @@ const foundImage = (pair: Pair, container: string): string | null =>
 const isHeld = (canary: Deployment, guard: Guard): boolean =>
   markOn(canary.object, guard.holder) === guard.holder.value;
 
-/** An image that is neither the one found nor the one released is somebody else's, and no reason to overwrite it. */
+/** An image that is neither the original nor the released one was set by someone else, and must not be overwritten. */
 const adoptImage = (canary: Deployment, ref: ObjectRef, pair: Pair, wanted: ContainerImage): Operations => {
   const container = canary.containers.find(({ name }) => name === wanted.container);
   if (container === undefined) return problem(`${refText(ref)} no longer has a container "${wanted.container}".`);
@@ -64,7 +64,7 @@ const stillReleased = (canary: Deployment, target: Target, pair: Pair): readonly
     );
   });
 
-/** Replicas as they were found and, unless the new version was promoted, images too; one that somebody else has set stays. */
+/** Restores the replicas and, unless promoted, the images. An image that someone else set is kept. */
 export const giveBack = (cache: ObjectCache, target: Target, images: 'found' | 'released', guard: Guard): Requests => {
   const { pair } = target;
   const ref = deploymentRef(target, 'canary');

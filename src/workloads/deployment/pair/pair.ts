@@ -114,7 +114,7 @@ const versionFindings = (version: Version, stable: Deployment): readonly Finding
   return [finding('pair-rollback-template', 'canary-deployment', message, advice)];
 };
 
-/** What it is judged with and stable will not have, or the other way round. */
+/** Configuration differences between the canary and stable. */
 const differences = (
   discovery: Discovery,
   stable: Deployment,
@@ -137,7 +137,7 @@ const differences = (
   return [finding('pair-template-differs', where, text)];
 };
 
-/** Traffic on the new version before anything was judged. */
+/** Traffic that reaches the new version before the analysis starts. */
 const earlyFindings = (discovery: Discovery, pair: Deployment, version: Version): readonly Finding[] => {
   if (discovery.request.unit === 'requests' || pair.replicas === 0) return [];
   if (!runsImages(pair.containers, version.images)) return [];
@@ -223,7 +223,7 @@ const serviceFindings = (
           `Service ${namespace}/${one.metadata.name}`,
           `Service ${namespace}/${one.metadata.name} selects the pods of both ${stable.name} and ${pair.name}, so requests can reach the canary without going through the route.`,
           "Set `route: replicas` to split by pod count, or change the Service to select only stable's pods.",
-          // Past the one that the route leads to, no weight could be kept.
+          // Cannot be allowed for the route's own Service, because no weight would hold.
           one === service ? {} : { allow: `Service/${one.metadata.name}` },
         ),
       ),

@@ -27,7 +27,7 @@ import type { Deployment } from '../read/shape.ts';
 /** In front: queries that people write for `checkout-.*` or `checkout-canary-.*` must not count it in. */
 const previewOf = (name: string, limit: number): string => fitName(`preview-${name}`, limit);
 
-/** The names and labels of the preview, from those by which the canary's pods are told apart. */
+/** The preview's names and labels, derived from the canary's distinguishing labels. */
 export const previewPod = (next: Deployment, service: KubeObject, relabel: Labels): PreviewPod => ({
   deployment: previewOf(next.name, CANARY_DEPLOYMENT_LIMIT),
   service: previewOf(service.metadata.name, LABEL_LIMIT),
@@ -47,7 +47,7 @@ export const asCanary = <Named extends Partial<Target>>(target: Named, own: Prev
   relabel: own.relabel,
 });
 
-/** What keeps the preview's pod from being made, or from being told from others. */
+/** Problems that prevent creating the preview pod or distinguishing it from others. */
 export const previewFindings = (discovery: Discovery, next: Deployment, own: PreviewPod): readonly Finding[] => {
   const { request } = discovery;
   const labels = canaryLabels(next.labels, own.relabel);

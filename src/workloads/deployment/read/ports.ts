@@ -30,7 +30,7 @@ export const portsLost = (service: KubeObject, now: Fields, next: Fields): reado
 
 const OF_METRICS = /(?:^|-)metrics(?:-|$)/;
 
-/** By the names of its ports, nobody calls it but a scraper: charts have such a Service beside the one for users. */
+/** Whether its port names suggest a metrics-only Service, which many charts have. */
 export const isForMetrics = (service: KubeObject): boolean => {
   const ports = portsOf(service);
   return ports.length > 0 && ports.every(({ name }) => typeof name === 'string' && OF_METRICS.test(name));

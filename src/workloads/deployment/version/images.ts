@@ -142,8 +142,8 @@ const withImages = ({ containers }: Deployment, images: readonly ContainerImage[
   }));
 
 /**
- * Without a port, or a Service, nobody calls it, although it may have a port for metrics: what else serves users, such as
- * another tenant's, is released by itself.
+ * A Deployment without a Service or a port (other than for metrics) is a worker. Others that serve users, such as
+ * another tenant's, have their own releases.
  */
 const isWorker = ({ services }: Discovery, deployment: Deployment): boolean =>
   !hasPorts(deployment) || services.every((service) => !selects(service, deployment.labels));
@@ -203,10 +203,7 @@ const moving = (images: readonly ContainerImage[]): readonly Finding[] =>
       ),
     );
 
-/**
- * The name that a build has on the runner, before it is tagged for the registry: a cluster looks for it at Docker Hub, where
- * it is nobody's or somebody else's.
- */
+/** Detects a local build name without a registry, which the cluster would pull from Docker Hub. */
 const unpushed = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
   images.flatMap(({ container, image }) => {
     const old = stable.containers.find(({ name }) => name === container)?.image;

@@ -59,8 +59,8 @@ const byName = (list: unknown): Fields => Object.fromEntries(items(list).map((on
 const withValues = (env: unknown): Fields => byName(items(env).filter(({ value, valueFrom }) => value || valueFrom));
 
 /**
- * `kubectl apply` keeps what others have put into a template, and a manifest that is released replaces it. Only names are told:
- * values may be secrets.
+ * `kubectl apply` keeps fields that others added to a template, but a released manifest replaces it. Only paths are
+ * reported, because values may be secrets.
  */
 const droppedFindings = ({ request: { version } }: Discovery, now: Fields, next: Fields): readonly Finding[] => {
   // Until the API server has completed the template, every default is missing.
@@ -138,7 +138,7 @@ const misplacedFindings = ({ file, places, deployment }: Manifest): readonly Fin
 /** They differ in every release of a chart, and change nothing: https://helm.sh/docs/chart_best_practices/labels/ */
 const OF_EACH_RENDERING = new Set(['helm.sh/chart', 'chart', 'app.kubernetes.io/version']);
 
-/** Only the pod template is released: whoever changed more than that must know. */
+/** Only the pod template is released, so other changes are reported. */
 const leftFindings = (manifest: Manifest, stable: Deployment): readonly Finding[] => {
   const { labels, annotations } = fieldsOf(manifest.deployment['metadata']);
   const spec = without(fieldsOf(manifest.deployment['spec']), NOT_COMPARED);

@@ -68,7 +68,7 @@ const unsafe = (discovery: Discovery, message: string): Finding =>
       : 'Release the previous image with `command: run`, which keeps the current labels.',
   );
 
-/** The old labels once kept its pods in these selectors; who has changed a selector since would lose them by a promotion. */
+/** If a selector changed since that revision, promoting its labels would drop the pods from the selector. */
 const labelFindings = (discovery: Discovery, stable: Deployment, next: Deployment): readonly Finding[] => {
   const lost = discovery.services.filter(
     (service) => selects(service, stable.labels) && !selects(service, next.labels),
@@ -88,7 +88,7 @@ const labelFindings = (discovery: Discovery, stable: Deployment, next: Deploymen
 
 const LISTED = 10;
 
-/** A rollback takes configuration back with the image, which whoever asks for it may not have in mind. */
+/** A rollback restores configuration along with the image, which the user may not expect. */
 const moreThanImages = (
   discovery: Discovery,
   stable: Deployment,
@@ -115,7 +115,7 @@ const newImages = (stable: Deployment, next: Deployment): readonly ContainerImag
 
 const imagesOf = (stable: Deployment, next: Deployment): readonly ContainerImage[] => {
   const changed = newImages(stable, next);
-  // The same images in another configuration: they are what is judged all the same.
+  // If only the configuration differs, the unchanged images still identify the release.
   return changed.length > 0 ? changed : named(next.containers.filter(({ list }) => list === 'containers'));
 };
 
