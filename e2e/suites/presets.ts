@@ -74,9 +74,11 @@ const bad = async (context: Context, namespace: string): Promise<void> => {
   claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
   const failed = run.outputs['failed-metric'];
   context.claims.claim('the failed metric is that of the preset', failed === 'users: failures', failed);
-  const warnings = listAt(run.result, 'warnings').map(String);
-  const told = warnings.some((text) => text.includes('judges by the preset `traefik`'));
-  context.claims.claim('the report says what `auto` found', told, warnings);
+  const findings = listAt(run.result, 'findings');
+  const told = findings.some(
+    (one) => textAt(one, 'rule') === 'preset-auto-selected' && textAt(one, 'message').includes('`traefik`'),
+  );
+  context.claims.claim('the report says what `auto` found', told, findings);
   context.claims.note('requests harmed', `${report.versions[BAD]?.non2xx ?? 0}`);
   await claimRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 };

@@ -203,7 +203,7 @@ describe.concurrent('beside an autoscaler', () => {
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(found(shop)?.spec).toMatchObject({ minReplicas: 4, maxReplicas: 10 });
-      expect(release.result.warnings.join('\n')).toContain('somebody changed minReplicas');
+      expect(release.result.warnings.join('\n')).toMatch(/minReplicas of .* was changed to/);
       await expectClean(shop);
     }),
   );

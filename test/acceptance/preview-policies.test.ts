@@ -26,7 +26,7 @@ describe('a login of the route', () => {
         shop.cluster.apply([login({ targetRefs: [route('checkout')] })]);
         const refused = await shop.release(inputs);
         expectRejected(shop, refused, 'policy-mismatch');
-        const [, name = ''] = /attach it to HTTPRoute (\S+) too/.exec(refused.stdout) ?? [];
+        const [, name = ''] = /Attach it to HTTPRoute (\S+) too/.exec(refused.stdout) ?? [];
         shop.cluster.apply([login({ targetRefs: [route('checkout'), route(name)] })]);
         const run = await shop.release(inputs);
 

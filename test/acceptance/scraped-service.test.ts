@@ -3,6 +3,7 @@ import type { Cluster } from '../../sandbox/cluster/index.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import type { Call } from '../../sandbox/cluster/requests.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { expectFinding } from './findings.ts';
 import { HOLDING_50_S } from './log-lines.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 import { BAD, expectClean, expectUntouched, inShop } from './shop.ts';
@@ -52,7 +53,7 @@ const charted = (body: (shop: Shop) => Promise<void>, labels: object = OF_METRIC
 /** By the store alone: pods that are read beside it would answer for a canary that it does not find. */
 const JUDGED: Inputs = { metrics: ERRORS_METRIC, interval: '3s', scrape: 'off' };
 const PLAN: Inputs = { ...JUDGED, command: 'plan' };
-const UNSCRAPED = "finds stable's pods through Service checkout-metrics, which does not select the canary's";
+const UNSCRAPED = "discovers stable's pods through Service checkout-metrics, which does not select the canary's";
 
 const nameOf = ({ name, body }: Call): string =>
   name || String((body as { metadata?: { name?: unknown } } | null)?.metadata?.name ?? '');
@@ -174,7 +175,7 @@ describe.concurrent('what is in the way of that copy is warned of, and refuses n
       const release = await shop.release({ ...JUDGED, 'no-data-timeout': '30s' });
 
       expectStatus(release, 'rolled-back', 'metric-no-data', 1);
-      expect(release.everything).toContain(`rename or remove Service shop/${COPY}`);
+      expect(release.everything).toContain(`Rename or delete Service shop/${COPY}`);
       expect(shop.object('Service', COPY)).toEqual(foreign);
     }),
   );
@@ -210,7 +211,7 @@ describe.concurrent('what is in the way of that copy is warned of, and refuses n
     charted(async (shop) => {
       shop.cluster.apply([quota(3)]);
 
-      expectWarned(await shop.release(PLAN), 'ResourceQuota team has no room for 2 more Services');
+      expectWarned(await shop.release(PLAN), 'ResourceQuota team does not allow 2 more Services');
     }),
   );
 
@@ -220,7 +221,7 @@ describe.concurrent('what is in the way of that copy is warned of, and refuses n
       const release = await shop.release({ ...PLAN, kubeconfig: narrow(shop, []) });
 
       expectStatus(release, 'planned', 'planned', 0);
-      expect(release.result.warnings.join('\n')).toMatch(/not checked.*ServiceMonitor/);
+      expectFinding(release, 'rbac-unreadable', 'warning', 'ServiceMonitor');
     }),
   );
 

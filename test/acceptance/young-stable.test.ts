@@ -18,7 +18,7 @@ describe.concurrent('a stable that has just started', () => {
       const release = await shop.release({ command: 'plan', metrics });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
-      expect(release.everything).toContain("the store has not scraped stable's new pods often enough");
+      expect(release.everything).toContain("for the metrics provider to scrape stable's new pods");
     })(),
   );
 });

@@ -40,7 +40,7 @@ describe('the rights for an autoscaler', () => {
       rule: 'rbac-autoscaler',
       severity: 'error',
       code: 'autoscaler',
-      message: naming('patch, delete horizontalpodautoscalers', 'shop'),
+      message: naming('shop', 'horizontalpodautoscalers: patch, delete'),
     });
     expect(finding?.advice).toContain('resources: ["horizontalpodautoscalers"], verbs: [patch, delete] }');
     expect(finding?.advice).toContain('kind: RoleBinding');

@@ -32,7 +32,7 @@ const waiting = async (answer: (at: number) => readonly Finding[], age: number |
 test('a store that read stable once is asked until it read it again', async () => {
   const found = await waiting((at) => (at < 28_000 ? [missing('soon')] : []), 600_000);
 
-  expect(found).toMatchObject({ waited: 30_000, found: 0, said: [expect.stringContaining('at most 150 s')] });
+  expect(found).toMatchObject({ waited: 30_000, found: 0, said: [expect.stringContaining('up to 150s')] });
 });
 
 test('a store that has nothing of new pods is asked until it must have', async () => {

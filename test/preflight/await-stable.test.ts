@@ -45,7 +45,7 @@ test.each<[string, readonly KubeObject[]]>([
   ['pods of stable that are starting', [starting, HTTP]],
   ['a canary Service that is being deleted', [...ready, leaving(service('checkout-canary', { app: 'x' }))]],
 ])('%s: waited for, and said once', async (_, objects) => {
-  expect(await waited(objects, ready)).toEqual({ ms: 15_000, said: [expect.stringContaining('120 s')] });
+  expect(await waited(objects, ready)).toEqual({ ms: 15_000, said: [expect.stringContaining('120s')] });
 });
 
 test('nothing is waited for where all is well, or where time does not mend it', async () => {

@@ -133,7 +133,7 @@ describe('the fields of a request', () => {
     );
 
     expect(fields).toHaveLength(21);
-    expect(fields.at(-1)).toBe('spec.template (10 more places)');
+    expect(fields.at(-1)).toBe('spec.template (10 more fields)');
   });
 
   test('of a plan hold stable’s update beside the canary', async () => {

@@ -160,7 +160,7 @@ describe('a route that is not named', () => {
       ok: false,
       problem: {
         code: 'route-not-found',
-        message: naming('checkout', 'httproutes.gw.example', 'v1beta1', ' v1 '),
+        message: naming('checkout', 'httproutes.gw.example', 'v1beta1', ' v1.'),
       },
     });
   });
@@ -258,7 +258,7 @@ describe('what no router works with', () => {
     const { problem } = await find({ objects: [old('checkout.shop.svc')], absent: [] });
 
     expect(problem?.message).toEqual(naming('Split ours (old.example)', OLD.why));
-    expect(problem?.advice).toContain('the old splitter: write an HTTPRoute');
+    expect(problem?.advice).toContain('The old splitter: write an HTTPRoute');
   });
 
   test('is told as served where nothing of it names the Service', async () => {
@@ -290,8 +290,8 @@ describe('what no router works with', () => {
     expect((await find({ ...split, absent: [] }, named)).problem).toMatchObject({
       code: 'route-unsupported',
       where: 'TrafficSplit shop/checkout',
-      message: naming(OLD.why, 'oldsplits.old.example'),
-      advice: naming(OLD.wayOut, 'kubectl get crd'),
+      message: naming('oldsplits.old.example', OLD.why),
+      advice: naming('Write an HTTPRoute', 'kubectl get crd'),
     });
     expect((await find({ ...split, absent: [] })).problem).toMatchObject({ code: 'route-unsupported' });
   });

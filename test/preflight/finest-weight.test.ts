@@ -63,7 +63,7 @@ describe('weights in tenths for an Ingress', () => {
     expect(findings).toMatchObject([
       { rule: 'weight-granularity', severity: 'warning', where: 'weights', allow: ALLOW },
     ]);
-    expect(findings[0]?.message).toEqual(naming('0.5 %', '1 %', '12.5 %', '13 %', '1.7.0'));
+    expect(findings[0]?.message).toEqual(naming('0.5%', '1%', '12.5%', '13%', '1.7.0'));
     expect(findings[0]?.message).toMatch(reason);
     expect(findings[0]?.advice).toContain(`\`allow: ${ALLOW}\``);
   });
@@ -72,7 +72,7 @@ describe('weights in tenths for an Ingress', () => {
     const { granularity, findings } = await finest([50], { allow: ['Canary-Weight-Total'] });
 
     expect(granularity).toBe(10);
-    expect(findings).toMatchObject([{ severity: 'error', allow: ALLOW, message: naming('0.5 %') }]);
+    expect(findings).toMatchObject([{ severity: 'error', allow: ALLOW, message: naming('0.5%') }]);
   });
 });
 

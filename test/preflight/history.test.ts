@@ -151,7 +151,7 @@ describe('reading the past', () => {
       20,
     );
 
-    expect(samples).toMatchObject([{ kind: 'error', metric: 'errors', message: 'no answer within 0.02 s' }]);
+    expect(samples).toMatchObject([{ kind: 'error', metric: 'errors', message: 'timed out after 0.02s' }]);
   });
 
   test('the source is told to stop at the deadline', async () => {

@@ -66,7 +66,7 @@ describe('the rights on routes', () => {
     const [finding, ...more] = errors(await checked('splits create'));
 
     expect(more).toEqual([]);
-    expect(finding).toMatchObject({ rule: 'rbac-missing', message: expect.stringContaining('create splits') });
+    expect(finding).toMatchObject({ rule: 'rbac-missing', message: expect.stringContaining('splits: create') });
     expect(finding?.advice).toContain('resources: ["splits"], verbs: [create]');
     expect(finding?.advice).not.toContain('leases');
   });

@@ -77,7 +77,7 @@ describe('the checks before the first write', () => {
   });
 
   test('plan no finer weights than the controller of the route is known to read, and say so', async () => {
-    const coarser = () => ({ granularity: 100, why: 'old ones read 50 %', advice: 'whole ones', allow: 'tenths' });
+    const coarser = () => ({ granularity: 100, why: 'old ones read 50%', advice: 'whole ones', allow: 'tenths' });
     const steps = [50, 500].map((weight) => ({ weight, intervalMs: 60_000, approval: false }));
     const surroundings = { ...SPEC.surroundings, allow: ['tenths'] };
     const weights = (result: Awaited<ReturnType<typeof checked>>) =>
@@ -94,7 +94,7 @@ describe('the checks before the first write', () => {
       [50, 50],
       [500, 500],
     ]);
-    expect(messages(careful)).toContainEqual(naming('0.5 %', '1 %', 'old ones read 50 %'));
-    expect(messages(allowed)).toContainEqual(naming('0.5 %', 'old ones read 50 %', '`allow: tenths`'));
+    expect(messages(careful)).toContainEqual(naming('0.5%', '1%', 'old ones read 50%'));
+    expect(messages(allowed)).toContainEqual(naming('0.5%', 'old ones read 50%', '`allow: tenths`'));
   });
 });

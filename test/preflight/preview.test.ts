@@ -47,6 +47,6 @@ describe('copies of requests', () => {
       target: { mirrors: true },
       findings: [{ severity: 'error', allow: 'repeated-requests' }],
     });
-    expect(seenBy('traefik', {}, 2000).findings[0]?.advice).toMatch(/: `gateway-api`, `istio`$/);
+    expect(seenBy('traefik', {}, 2000).findings[0]?.advice).toMatch(/: `gateway-api`, `istio`\.$/);
   });
 });

@@ -56,7 +56,7 @@ describe('checking rights', () => {
       user: 'system:serviceaccount:ci:runner',
     });
 
-    expect(findings).toMatchObject([{ rule: 'rbac-missing', message: naming('patch splits', 'shop') }]);
+    expect(findings).toMatchObject([{ rule: 'rbac-missing', message: naming('shop', 'splits: patch') }]);
     const [role, binding] = pasted(findings[0]);
     expect(role).toMatchObject({ kind: 'Role', rules: [{ resources: ['splits'], verbs: ['patch'] }] });
     expect(role?.['rules']).toHaveLength(1);

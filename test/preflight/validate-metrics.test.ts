@@ -107,13 +107,13 @@ describe('the checks of metrics', () => {
 
   test('refuse selectors by which nearly all of stable fails, with the numbers', async () => {
     expect(await told({ history: [ALL_FAIL] })).toEqual([
-      naming('error counter-all-failures', '990', formatCount(1_000), '99 %'),
+      naming('error counter-all-failures', '99%', '990', formatCount(1_000)),
     ]);
   });
 
   test('refuse more failures than requests', async () => {
     expect(await told({ history: [past([10, 12, 15], [1_000, 1_500, 2_000])] })).toEqual([
-      naming('error counter-all-failures', formatCount(1_000), ' 5 '),
+      naming('error counter-all-failures', formatCount(1_000), '(5)'),
     ]);
   });
 
@@ -186,7 +186,7 @@ describe('the checks of metrics', () => {
       'error selector-unknown-label: Nothing has the label.',
     ]);
     expect(await told({ found, history: [past([1, 2, 3], [])] }, allowing('unseen-series'))).toEqual([
-      naming('warning selector-unknown-label: Nothing has the label.', '`allow: unseen-series`'),
+      naming('warning selector-unknown-label: Nothing has the label', '`allow: unseen-series`'),
     ]);
   });
 

@@ -41,7 +41,7 @@ describe("stable's Deployment that somebody owns", () => {
     expect(findings).toMatchObject([
       { severity: 'error', code: 'owned-by-controller', where: 'Deployment shop/checkout', allow: 'drift' },
     ]);
-    expect(findings[0]).toMatchObject(ofRule('gitops-owns-stable', text, 'image'));
+    expect(findings[0]).toMatchObject(ofRule('gitops-owns-stable', 'image', text));
     expect(allowing(findings, [])[0]?.advice).toEqual(naming('`until: promotion`', '`allow: drift`'));
     expect(allowing(findings, ['drift'])[0]?.severity).toBe('warning');
   });
@@ -177,13 +177,13 @@ describe('a route that somebody owns', () => {
     const { abilities } = aPlan();
     const { message } = snippet(ARGO_ROUTE, { plan: { abilities: { ...abilities, zeroWeightEntry: false } } });
 
-    expect(message).not.toContain('2 s');
+    expect(message).not.toContain('2s');
   });
 
   test('Argo CD: ignores exactly what is written, and respects that when it syncs', () => {
     const { message, yaml } = snippet(ARGO_ROUTE, { plan: {} });
 
-    expect(message).toContain('2 s');
+    expect(message).toContain('2s');
     expect(yaml).toEqual({
       apiVersion: 'argoproj.io/v1alpha1',
       kind: 'Application',

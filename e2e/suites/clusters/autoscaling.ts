@@ -173,7 +173,7 @@ const byPods = async (context: CheckContext): Promise<Outcome> => {
     version: '2.0',
     expect: 'promoted',
     does: 'holds its minimum and maximum',
-    text: 'does not scale until the end',
+    text: 'does not autoscale until the rollout ends',
     inputs: { route: 'replicas', weights: '25' },
     meanwhile: (_opened, action) => follow(context, seen, action),
   });
@@ -200,7 +200,7 @@ const keda =
       version,
       expect,
       does: 'pauses KEDA by its annotation while the rollout runs',
-      text: 'does not scale until the end',
+      text: 'does not autoscale until the rollout ends',
       ...(expect === 'rolled-back' ? { inputs: { interval: '60s' } } : {}),
       meanwhile: watch,
     });
@@ -251,7 +251,7 @@ export const cases: readonly CheckCase[] = [
     what: 'two HPAs on stable',
     run: refusal(
       (namespace) => [autoscaler(namespace), autoscaler(namespace, {}, 'second')],
-      'Several autoscalers scale Deployment',
+      'Several autoscalers target Deployment',
     ),
   },
   {
@@ -266,7 +266,7 @@ export const cases: readonly CheckCase[] = [
           'theirs',
         ),
       ],
-      'which the rollout sizes',
+      '[autoscaler-on-canary]',
     ),
   },
   {
@@ -285,7 +285,7 @@ export const cases: readonly CheckCase[] = [
     check: 'autoscaling',
     name: 'scaled-object-elsewhere',
     what: 'a KEDA ScaledObject that is paused at 1 pod, where stable has 3',
-    run: refusal((namespace) => [scaledObject(namespace, { [PAUSED_REPLICAS]: '1' })], 'KEDA is about to change them'),
+    run: refusal((namespace) => [scaledObject(namespace, { [PAUSED_REPLICAS]: '1' })], 'KEDA is about to scale it'),
   },
   {
     check: 'vertical-autoscaler',

@@ -12,7 +12,7 @@ const readinessGate = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
     objects: shop(context.namespace, { podSpec: { readinessGates: [{ conditionType: GATE }] } }),
     reasonCode: 'unsafe-strategy',
-    text: ['among its readinessGates', 'would never be ready'],
+    text: ['in its readinessGates', 'would never become ready'],
     allow: 'readinessGates',
   });
 
@@ -34,7 +34,7 @@ const canaryElsewhere = async (context: CheckContext): Promise<Outcome> => {
     objects: [checkout(namespace, {}), service(namespace, 'checkout'), ingress(namespace, host, {})],
     inputs: { route: 'nginx/checkout' },
     reasonCode: 'route-unsupported',
-    text: `Ingress ${other}/checkout is a canary of`,
+    text: `Ingress ${other}/checkout is already a canary for`,
     allow: 'canary-elsewhere',
   });
 };
@@ -47,7 +47,7 @@ const keel = (context: CheckContext): Promise<Outcome> => {
     version: '2.0',
     expect: 'promoted',
     does: 'warns that Keel may update stable without steps',
-    text: ['keel.sh/policy: minor', 'Keel may give stable an image'],
+    text: ['keel.sh/policy: minor', 'Keel may deploy an image to stable'],
   });
 };
 

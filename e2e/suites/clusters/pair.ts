@@ -108,7 +108,7 @@ export const cases: readonly CheckCase[] = [
         objects: pairBehind(context.namespace, { app: 'checkout' }),
         inputs: { 'canary-deployment': PAIR },
         reasonCode: 'ambiguous-service',
-        text: ['so requests reach the canary past the route', 'route: replicas'],
+        text: ['without going through the route', 'route: replicas'],
       }),
   },
   {

@@ -110,7 +110,7 @@ export const cases: readonly CheckCase[] = [
     name: 'sidecar-of-stable',
     what: "a mutating webhook that chooses pods by a label of stable's",
     run: injected({ app: 'checkout' }, 'warns that the canary is without it', [
-      "stable's pods have mesh-proxy injected, and the canary's would not",
+      "Stable's pods have mesh-proxy injected, but the canary's would not",
     ]),
   },
 ];

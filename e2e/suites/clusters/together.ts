@@ -20,7 +20,7 @@ const everythingAtOnce = (context: CheckContext): Promise<Outcome> => {
     reasonCode: 'unsafe-strategy',
     text: [
       'the Argo CD Application shop-prod owns its image',
-      'has the strategy Recreate',
+      'uses the Recreate strategy',
       '2 pods of 5 pods left',
       ...names,
     ],

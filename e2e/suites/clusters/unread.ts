@@ -33,7 +33,7 @@ const unread = async (context: CheckContext): Promise<Outcome> => {
   const kubeconfig = await grant(context, namespace, 'narrow', needed);
   const narrow = await runAction(context, { ...inputs, allow: '', kubeconfig });
   claimStatus(context, narrow, 'planned', 'planned', 0);
-  const told = /not checked, because they cannot be read[^\n]*/.exec(narrow.log)?.[0] ?? '';
+  const told = /Skipped pre-flight checks[^\n]*/.exec(narrow.log)?.[0] ?? '';
   claims.claim('the kinds that it may not read are named as not checked', told.includes('NetworkPolicy'), told);
   const wrote = writesOf(auditOf(stack.auditLog, `system:serviceaccount:${namespace}:narrow`));
   claims.claim('nothing is written', wrote.length === 0, `${wrote.length} writes`);

@@ -37,7 +37,7 @@ const inPlace = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
     objects: shop(context.namespace, RECREATE),
     reasonCode: 'unsafe-strategy',
-    text: 'has the strategy Recreate',
+    text: 'uses the Recreate strategy',
     inputs: { 'promote-at': 'last-step', allow: 'Recreate' },
   });
 
@@ -131,7 +131,7 @@ export const cases: readonly CheckCase[] = [
     check: 'strategy',
     name: 'recreate',
     what: 'stable with the strategy Recreate',
-    run: unsafe(RECREATE, 'has the strategy Recreate', 'Recreate'),
+    run: unsafe(RECREATE, 'uses the Recreate strategy', 'Recreate'),
   },
   {
     check: 'strategy',
@@ -167,7 +167,7 @@ export const cases: readonly CheckCase[] = [
         version: '2.0',
         expect: 'promoted',
         does: "warns, and updates stable while the canary's pod serves",
-        text: 'may serve alone',
+        text: 'may be the only ones serving',
         inputs: { route: 'replicas' },
       }),
   },
@@ -211,7 +211,7 @@ export const cases: readonly CheckCase[] = [
     check: 'host-ports',
     name: 'host-port',
     what: 'two pods with a hostPort, on two nodes',
-    run: unsafe(HOST_PORT, 'the plan needs 5, and 2 can take it', 'hostPort'),
+    run: unsafe(HOST_PORT, 'needs 5 nodes, and the cluster has 2 eligible', 'hostPort'),
   },
   {
     check: 'readiness-probe',

@@ -114,7 +114,10 @@ describe('reads', () => {
     const { cluster, origin } = await serve(() => {}, {});
     const hurried = connected({ kubeconfig: kubeconfigFor(origin), deadlineMs: 50 });
 
-    expect(await hurried.read(REF, signal)).toEqual({ kind: 'unreachable', message: `${origin}: no answer in time` });
+    expect(await hurried.read(REF, signal)).toEqual({
+      kind: 'unreachable',
+      message: `${origin}: the request timed out`,
+    });
     expect(cluster.server).toBe(origin);
   });
 });

@@ -57,13 +57,7 @@ const unplaced = object({}, { conditions: [{ type: 'PodScheduled', status: 'Fals
 
 test.each<[string, string, KubeObject, KubeObject, string | null]>([
   ['beside a proxy whose test ended well', 'passed', job(), meshed(exit(0)), null],
-  [
-    'beside a proxy whose test failed',
-    'failed',
-    job(),
-    meshed(exit(3)),
-    'failed: container test ended with exit code 3',
-  ],
+  ['beside a proxy whose test failed', 'failed', job(), meshed(exit(3)), 'failed: container test exited with code 3'],
   ['beside a proxy whose test runs', 'started', job(), meshed({ running: {} }), null],
   ['beside a proxy whose test is restarted', 'started', job({}, 'OnFailure'), meshed(exit(3)), null],
   ['of which one of two pods is done', 'started', job({ completions: 2 }), meshed(exit(0)), null],
@@ -73,7 +67,7 @@ test.each<[string, string, KubeObject, KubeObject, string | null]>([
     'failed',
     failed('BackoffLimitExceeded'),
     pod('Failed', { test: exit(137, 'OOMKilled') }),
-    'failed: container test ended with exit code 137 (OOMKilled)',
+    'failed: container test exited with code 137 (OOMKilled)',
   ],
   ['past its own deadline', 'failed', failed('DeadlineExceeded'), meshed(exit(0)), 'failed: DeadlineExceeded'],
   ['without a node', 'asked', job(), unplaced, 'Unschedulable'],

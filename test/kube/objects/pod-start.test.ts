@@ -20,10 +20,10 @@ test.each([
   [
     'ErrImagePull',
     'pull access denied, repository does not exist or may require authorization',
-    'does not exist, or the nodes may not pull it',
+    'does not exist, or the nodes are not authorized to pull it',
   ],
-  ['ErrImagePull', 'failed to authorize: 401 Unauthorized', 'may not be pulled'],
-  ['InvalidImageName', 'invalid reference format', 'is no name of an image'],
+  ['ErrImagePull', 'failed to authorize: 401 Unauthorized', 'cannot be pulled'],
+  ['InvalidImageName', 'invalid reference format', 'is not a valid image name'],
 ])('%s: %s cannot heal', (reason, message, words) => {
   expect(cannotStart([READY, pod(reason, message, { image: 'r/web:9' })])).toContain(`container web: r/web:9 ${words}`);
 });
@@ -44,7 +44,7 @@ test('a crash loop is given a few restarts, and goes on while another pod is rea
 
   expect(cannotStart([crash(3)])).toBeNull();
   expect(cannotStart([crash(4), READY])).toBeNull();
-  expect(cannotStart([crash(4)])).toBe('container web: CrashLoopBackOff: it ended 5 times, last with exit code 137');
+  expect(cannotStart([crash(4)])).toBe('container web: CrashLoopBackOff: exited 5 times, last exit code 137');
 });
 
 test('pods that are on their way out say nothing', () => {

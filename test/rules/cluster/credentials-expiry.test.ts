@@ -13,11 +13,11 @@ const found = (left: number) =>
 
 describe('credentials', () => {
   test('that end before the shortest rollout does are refused, with both times', () => {
-    expect(found(3 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming('3 min', '3 min 42 s')]]);
+    expect(found(3 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming('3m', '3m42s')]]);
   });
 
   test('that have ended already are refused', () => {
-    expect(found(-5 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming(' 0 s')]]);
+    expect(found(-5 * MINUTE)).toEqual([['kubeconfig-expiry', 'error', naming(' 0s')]]);
   });
 
   test('are refused by the last millisecond, and not after it', () => {
@@ -26,7 +26,7 @@ describe('credentials', () => {
   });
 
   test('that end after the shortest rollout but before its timeout are a warning', () => {
-    expect(found(31 * MINUTE)).toEqual([['kubeconfig-expiry', 'warning', naming('31 min', '1 h')]]);
+    expect(found(31 * MINUTE)).toEqual([['kubeconfig-expiry', 'warning', naming('31m', '1h')]]);
   });
 
   test('that outlive the timeout, or do not tell when they end, are fine', () => {

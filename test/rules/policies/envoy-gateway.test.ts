@@ -49,7 +49,7 @@ describe('weights that Envoy Gateway does not read beside ConsistentHash', () =>
         severity: 'error',
         code: 'policy-mismatch',
         where: 'BackendTrafficPolicy shop/for-httproute',
-        message: expect.stringMatching(/ConsistentHash.*HTTPRoute checkout.*25 %/),
+        message: expect.stringMatching(/ConsistentHash.*HTTPRoute checkout.*25%/),
         advice: expect.stringContaining('RequestHeaderModifier'),
         allow: 'BackendTrafficPolicy/for-httproute',
       },

@@ -50,7 +50,7 @@ describe('an Upstream that Gloo discovered of the Service', () => {
         allow: 'Upstream/shop-checkout-80',
         rule: 'gloo-upstream-settings',
         message: expect.stringMatching(/Upstream gloo-system\/shop-checkout-80.*sslConfig.*healthChecks/),
-        advice: expect.stringContaining('annotation `gloo.solo.io/upstream_config` of Service checkout'),
+        advice: expect.stringContaining('`gloo.solo.io/upstream_config` annotation of Service checkout'),
       }),
     ]);
   });

@@ -58,7 +58,7 @@ describe('a policy for stable’s pods alone', () => {
     [
       'NetworkPolicy',
       { podSelector: CHECKOUT, policyTypes: ['Ingress', 'Egress'] },
-      /network-policy-mismatch .*everybody.*everything/,
+      /network-policy-mismatch .*ingress.*unrestricted.*egress.*unrestricted/,
     ],
     ['PodDisruptionBudget', { selector: CHECKOUT }, /pdb-misses-canary/],
     ['PodMonitor', { selector: CHECKOUT }, /monitor-misses-canary/],

@@ -102,7 +102,7 @@ describe("other ways to stable's pods", () => {
 
     expect(found.map(({ where }) => where)).toEqual(['GRPCRoute grpc', 'Ingress admin']);
     expect(found[0]?.advice).toMatch(/released/);
-    expect(found[1]?.advice).toBe('Name all of them to split all of them:\nroute: |\n  nginx/checkout\n  nginx/admin');
+    expect(found[1]?.advice).toBe('List all routes to split all traffic:\nroute: |\n  nginx/checkout\n  nginx/admin');
   });
 
   test('are routes that split connections too', () => {
@@ -123,7 +123,7 @@ describe("other ways to stable's pods", () => {
     expect(marksOf(found)).toEqual(['warning ambiguous-route']);
     expect(lineOf(found[0])).toMatch(/bypass-route .*HTTPRoute.*GRPCRoute.*`route`/);
     expect(found[0]?.advice).toBe(
-      'Name all of them to split all of them:\nroute: |\n  httproute/checkout\n  httproute/admin\n  grpcroute/calls',
+      'List all routes to split all traffic:\nroute: |\n  httproute/checkout\n  httproute/admin\n  grpcroute/calls',
     );
   });
 

@@ -175,8 +175,8 @@ describe.each(others.map((path) => [textOf(path.type), path] as const))('a secon
     const block = `route: |\n  ${path.word}/checkout\n  ${path.word}/admin`;
     expect(found?.advice).toBe(
       path.word === null
-        ? 'Only routes to the Service that is released can be split with it, and only those of one router.'
-        : `Name all of them to split all of them:\n${block}`,
+        ? 'Routes can only be split together if they point to the released Service and use the same router.'
+        : `List all routes to split all traffic:\n${block}`,
     );
   });
 
@@ -234,7 +234,7 @@ describe('what cannot be split leads to stable all the same', () => {
       object(type('IngressRoute', TRAEFIK), 'old', { spec: services('checkout', null) }),
     );
 
-    expect(found?.message).toContain('HTTPRoute admin, IngressRoute old lead to');
+    expect(found?.message).toContain('HTTPRoute admin, IngressRoute old also send traffic to');
     expect(found?.advice).toBe(
       'Some can be split together with the route, the others cannot:\nroute: |\n  httproute/checkout\n  httproute/admin',
     );

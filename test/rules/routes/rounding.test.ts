@@ -19,7 +19,7 @@ describe('a first weight that few pods cannot express', () => {
     expect(findings).toMatchObject([{ severity: 'error', code: 'route-unsupported', allow: 'rounding' }]);
     expect(lineOf(findings[0])).toMatch(/replicas-rounding .*9/);
     expect(allowing(findings, ['Rounding'])).toMatchObject([
-      { severity: 'warning', rule: 'replicas-rounding', message: expect.stringMatching(/25 %/) },
+      { severity: 'warning', rule: 'replicas-rounding', message: expect.stringMatching(/25%/) },
     ]);
   });
 

@@ -61,17 +61,17 @@ describe('the time that pods have to become available', () => {
     const [finding] = found(seconds({ minReadySeconds: 60, progressDeadlineSeconds: 600 }));
 
     expect(finding).toMatchObject({ severity: 'error', code: 'unsafe-strategy' });
-    expect(finding).toMatchObject(ofRule('min-ready-exceeds-timeout', '1 min', '1 min'));
+    expect(finding).toMatchObject(ofRule('min-ready-exceeds-timeout', '1m', '1m'));
     expect(finding?.allow).toBeUndefined();
   });
 
   test('is warned of where minReadySeconds takes more than half of it', () => {
-    expect(found(seconds({ minReadySeconds: 40 }))[0]).toMatchObject(ofRule('min-ready-near-timeout', '20 s'));
+    expect(found(seconds({ minReadySeconds: 40 }))[0]).toMatchObject(ofRule('min-ready-near-timeout', '20s'));
     expect(found(seconds({ minReadySeconds: 30 }))).toEqual([]);
   });
 
   test('is the shorter of progressDeadlineSeconds and `ready-timeout`, and that is told', () => {
-    expect(found(seconds({ progressDeadlineSeconds: 45 }))).toMatchObject([ofRule('progress-deadline-short', '45 s')]);
+    expect(found(seconds({ progressDeadlineSeconds: 45 }))).toMatchObject([ofRule('progress-deadline-short', '45s')]);
     expect(found(seconds({ progressDeadlineSeconds: 60 }))).toEqual([]);
   });
 

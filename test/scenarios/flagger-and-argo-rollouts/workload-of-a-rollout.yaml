@@ -6,7 +6,7 @@ with:
 ends: rejected stable-not-healthy
 rules: [service-shared, stable-zero-replicas]
 shows: [Rollout web]
-hides: [nobody uses it now]
+hides: [since it has no traffic]
 ---
 kind: Deployment
 spec:

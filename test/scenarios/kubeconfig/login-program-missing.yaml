@@ -12,4 +12,4 @@ with:
 ends: rejected cluster-unreachable
 rules: [api-unreachable]
 shows: [aws-iam-authenticator]
-hides: [can this runner reach it, an address of the machine]
+hides: [this runner can reach it, local address of this runner]

@@ -140,9 +140,9 @@ describe('creating the Service and removing both', () => {
 
   test('are waited for until then', () => {
     expect(progress([], { kind: 'canary-service' })).toEqual(waiting('Service shop/checkout-canary', 'created'));
-    expect(progress([copy], { kind: 'remove-service' })).toEqual(waiting('Service shop/checkout-canary', 'removed'));
+    expect(progress([copy], { kind: 'remove-service' })).toEqual(waiting('Service shop/checkout-canary', 'deleted'));
     expect(progress([canary(counts(2))], { kind: 'remove-canary' })).toEqual(
-      waiting('Deployment shop/checkout-canary', 'removed', 2),
+      waiting('Deployment shop/checkout-canary', 'deleted', 2),
     );
   });
 

@@ -24,4 +24,4 @@ files:
 users: httproute/web
 ends: promoted completed
 shows: [Recreate]
-hides: [Apply them with your own deploy step]
+hides: [Apply them in your own deploy step]

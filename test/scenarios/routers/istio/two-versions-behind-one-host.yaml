@@ -7,7 +7,7 @@ users: virtualservice/web
 ends: rejected ambiguous-service
 rules: [service-shared]
 shows: [subset]
-hides: [only works in the background]
+hides: [is a background worker]
 ---
 apiVersion: apps/v1
 kind: Deployment

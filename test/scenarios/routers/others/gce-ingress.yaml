@@ -4,7 +4,7 @@ base: [deployment, service]
 ends: rejected route-not-found
 rules: [route-none-found]
 shows: [gce, HTTPRoute]
-hides: [name it with]
+hides: ['route: KIND/NAME']
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -4,7 +4,7 @@ base: [deployment-own-registry, service-unnamed-port]
 ends: rejected route-not-found
 rules: [route-none-found]
 shows: [spec.mirroring]
-hides: [does not show that it is]
+hides: [nothing identifies it as]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: TraefikService

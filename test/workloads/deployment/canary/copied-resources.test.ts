@@ -87,7 +87,7 @@ describe('copies for the canary', () => {
 
     expect(plan(CREATE, [], elsewhere)).toEqual({
       ok: false,
-      problem: 'NetworkPolicy kube-system/one-canary is not in the namespace of the rollout.',
+      problem: "NetworkPolicy kube-system/one-canary is not in the rollout's namespace.",
     });
   });
 
@@ -96,8 +96,10 @@ describe('copies for the canary', () => {
     const foreign = MADE.map((one) => ({ ...one, metadata: { ...one.metadata, labels: {} } }));
     const leaving = MADE.map((one) => ({ ...one, metadata: { ...one.metadata, deletionTimestamp: 'now' } }));
 
-    expect(plan(CREATE, foreign)).toMatchObject({ problem: expect.stringContaining('left alone') });
-    expect(plan(CREATE, MADE, TARGET, other)).toMatchObject({ problem: expect.stringContaining('left alone') });
+    expect(plan(CREATE, foreign)).toMatchObject({ problem: expect.stringContaining('not locked by this run') });
+    expect(plan(CREATE, MADE, TARGET, other)).toMatchObject({
+      problem: expect.stringContaining('not locked by this run'),
+    });
     expect(plan(CREATE, leaving)).toMatchObject({ problem: expect.stringContaining('still being deleted') });
   });
 
@@ -111,7 +113,7 @@ describe('copies for the canary', () => {
       { verb: 'delete', body: { preconditions: { uid: 'uid-two-canary', resourceVersion: '9' } } },
     ]);
     expect(requests(plan(REMOVE, [foreign, two])).map(({ ref }) => ref.name)).toEqual(['two-canary']);
-    expect(plan(REMOVE, [foreign])).toMatchObject({ problem: expect.stringContaining('left alone') });
+    expect(plan(REMOVE, [foreign])).toMatchObject({ problem: expect.stringContaining('not locked by this run') });
     expect(requests(plan(REMOVE, []))).toEqual([]);
     expect([progress(REMOVE, [two]), progress(REMOVE, [])]).toEqual([
       { kind: 'pending', waitingFor: 'NetworkPolicy shop/two-canary to be removed' },

@@ -338,6 +338,6 @@ test('the copy of another open rollout is never called a leftover', () => {
   });
 
   expect(findings).toMatchObject([
-    { code: 'object-exists', advice: expect.stringContaining('Wait until that one has ended; if none is open') },
+    { code: 'object-exists', advice: expect.stringContaining('Wait for that rollout to end. If none is in progress') },
   ]);
 });

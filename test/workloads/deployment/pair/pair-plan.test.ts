@@ -141,10 +141,10 @@ describe('the pair is ready', () => {
     [
       'the controller has seen it',
       pairWith('app:2', { status: { observedGeneration: 3 } }),
-      'the Deployment controller to see',
+      'the Deployment controller to observe',
     ],
     ['all pods are updated', pairWith('app:2', { status: { updatedReplicas: 1 } }), '1 of 2 pods on the new image'],
-    ['the old pods are gone', pairWith('app:2', { status: { replicas: 3 } }), '1 pods of the old version to go'],
+    ['the old pods are gone', pairWith('app:2', { status: { replicas: 3 } }), '1 pods of the old version to terminate'],
     ['the new pods are ready', pairWith('app:2', { status: { readyReplicas: 1 } }), '1 of 2 pods ready'],
   ])('not before %s', (_what, pair, waitingFor) => {
     expect(progress(pair, canary, BY_ROUTE)).toMatchObject({
@@ -159,7 +159,7 @@ describe('the pair is ready', () => {
 
     expect(progress(leaving, stage)).toMatchObject({
       kind: 'pending',
-      waitingFor: '2 pods of the version before to go',
+      waitingFor: '2 pods of the previous version to terminate',
     });
     expect(progress(pairWith('app:2', { replicas: 0 }), stage)).toEqual({ kind: 'done' });
   });
@@ -205,9 +205,12 @@ describe('giving the pair back', () => {
   test('is over when its pods are as they were', () => {
     expect(progress(grown, found)).toMatchObject({
       kind: 'pending',
-      waitingFor: expect.stringContaining('replicas back'),
+      waitingFor: expect.stringContaining('scaled back to 2 replicas'),
     });
-    expect(progress(NEW, found)).toMatchObject({ kind: 'pending', waitingFor: expect.stringContaining('image back') });
+    expect(progress(NEW, found)).toMatchObject({
+      kind: 'pending',
+      waitingFor: expect.stringContaining('its original image'),
+    });
     expect(progress(pairWith('app:1', { status: { readyReplicas: 1 } }), found)).toMatchObject({ kind: 'pending' });
     expect(progress(OLD, found)).toEqual({ kind: 'done' });
     expect(progress(NEW, released)).toEqual({ kind: 'done' });

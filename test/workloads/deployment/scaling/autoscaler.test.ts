@@ -80,7 +80,7 @@ describe('holding', () => {
   test('goes no further when somebody changed it to less than is needed', () => {
     expect(planned(TARGET, 'hold-autoscaler', [hpa({ minReplicas: 1 })])).toMatchObject({
       ok: false,
-      problem: naming('minReplicas', 'HorizontalPodAutoscaler shop/scaler', 1, 2),
+      problem: naming('minReplicas', 'HorizontalPodAutoscaler shop/scaler', 2, 1),
     });
   });
 
@@ -138,7 +138,7 @@ describe('releasing', () => {
 
     expect(requests(TARGET, 'release-autoscaler', [changed])).toEqual([]);
     expect(notes([changed])).toEqual([
-      'somebody changed minReplicas of HorizontalPodAutoscaler shop/scaler to 6 while the rollout held it at 3: it is left so, and was 2 at the start',
+      'minReplicas of HorizontalPodAutoscaler shop/scaler was changed to 6 while the rollout had it pinned at 3. The new value was kept; the original was 2',
     ]);
   });
 
@@ -152,7 +152,7 @@ describe('releasing', () => {
   test("writes nothing where this run's mark is gone", () => {
     expect(planned(TARGET, 'release-autoscaler', [hpa({ minReplicas: 3 }, { other: 'x' })])).toMatchObject({
       ok: false,
-      problem: expect.stringContaining("does not carry this run's mark"),
+      problem: expect.stringContaining('is not locked by this run'),
     });
   });
 

@@ -83,7 +83,7 @@ describe('what a manifest offers', () => {
       {
         where: 'k8s/checkout.yaml:1',
         rule: 'manifest-unreleased-fields',
-        message: expect.stringMatching(/: metadata.labels, spec.replicas$/),
+        message: expect.stringMatching(/: metadata.labels, spec.replicas\.$/),
       },
     ]);
   });
