@@ -2,17 +2,11 @@
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OUTPUTS } from '../src/config/inputs/outputs.ts';
-import type { Permission } from '../src/kube/objects/objects.ts';
-import { mergePermissions, OWN_PERMISSIONS, roleYaml } from '../src/kube/objects/rbac.ts';
-import type { TrafficRouter } from '../src/ports/traffic-router.ts';
 import { METRICS_PROVIDERS } from '../src/providers/index.ts';
 import { VENDORS } from '../src/providers/vendors/index.ts';
 import { REASONS } from '../src/rollout/model/reason.ts';
-import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
 import { REFUSED_ROUTES } from '../src/routers/refused.ts';
-import { replicas } from '../src/routers/replicas.ts';
-import { CLUSTER_RULES } from '../src/rules/index.ts';
-import { deploymentWorkload } from '../src/workloads/index.ts';
+import { minimalRole } from './account.ts';
 import { importGraph } from './import-graph.ts';
 import { inputSections } from './inputs.ts';
 import { fewRoutersTable, ROUTER_TABLES, refusedRoutes, routersTable } from './router-tables.ts';
@@ -48,27 +42,6 @@ const reasons = (): string =>
     Object.entries(REASONS).map(([name, meaning]) => [code(name), meaning]),
   );
 
-/** The routers of the Role in docs/reference/rbac.md: where most begin. Each other router has its rights on its own page. */
-const ROUTERS_IN_ROLE: readonly TrafficRouter[] = [gatewayApi, replicas];
-
-const permissions = (): readonly Permission[] =>
-  mergePermissions([
-    ...OWN_PERMISSIONS,
-    ...[deploymentWorkload, ...ROUTERS_IN_ROLE, ...CLUSTER_RULES].flatMap((adapter) => adapter.permissions),
-  ]);
-
-/** What a right is for stands above its line, once for all that follow with the same purpose. */
-const role = (): string => {
-  const rights = permissions();
-  const lines = roleYaml(rights, 'shop').trimEnd().split('\n');
-  const rules = lines.splice(-rights.length);
-  const explained = rules.flatMap((rule, index) => {
-    const why = rights[index]?.why;
-    return why === rights[index - 1]?.why ? [rule] : [`  # ${why}`, rule];
-  });
-  return ['```yaml', ...lines, ...explained, '```'].join('\n');
-};
-
 const sources = (): string =>
   table(
     ['Source, by its input', 'Reads'],
@@ -93,7 +66,7 @@ const TABLES: Readonly<Record<string, () => string>> = {
   inputs: inputSections,
   outputs,
   reasons,
-  role,
+  role: minimalRole,
   imports: importGraph,
   rules: ruleSections,
   routers: () => fewRoutersTable('docs/routers/'),
